@@ -363,6 +363,7 @@ class CoordinatorHandler final : public wire::CoordinatorServiceIf {
         } else {
           response.received = static_cast<std::int64_t>(receiver_.received());
         }
+        coordinator_.expect_blob(ref);
       } catch (const Error&) {
         held_.release();  // Two who wait for each other's room would both get nowhere.
         throw;

@@ -156,6 +156,11 @@ class Coordinator final : private NodeEvents, private ByteRoom {
   [[nodiscard]] std::vector<wire::NodeStatus> nodes();
   [[nodiscard]] std::vector<NodeMember> members();
 
+  /// Notes that a piece of the blob came: room that others have made for it stays free.
+  void expect_blob(const BlobRef& blob) {
+    const std::lock_guard lock(mutex_);
+    scheduler_.newcomer_goes_on(blob, std::chrono::steady_clock::now());
+  }
   void put_blob(const Blob& blob) {
     with_room([&] { blobs_.put(blob); });
   }
@@ -193,8 +198,6 @@ class Coordinator final : private NodeEvents, private ByteRoom {
   void restore();
   void take_room(std::uint64_t bytes) override {
     with_room([&] { blobs_.take_room(bytes); });
-    const std::lock_guard lock(mutex_);
-    scheduler_.newcomer_goes_on(std::chrono::steady_clock::now());
   }
   void give_room_back(std::uint64_t bytes) noexcept override { blobs_.give_room_back(bytes); }
   /// Runs `take`, which takes room for blobs; if there is none, once more without the data of jobs

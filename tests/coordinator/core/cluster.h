@@ -76,6 +76,7 @@ class Cluster {
   void bring_data(const std::string& job);
   /// Somebody is about to submit a job of this priority, whose data find no room.
   void expect_newcomer(const std::vector<BlobRef>& blobs, std::int32_t priority);
+  void upload(const BlobRef& blob) { scheduler_.newcomer_goes_on(blob, now_); }
   void set_scheduling(SchedulingMode mode);
   void end(const std::string& job, JobState state);
   void remove(const std::string& job);

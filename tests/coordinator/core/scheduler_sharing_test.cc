@@ -467,5 +467,24 @@ TEST(SchedulerRoom, IsNotMadeForANewcomerWhoWouldNotFitInAnyCase) {
   EXPECT_FALSE(cluster.job("runs").move);
 }
 
+TEST(SchedulerRoom, IsKeptForANewcomerByNothingThatOthersDo) {
+  Cluster cluster("load-balancing", in_turns());
+  cluster.add_node(4);
+  cluster.submit("runs", 1, 60);
+  cluster.expect_newcomer({make_blob("new").ref}, 1);
+  answer_cancelled(cluster);
+  for (int n = 0; n < 6; ++n) {
+    cluster.pass(10s);
+    cluster.upload(make_blob("new").ref);
+  }
+  EXPECT_EQ(cluster.state("runs"), JobState::kPending) << "its data are on their way";
+  for (int n = 0; n < 6; ++n) {
+    cluster.pass(10s);
+    cluster.expect_newcomer({make_blob("other").ref}, -1);
+    cluster.upload(make_blob("other").ref);
+  }
+  EXPECT_EQ(cluster.state("runs"), JobState::kRunning);
+}
+
 }  // namespace
 }  // namespace gradmill::coordinator

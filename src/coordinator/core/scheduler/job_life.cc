@@ -132,9 +132,7 @@ Actions Scheduler::submit(JobSubmission submission, TimePoint now) {
                 job.model,
                 job.place},
        actions);
-  if (newcomer_ && job.priority.level >= newcomer_->priority) {
-    newcomer_.reset();
-  }
+  newcomer_came(job);
   actions.emplace_back(job_note(job, "submitted", job.work->in_words()));
   jobs_.add(std::move(job));
   dispatch(now, actions);

@@ -45,8 +45,8 @@ std::optional<TimePoint> Scheduler::wakeup(TimePoint now) const {
     }
   };
   consider(nodes_.next_judgement());
-  if (newcomer_) {
-    consider(newcomer_->until);
+  for (const Newcomer& newcomer : newcomers_) {
+    consider(newcomer.until);
   }
   for (const auto& [number, job] : jobs_.running()) {
     if (job->round && !job->round->complete()) {

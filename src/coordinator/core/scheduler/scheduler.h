@@ -89,8 +89,8 @@ class Scheduler final : private WorkHost {
   [[nodiscard]] Actions newcomer_found_no_room(const std::vector<BlobRef>& blobs,
                                                std::int32_t priority,
                                                TimePoint now);
-  /// Some of what was expected of newcomers has come.
-  void newcomer_goes_on(TimePoint now);
+  /// A piece of the blob has come: newcomers that need it are still there.
+  void newcomer_goes_on(const BlobRef& blob, TimePoint now);
   /// Something has come for the work of the job, if that is still there.
   [[nodiscard]] Actions tell(const std::string& job, WorkNews news, TimePoint now);
   /// Forgets a job that has ended and is forgettable. That is no record: it must be durable before.
@@ -300,6 +300,8 @@ class Scheduler final : private WorkHost {
                                 const std::function<bool(const Job&)>& keeps_room) const;
   /// Whether the job may not start yet, for the sake of one that is being submitted.
   [[nodiscard]] bool is_behind_newcomer(const Job& job, TimePoint now) const;
+  /// The job has its data: it waits for no newcomer but a more urgent one.
+  void newcomer_came(const Job& job);
   /// The running job that is to have its data before `next` may start; null if there is none.
   [[nodiscard]] const Job* first_to_get_room(const Job& next) const;
   [[nodiscard]] bool has_had_turn(const Job& job, TimePoint now) const;
@@ -344,12 +346,13 @@ class Scheduler final : private WorkHost {
   [[nodiscard]] std::size_t tasks_ahead() const override { return options_.tasks_ahead; }
   [[nodiscard]] bool is_held_back(const Job& job, TimePoint now) const override;
 
-  /// An offer that is out, as its job was charged for it.
   /// Somebody who is about to submit a job of this priority, for whom others make room.
   struct Newcomer {
     std::int32_t priority = 0;
+    std::vector<BlobRef> blobs;
     TimePoint until{};  ///< Unless more is heard of it.
   };
+  /// An offer that is out, as its job was charged for it.
   struct TaskCharge {
     FairShare::Charge charge;
     TimePoint offered_at{};
@@ -364,7 +367,7 @@ class Scheduler final : private WorkHost {
   FairShare shares_;                      // between the jobs that run
   std::map<TaskId, TaskCharge> charges_;  // of all offers that are out
   double seconds_per_work_ = 0;           // moving average over all tasks; 0 while unknown
-  std::optional<Newcomer> newcomer_;      // the most urgent one
+  std::vector<Newcomer> newcomers_;
   SaveTickets tickets_;
 };
 

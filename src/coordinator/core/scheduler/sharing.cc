@@ -18,8 +18,7 @@ namespace {
 
 // What a task is thought to cost while none was ever measured.
 constexpr double kSecondsGuessed = 0.1;
-// A client that found no room asks again within a second or two; while it sends a large blob, room
-// is taken each time that twice as much has come.
+// A client that found no room asks again within a second or two, and then sends piece after piece.
 constexpr std::chrono::seconds kNewcomerSilence{20};
 
 double seconds(Duration duration) { return std::chrono::duration<double>(duration).count(); }
@@ -237,9 +236,10 @@ Actions Scheduler::newcomer_found_no_room(const std::vector<BlobRef>& blobs,
         first = job;
       }
     }
-    const bool is_first = !newcomer_ || now >= newcomer_->until;
-    newcomer_ = {is_first ? priority : std::max(priority, newcomer_->priority),
-                 now + kNewcomerSilence};
+    std::erase_if(newcomers_, [&](const Newcomer& one) {
+      return now >= one.until || (one.priority == priority && one.blobs == blobs);
+    });
+    newcomers_.push_back({priority, blobs, now + kNewcomerSilence});
     if (first != nullptr && !is_one_leaving) {
       yield(*first, now, actions);
     }
@@ -248,14 +248,23 @@ Actions Scheduler::newcomer_found_no_room(const std::vector<BlobRef>& blobs,
   return actions;
 }
 
-void Scheduler::newcomer_goes_on(TimePoint now) {
-  if (newcomer_ && now < newcomer_->until) {
-    newcomer_->until = now + kNewcomerSilence;
+void Scheduler::newcomer_goes_on(const BlobRef& blob, TimePoint now) {
+  for (Newcomer& one : newcomers_) {
+    if (now < one.until && std::find(one.blobs.begin(), one.blobs.end(), blob) != one.blobs.end()) {
+      one.until = now + kNewcomerSilence;
+    }
   }
 }
 
+void Scheduler::newcomer_came(const Job& job) {
+  std::erase_if(newcomers_,
+                [&](const Newcomer& one) { return one.priority <= job.priority.level; });
+}
+
 bool Scheduler::is_behind_newcomer(const Job& job, TimePoint now) const {
-  return newcomer_ && now < newcomer_->until && job.priority.level <= newcomer_->priority;
+  return std::any_of(newcomers_.begin(), newcomers_.end(), [&](const Newcomer& one) {
+    return now < one.until && job.priority.level <= one.priority;
+  });
 }
 
 const Job* Scheduler::first_to_get_room(const Job& next) const {
