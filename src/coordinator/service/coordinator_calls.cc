@@ -248,6 +248,13 @@ wire::ControlJobResponse Coordinator::control(const std::string& id,
                                               const std::string& call) {
   std::unique_lock lock = lock_running();
   if (command == JobCommand::kResume && job_at(id).state == JobState::kPaused) {
+    if (!recent_calls_.find(call)) {
+      const std::vector<BlobRef> blobs = job_at(id).specification->blobs();
+      const JobPriority priority = job_at(id).priority;
+      lock.unlock();
+      prepare_room(blobs, priority);
+      lock = lock_running();
+    }
     bring_back_blobs(lock, id, call);
   }
   if (const std::optional<std::int64_t> made_ms = recent_calls_.find(call)) {

@@ -486,5 +486,22 @@ TEST(SchedulerRoom, IsKeptForANewcomerByNothingThatOthersDo) {
   EXPECT_EQ(cluster.state("runs"), JobState::kRunning);
 }
 
+TEST(SchedulerRoom, IsGivenUpAtOnceByWhoIsLessUrgent) {
+  Cluster cluster("load-balancing", with_room_for_large(side_by_side(1)));
+  cluster.add_node(4);
+  cluster.submit("runs", 1, 60);
+  cluster.set_priority({.level = 1});
+  cluster.submit("ends", 1, 60);
+  cluster.submit("large", 3, 60);
+  cluster.take_data("large");
+  cluster.cancel("ends");
+  answer_cancelled(cluster);
+  cluster.find_no_room("large");
+  answer_cancelled(cluster);
+  EXPECT_EQ(cluster.state("runs"), JobState::kPending);
+  cluster.bring_data("large");
+  EXPECT_EQ(cluster.state("runs"), JobState::kRunning);
+}
+
 }  // namespace
 }  // namespace gradmill::coordinator

@@ -185,6 +185,24 @@ TEST_F(LessRoom, IsMadeForAMoreUrgentJobBeforeItIsInTheLine) {
   EXPECT_TRUE(runs()) << "its data are back";
 }
 
+TEST_F(LessRoom, IsMadeForAMoreUrgentJobThatIsResumed) {
+  start("load-balancing", {{0, Fault::kNone}});
+  other_.training().rule.epochs = ml::kEpochsMax;
+  ASSERT_TRUE(is_accepted("urgent", other_, {.level = 5}));
+  control("urgent", JobCommand::kPause);
+  submit("runs", endless_);
+  const auto end = std::chrono::steady_clock::now() + seconds(20);
+  wire::JobState::type state = wire::JobState::PAUSED;
+  while (state == wire::JobState::PAUSED && std::chrono::steady_clock::now() < end) {
+    try {
+      state = control("urgent", JobCommand::kResume).state;
+    } catch (const Error&) {
+      std::this_thread::sleep_for(std::chrono::milliseconds(20));
+    }
+  }
+  EXPECT_EQ(state, wire::JobState::RUNNING);
+}
+
 TEST_F(LessRoom, IsFilledWhileTheCoordinatorServesAlready) {
   start("load-balancing", {{0, Fault::kNone}});
   submit("runs", specification_);

@@ -188,6 +188,9 @@ void Scheduler::data_left(const std::string& id) {
 Actions Scheduler::data_came(const std::string& id, TimePoint now) {
   Actions actions;
   Job& job = *jobs_.find(id);
+  if (job.state == JobState::kPaused) {
+    newcomer_came(job);
+  }
   job.has_data = true;
   job.lacks_room = job.gets_next_room = false;
   if (jobs_.running(id) != nullptr && !job.move) {

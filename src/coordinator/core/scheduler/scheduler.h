@@ -79,13 +79,13 @@ class Scheduler final : private WorkHost {
   void data_left(const std::string& job);
   [[nodiscard]] Actions data_came(const std::string& job, TimePoint now);
   /// There is no room for the data of a job, which may run. Until there is, none of its priority or
-  /// a lower one starts, and with each such event one that has had its turn goes back in line;
-  /// unless others keep their room, and leave too little in any case.
+  /// a lower one starts, and with each such event one that is less urgent or has had its turn goes
+  /// back in line; unless others keep their room, and leave too little in any case.
   [[nodiscard]] Actions data_found_no_room(const std::string& job, TimePoint now);
-  /// There is no room for the blobs of a job that somebody is about to submit with this priority.
-  /// One that runs goes back in line for it, if it is less urgent or has had its turn, unless too
-  /// little would be left in any case. None such starts until the job is submitted, or nothing was
-  /// heard of it for long.
+  /// There is no room for the blobs of a job that somebody is about to submit or resume with this
+  /// priority. One that runs goes back in line for it, if it is less urgent or has had its turn,
+  /// unless too little would be left in any case. None such starts until the job is submitted, or
+  /// nothing was heard of it for long.
   [[nodiscard]] Actions newcomer_found_no_room(const std::vector<BlobRef>& blobs,
                                                std::int32_t priority,
                                                TimePoint now);
@@ -292,8 +292,12 @@ class Scheduler final : private WorkHost {
   /// null.
   [[nodiscard]] Job* next_to_yield(TimePoint now) const;
   void yield(Job& job, TimePoint now, Actions& actions);
+  /// Whether the job is less urgent than that, or as urgent and has had its turn.
+  [[nodiscard]] bool gives_room_to(const Job& job, std::int32_t priority, TimePoint now) const;
+  /// Sends the least urgent such job back in line, of several the one that has run for longest.
+  void make_room_for(std::int32_t priority, TimePoint now, Actions& actions);
   /// Whether the data of the job fit beside those that stay: of the running jobs of a higher
-  /// priority, and of those that started before it and have not had their turn.
+  /// priority, and of those of its own that started before it and have not had their turn.
   [[nodiscard]] bool can_get_room(const Job& job, TimePoint now) const;
   /// Whether `blobs` fit beside the data of those running jobs for which `keeps_room` is true.
   [[nodiscard]] bool fit_beside(const std::vector<BlobRef>& blobs,

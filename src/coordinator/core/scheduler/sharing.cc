@@ -172,22 +172,34 @@ bool Scheduler::has_had_turn(const Job& job, TimePoint now) const {
          job.work->has_had_turn(job.done_before, options_.turn_rounds);
 }
 
+bool Scheduler::gives_room_to(const Job& job, std::int32_t priority, TimePoint now) const {
+  return job.priority.level < priority ||
+         (job.priority.level == priority && has_had_turn(job, now));
+}
+
+void Scheduler::make_room_for(std::int32_t priority, TimePoint now, Actions& actions) {
+  const auto rank = [](const Job& job) { return std::pair(job.priority.level, job.started_at); };
+  Job* first = nullptr;
+  for (const auto& [number, job] : jobs_.running()) {
+    if (job->move) {
+      return;  // Its room may be enough.
+    }
+    if (gives_room_to(*job, priority, now) && (first == nullptr || rank(*job) < rank(*first))) {
+      first = job;
+    }
+  }
+  if (first != nullptr) {
+    yield(*first, now, actions);
+  }
+}
+
 Actions Scheduler::data_found_no_room(const std::string& id, TimePoint now) {
   Actions actions;
   if (Job* const job = jobs_.running(id); job != nullptr && !job->has_data) {
     job->lacks_room = true;
     job->gets_next_room = can_get_room(*job, now);
-    Job* longest = nullptr;
-    bool is_one_leaving = false;
-    for (const auto& [number, other] : jobs_.running()) {
-      is_one_leaving = is_one_leaving || other->move;
-      if (other->priority.level <= job->priority.level && has_had_turn(*other, now) &&
-          (longest == nullptr || other->started_at < longest->started_at)) {
-        longest = other;
-      }
-    }
-    if (job->gets_next_room && longest != nullptr && !is_one_leaving) {
-      yield(*longest, now, actions);
+    if (job->gets_next_room) {
+      make_room_for(job->priority.level, now, actions);
     }
   }
   dispatch(now, actions);
@@ -198,7 +210,7 @@ bool Scheduler::can_get_room(const Job& job, TimePoint now) const {
   return fit_beside(job.specification->blobs(), [&](const Job& other) {
     return other.priority.level > job.priority.level ||
            (other.has_data && !other.move && other.started_at <= job.started_at &&
-            !has_had_turn(other, now));
+            !gives_room_to(other, job.priority.level, now));
   });
 }
 
@@ -222,27 +234,13 @@ Actions Scheduler::newcomer_found_no_room(const std::vector<BlobRef>& blobs,
                                           std::int32_t priority,
                                           TimePoint now) {
   Actions actions;
-  const auto may_yield = [&](const Job& job) {
-    return !job.move && (job.priority.level < priority ||
-                         (job.priority.level == priority && has_had_turn(job, now)));
-  };
-  const auto rank = [](const Job& job) { return std::pair(job.priority.level, job.started_at); };
-  if (fit_beside(blobs, [&](const Job& job) { return !job.move && !may_yield(job); })) {
-    Job* first = nullptr;
-    bool is_one_leaving = false;
-    for (const auto& [number, job] : jobs_.running()) {
-      is_one_leaving = is_one_leaving || job->move;
-      if (may_yield(*job) && (first == nullptr || rank(*job) < rank(*first))) {
-        first = job;
-      }
-    }
+  if (fit_beside(blobs,
+                 [&](const Job& job) { return !job.move && !gives_room_to(job, priority, now); })) {
     std::erase_if(newcomers_, [&](const Newcomer& one) {
       return now >= one.until || (one.priority == priority && one.blobs == blobs);
     });
     newcomers_.push_back({priority, blobs, now + kNewcomerSilence});
-    if (first != nullptr && !is_one_leaving) {
-      yield(*first, now, actions);
-    }
+    make_room_for(priority, now, actions);
   }
   dispatch(now, actions);
   return actions;
