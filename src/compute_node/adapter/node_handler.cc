@@ -145,7 +145,8 @@ class NodeHandler final : public wire::NodeServiceIf {
     gate_.check();
     wire::translate([&] {
       worker_.expect_blob(wire::fence_from(request.fence),
-                          wire::digest_from(request.blob.digest, "the blob"));
+                          wire::digest_from(request.blob.digest, "the blob"),
+                          request.data.size());
     });
     receive(response, request, [&](const Blob& blob) {
       worker_.put_blob(wire::fence_from(request.fence), blob);

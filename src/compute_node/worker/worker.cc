@@ -227,10 +227,16 @@ void Worker::admit(const Fence& fence) {
   fences_.admit(fence, Clock::now());
 }
 
-void Worker::expect_blob(const Fence& fence, const Digest& blob) {
+void Worker::expect_blob(const Fence& fence, const Digest& blob, std::uint64_t piece_bytes) {
   const std::lock_guard lock(mutex_);
   fences_.admit(fence, Clock::now());
   arrivals_.note(fence.coordinator, blob, Clock::now());
+  for (const auto& [key, task] : arrivals_.tasks()) {
+    const BlobRef& model = task->request.weights;
+    if (task->request.batch && model.digest == blob && model.bytes > piece_bytes) {
+      models_.check_size(model.bytes);
+    }
+  }
 }
 
 void Worker::put_blob(const Fence& fence, const Blob& blob) {

@@ -85,8 +85,9 @@ class Worker {
   [[nodiscard]] BlobInbox& inbox() noexcept { return inbox_; }
   /// What it predicts by.
   [[nodiscard]] ModelCache& models() noexcept { return models_; }
-  /// Notes that a piece of the blob came: offers that wait for it are not forgotten.
-  void expect_blob(const Fence& fence, const Digest& blob);
+  /// Notes that a piece of the blob came: offers that wait for it are not forgotten. Throws
+  /// Error(kInvalidInput) if more is to come of a model that is too large to predict by.
+  void expect_blob(const Fence& fence, const Digest& blob, std::uint64_t piece_bytes = 0);
   /// Takes a blob for an offer that is to come.
   void put_blob(const Fence& fence, const Blob& blob);
   /// The delta of a finished task. Throws Error(kNotFound).

@@ -209,7 +209,16 @@ class ThriftNodeLink final : public NodeLink {
         request.data = std::move(piece);
         request.fence = wire::to_wire(fence_);
         wire::PutBlobResponse response;
-        call(kPieceDeadline, [&](auto& client) { send(client, response, request); });
+        try {
+          call(kPieceDeadline, [&](auto& client) { send(client, response, request); });
+        } catch (const Error& error) {
+          // Of the first of several pieces a node can judge nothing but the size of the whole.
+          if (error.code() == ErrorCode::kInvalidInput && offset == 0 &&
+              request.data.size() < blob.ref.bytes) {
+            throw BlobTooLarge(error.what());
+          }
+          throw;
+        }
         return response.received;
       });
     });

@@ -6,7 +6,7 @@
 namespace gradmill::coordinator {
 
 std::string_view name_of(LossReason reason) {
-  static constexpr std::array<std::string_view, 10> kNames = {"invalid_result",
+  static constexpr std::array<std::string_view, 11> kNames = {"invalid_result",
                                                               "node_error",
                                                               "connection_lost",
                                                               "busy",
@@ -15,7 +15,8 @@ std::string_view name_of(LossReason reason) {
                                                               "cancelled",
                                                               "out_of_memory",
                                                               "node_failed",
-                                                              "node_restarted"};
+                                                              "node_restarted",
+                                                              "too_large"};
   return kNames[static_cast<std::size_t>(reason)];
 }
 

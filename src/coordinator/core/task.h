@@ -81,6 +81,7 @@ enum class LossReason {
   kOutOfMemory,     ///< We had no memory for it.
   kNodeFailed,      ///< The node failed while it had it.
   kNodeRestarted,   ///< The node's process is another one.
+  kTooLarge,        ///< The node is too small for it, and as good as ever for others.
 };
 
 [[nodiscard]] std::string_view name_of(LossReason reason);

@@ -45,6 +45,12 @@ class NoNode final : public Error {
   explicit NoNode(const std::string& what) : Error(ErrorCode::kUnreachable, what) {}
 };
 
+/// A kInvalidInput since the node takes no blob of this size; the message names its limit.
+class BlobTooLarge final : public Error {
+ public:
+  explicit BlobTooLarge(const std::string& what) : Error(ErrorCode::kInvalidInput, what) {}
+};
+
 /// One connection to one node, made when it is needed. Every call has a deadline of seconds and
 /// throws Error: kUnreachable when the node does not answer as it should, kUnavailable after
 /// interrupt(), OutOfResources for want of ours, others as the node says. The kUnreachable is a

@@ -200,6 +200,9 @@ class Look {
   }
 
   [[nodiscard]] Finding by_refusals() const {
+    if (job_.round->too_small().contains(id_)) {
+      return Reason{"refused", "it is too small: " + job_.round->too_small().at(id_)};
+    }
     std::optional<TimePoint> retry_at;
     bool has_refused = false;
     for (const std::uint32_t pending : pending_) {

@@ -39,8 +39,13 @@ class TaskRun {
           break;
         case TaskState::kMissing:
           hooks_.taken();
-          if (!deliver(answer)) {
-            return cancel();
+          try {
+            if (!deliver(answer)) {
+              return cancel();
+            }
+          } catch (const BlobTooLarge& error) {
+            link_.cancel_task(offer_.id);  // Else the node keeps its room for what never comes.
+            return TaskFailed{LossReason::kTooLarge, error.what()};
           }
           answer = send_offer();
           break;

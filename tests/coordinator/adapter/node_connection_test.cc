@@ -13,7 +13,9 @@
 #include "compute_node/worker/worker.h"
 #include "coordinator/adapter/thrift_node_link.h"
 #include "coordinator/service/prediction/predictor.h"
+#include "coordinator/service/task_run.h"
 #include "formats/model_file.h"
+#include "formats/shard_blob.h"
 #include "ml/train_shard.h"
 #include "rpc/server.h"
 
@@ -134,6 +136,27 @@ TEST_F(NodeConnection, ItsNextOfferSaysThatTheLastResultHasArrived) {
   ASSERT_EQ(run(*one, model(1), third).state, TaskState::kDone);
   EXPECT_EQ(other->poll_task(first, milliseconds(0)).state, TaskState::kNotFound);
   EXPECT_EQ(other->poll_task(second, milliseconds(0)).state, TaskState::kDone);
+}
+
+TEST_F(NodeConnection, ATaskThatIsTooLargeForTheNodeIsKnownAsSuch) {
+  ml::Shard rows = {.rows = 1, .features = 2, .classes = 1, .values = std::vector<float>(2)};
+  rows.labels = {0};
+  const Blob shard = make_blob(formats::encode_shard(rows));
+  TaskOffer offer;
+  offer.id = {.job = "job", .round = 1, .shard = 0, .offer = 1};
+  offer.shard = shard.ref;
+  offer.weights = model(1, 1100);
+  offer.rows = RowRange{0, 1};
+  SentBlobs sent;
+  const TaskOutcome outcome =
+      run_task(*link(),
+               offer,
+               sent,
+               {.taken = [] {},
+                .accepted = [] {},
+                .wanted = [] { return true; },
+                .blob = [&](const Digest& /*digest*/) { return std::optional(shard); }});
+  EXPECT_EQ(std::get<TaskFailed>(outcome).reason, LossReason::kTooLarge);
 }
 
 }  // namespace

@@ -202,6 +202,11 @@ void Cluster::fail(const TaskId& task, const std::string& why) {
   absorb(scheduler_.task_failed(offer.node, offer.task.id, LossReason::kInvalidResult, why, now_));
 }
 
+void Cluster::find_too_large(const TaskId& task) {
+  const Offer offer = take(task);
+  absorb(scheduler_.task_failed(offer.node, task, LossReason::kTooLarge, "its limit", now_));
+}
+
 void Cluster::diverge(const TaskId& task) {
   const Offer offer = take(task);
   absorb(scheduler_.task_diverged(offer.node, offer.task.id, now_));

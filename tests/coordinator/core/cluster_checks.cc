@@ -38,7 +38,8 @@ void Cluster::expect_progress(const Job& first) const {
   EXPECT_TRUE(!offers_.empty() || scheduler_.wakeup(now_)) << "nothing will ever happen again";
   // A task that no node has turned down stays behind only where no node is idle.
   if (first.round->pending().size() > first.round->restricted().size()) {
-    const std::vector<NodeView> views = scheduler_.nodes().views({}, {}, now_);
+    std::vector<NodeView> views = scheduler_.nodes().views({}, {}, now_);
+    std::erase_if(views, [&](const NodeView& view) { return !first.round->wants(view.id); });
     EXPECT_TRUE(views.empty() ||
                 std::any_of(views.begin(),
                             views.end(),

@@ -503,5 +503,50 @@ TEST(SchedulerRoom, IsGivenUpAtOnceByWhoIsLessUrgent) {
   EXPECT_EQ(cluster.state("runs"), JobState::kRunning);
 }
 
+TEST(SmallNode, WorksForOthersWhileTheJobThatIsTooLargeFails) {
+  Cluster cluster("load-balancing", side_by_side(2));
+  cluster.add_node();
+  cluster.set_priority({.level = 1});
+  cluster.submit("large", 3);
+  cluster.set_priority({});
+  cluster.submit("small", 1);
+  cluster.find_too_large(cluster.only());
+  EXPECT_EQ(cluster.only().job, "small");
+  cluster.accept(cluster.only());
+  cluster.pass(2min);
+  EXPECT_EQ(cluster.state("large"), JobState::kFailed);
+  EXPECT_THAT(cluster.job("large").end.message, testing::EndsWith("is too small: its limit"));
+}
+
+TEST(SmallNode, IsAskedAgainAsANewProcess) {
+  Cluster cluster("load-balancing", side_by_side(2));
+  const NodeId node = cluster.add_node();
+  cluster.submit("large", 3);
+  cluster.find_too_large(cluster.only());
+  cluster.pass(10s);
+  EXPECT_THAT(cluster.wanted(), testing::IsEmpty());
+  cluster.restart(node);
+  EXPECT_EQ(cluster.only().job, "large");
+}
+
+TEST(SmallNode, LeavesItsJobToTheNodesOfOthers) {
+  for (const char* const policy : {"load-balancing", "round-robin"}) {
+    Cluster cluster(policy, side_by_side(2));
+    cluster.set_scheduling(SchedulingMode::kLocal);
+    const NodeId small = cluster.add_node();
+    cluster.submit("large", 3);
+    const TaskId first = cluster.only();
+    cluster.submit("other", 3, 1000);
+    cluster.add_node();
+    ASSERT_TRUE(cluster.scheduler().job_nodes().serves(small, cluster.job("large")));
+    cluster.find_too_large(first);
+    for (int step = 0; step < 20; ++step) {
+      work_for(cluster, 1s);
+    }
+    EXPECT_EQ(cluster.state("large"), JobState::kSucceeded) << policy;
+    EXPECT_EQ(cluster.tally("large", small).tasks, 0U) << policy;
+  }
+}
+
 }  // namespace
 }  // namespace gradmill::coordinator

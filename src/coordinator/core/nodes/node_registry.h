@@ -154,7 +154,8 @@ class NodeRegistry {
   /// Nodes that have not answered an offer of a task of `job`, for people.
   [[nodiscard]] std::string nodes_not_acked(const std::string& job) const;
   /// Each node and why it takes no tasks, for people; `tallies` are those of the job that waits.
-  [[nodiscard]] std::string in_words(const std::map<NodeId, NodeTally>& tallies) const;
+  [[nodiscard]] std::string in_words(const std::map<NodeId, NodeTally>& tallies,
+                                     const std::map<NodeId, std::string>& too_small = {}) const;
 
   /// The node answered.
   void up(NodeId id, const Heartbeat& beat, TimePoint now);

@@ -145,7 +145,8 @@ std::string NodeRegistry::nodes_not_acked(const std::string& job) const {
   return words;
 }
 
-std::string NodeRegistry::in_words(const std::map<NodeId, NodeTally>& tallies) const {
+std::string NodeRegistry::in_words(const std::map<NodeId, NodeTally>& tallies,
+                                   const std::map<NodeId, std::string>& too_small) const {
   std::string words;
   for (const auto& [address, id] : members_) {
     if (!nodes_[id].counts()) {
@@ -153,7 +154,9 @@ std::string NodeRegistry::in_words(const std::map<NodeId, NodeTally>& tallies) c
     }
     const auto tally = tallies.find(id);
     words += (words.empty() ? "" : "; ") + address.text() + " " +
-             state_in_words(nodes_[id], tally == tallies.end() ? 0 : tally->second.refused);
+             (too_small.contains(id)
+                  ? "is too small: " + too_small.at(id)
+                  : state_in_words(nodes_[id], tally == tallies.end() ? 0 : tally->second.refused));
   }
   return words.empty() ? "there are no nodes" : words;
 }

@@ -122,7 +122,9 @@ class Round {
   }
   /// The offer, if it is out.
   [[nodiscard]] const Lease* lease(std::uint32_t shard, std::uint64_t offer) const;
-  /// Nodes that shall get no offer of the shard: they refused it, or it diverged on them.
+  /// Nodes that were too small for one of its tasks, with what they said; they get none of them.
+  [[nodiscard]] const std::map<NodeId, std::string>& too_small() const { return too_small_; }
+  /// Nodes that shall get no offer of the shard: those, and who refused it or saw it diverge.
   [[nodiscard]] std::set<NodeId> closed_to(std::uint32_t shard) const;
   /// Whether the shard's loss is no longer finite: two nodes say so, or all that are alive. All
   /// have the same bits, but a broken one must not end a job alone.
@@ -168,6 +170,9 @@ class Round {
   void fail(std::uint32_t shard, std::uint64_t offer, const std::string& why, TimePoint now);
   void lose(std::uint32_t shard, std::uint64_t offer, TimePoint now);
   void give_back(std::uint32_t shard, std::uint64_t offer, TimePoint now);
+  /// Adds the node to too_small(); takes it out, and says whether it was there.
+  void close_to(NodeId node, const std::string& why) { too_small_[node] = why; }
+  bool reopen_to(NodeId node) { return too_small_.erase(node) > 0; }
   /// The node's process goes on: what was lost with it was lost on the way.
   void survived(NodeId node);
   /// That no node was at work on it until now is not for lack of capacity.
@@ -228,6 +233,7 @@ class Round {
   std::set<std::uint32_t> pending_;
   std::set<std::uint32_t> restricted_;  // of the pending ones
   std::set<std::uint32_t> out_;
+  std::map<NodeId, std::string> too_small_;
   std::map<std::pair<NodeId, std::uint32_t>, TimePoint>
       in_doubt_;  // lost with a node: when it had begun, if at all
   std::set<std::tuple<TimePoint, std::uint32_t, NodeId>> leases_;  // of all tasks, oldest first

@@ -25,6 +25,9 @@ constexpr double kCopyShare = 0.75;
 }  // namespace
 
 bool Round::wants(NodeId node) const {
+  if (too_small_.contains(node)) {
+    return false;
+  }
   return pending_.size() > restricted_.size() ||
          std::any_of(restricted_.begin(), restricted_.end(), [&](std::uint32_t shard) {
            return !task(shard).refused_by.contains(node) && !task(shard).diverged_on.contains(node);
@@ -34,6 +37,9 @@ bool Round::wants(NodeId node) const {
 std::set<NodeId> Round::closed_to(std::uint32_t shard) const {
   std::set<NodeId> nodes = task(shard).refused_by;
   nodes.insert(task(shard).diverged_on.begin(), task(shard).diverged_on.end());
+  for (const auto& [node, why] : too_small_) {
+    nodes.insert(node);
+  }
   return nodes;
 }
 
@@ -42,7 +48,8 @@ bool Round::diverged(std::uint32_t shard, const NodeRegistry& nodes) const {
   if (said.empty()) {
     return false;
   }
-  const std::set<NodeId> alive = nodes.alive();
+  std::set<NodeId> alive = nodes.alive();
+  std::erase_if(alive, [&](NodeId node) { return too_small_.contains(node); });
   const bool everywhere = std::includes(said.begin(), said.end(), alive.begin(), alive.end());
   return nodes.count_nodes(said) >= 2 || everywhere;
 }

@@ -106,7 +106,7 @@ const std::set<NodeId>* JobNodes::open_to(const Job& job, std::uint32_t shard) c
   }
   // What went wrong at all nodes of the job is tried elsewhere: it may be the nodes.
   const bool is_spoilt = std::all_of(own->second.begin(), own->second.end(), [&](NodeId node) {
-    return task.diverged_on.contains(node) ||
+    return job.round->too_small().contains(node) || task.diverged_on.contains(node) ||
            std::find(task.failed_on.begin(), task.failed_on.end(), node) != task.failed_on.end();
   });
   return is_spoilt ? nullptr : &own->second;

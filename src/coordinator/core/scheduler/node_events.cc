@@ -241,6 +241,11 @@ void Scheduler::count_deaths(NodeId node, TimePoint until, TimePoint now, Action
 
 void Scheduler::release_node(NodeId node, LossReason reason, TimePoint now, Actions& actions) {
   reclaim_queue(node);
+  for (const auto& [number, job] : jobs_.running()) {
+    if (job->round && job->round->reopen_to(node)) {  // Its next process may be larger.
+      take_back_foreign();
+    }
+  }
   const std::set<TaskId> offers = nodes_.at(node).offers;
   for (const TaskId& task : offers) {
     Job* const job = holder_of(task);

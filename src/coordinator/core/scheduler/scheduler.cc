@@ -115,8 +115,9 @@ std::string Scheduler::why_waiting(const Job& job, TimePoint now) const {
            "(--cache-bytes)";
   }
   const bool waits = job.round && !job.round->complete() && job.round->offered() == 0;
-  return waits && !is_crowded_out(job) ? "no node can take a task: " + nodes_.in_words(job.tallies)
-                                       : "";
+  return waits && !is_crowded_out(job)
+             ? "no node can take a task: " + nodes_.in_words(job.tallies, job.round->too_small())
+             : "";
 }
 
 std::map<std::string, NodeTally> Scheduler::tallies(const Job& job) const {
@@ -142,7 +143,7 @@ void Scheduler::dispatch(TimePoint now, Actions& actions) {
                  {JobState::kFailed,
                   {"no_capacity",
                    "no node accepted a task for " + seconds_in_words(options_.capacity_timeout) +
-                       ": " + nodes_.in_words(job->tallies)}},
+                       ": " + nodes_.in_words(job->tallies, job->round->too_small())}},
                  now,
                  actions);
     }

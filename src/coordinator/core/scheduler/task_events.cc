@@ -117,13 +117,21 @@ Actions Scheduler::task_done(NodeId node, const TaskId& task, TaskResult result,
 Actions Scheduler::task_failed(
     NodeId node, const TaskId& task, LossReason reason, const std::string& why, TimePoint now) {
   end_offer(node, task, SlotTime::kUsed, now);
-  nodes_.fault(node, why, now);
+  if (reason != LossReason::kTooLarge) {
+    nodes_.fault(node, why, now);
+  }
   nodes_.failed(node);
   reclaim_queue(node);
   Actions actions;
   note_loss(node, task, reason, why, actions);
   if (Job* const job = holder_of(task)) {
-    job->round->fail(task.shard, task.offer, nodes_.at(node).address.text() + ": " + why, now);
+    if (reason == LossReason::kTooLarge) {
+      job->round->give_back(task.shard, task.offer, now);
+      job->round->close_to(node, why);
+      end_if_diverged(*job, task.shard, now, actions);
+    } else {
+      job->round->fail(task.shard, task.offer, nodes_.at(node).address.text() + ": " + why, now);
+    }
     ++job->tallies[node].failed;
     ++job->version;
     end_if_hopeless(*job, task.shard, now, actions);
