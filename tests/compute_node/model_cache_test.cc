@@ -8,6 +8,7 @@
 #include <gtest/gtest.h>
 
 #include "base/error.h"
+#include "compute_node/worker/task_work.h"
 #include "formats/model_file.h"
 #include "ml/train_shard.h"
 
@@ -177,6 +178,32 @@ TEST(ModelCache, ServesManyAtATime) {
       }
     });
   }
+}
+
+TEST(LongBatch, CanBeStoppedAndHasTheBitsOfOneCall) {
+  constexpr std::uint32_t kRows = 2600;  // Two parts.
+  SampleCache samples(0);
+  BlobInbox inbox(1, 0, samples);
+  ModelCache models(1 << 30);
+  const Blob file = model_file(1, "relu", {3, 1000, 1000, 5});
+  const std::shared_ptr<LoadedModel> model = models.put(file);
+  std::string values;
+  for (std::uint32_t n = 0; n < 3 * kRows; ++n) {
+    values += static_cast<char>(n % 17);
+  }
+  TaskRequest request;
+  request.weights = file.ref;
+  request.batch.emplace().rows = {ElementType::kByte, kRows, 3, values};
+  const std::unique_ptr<TaskWork> work = work_of(request, {inbox, samples, models});
+  ASSERT_TRUE(work->gather().empty());
+  ml::Trainer trainer(1);
+  TaskAnswer answer;
+  std::stop_source stop;
+  EXPECT_EQ(work->compute(trainer, stop.get_token(), answer),
+            packed(model->predict(request.batch->rows)));
+  stop.request_stop();
+  EXPECT_FALSE(work->compute(trainer, stop.get_token(), answer));
+  EXPECT_EQ(answer.state, TaskState::kCancelled);
 }
 
 }  // namespace

@@ -59,7 +59,7 @@ Predictions LoadedModel::predict(const RawRows& rows) {
     predictor = std::make_unique<ml::Predictor>(network_);
   }
   Predictions result;
-  const PredictionLayout layout = {ml::amounts_of(network_->objective(), network_->topology())};
+  const PredictionLayout layout = this->layout();
   check_call(rows, layout);
   result.classes.resize(rows.rows * layout.class_bytes());
   result.values.resize(rows.rows * layout.value_bytes());

@@ -25,6 +25,9 @@ class LoadedModel {
 
   [[nodiscard]] const Digest& digest() const { return digest_; }
   [[nodiscard]] std::uint64_t bytes() const { return network_->bytes(); }
+  [[nodiscard]] PredictionLayout layout() const {
+    return {ml::amounts_of(network_->objective(), network_->topology())};
+  }
   /// What the model says of `rows`, which check_rows() has seen. Throws Error(kInvalidInput) if
   /// they are of another width.
   [[nodiscard]] Predictions predict(const RawRows& rows);

@@ -1,11 +1,17 @@
 #include "compute_node/worker/task_work.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "base/error.h"
 
 namespace gradmill::node {
 namespace {
+
+// A batch is predicted in parts, between which it can be stopped. Each row is multiplied with all
+// weights; so many bytes of them take about a tenth of a second.
+constexpr std::uint64_t kPartWeightBytes = 10'000'000'000;
+constexpr std::uint64_t kPartRowsMin = 256;
 
 /// A shard's part of a round.
 class Training final : public TaskWork {
@@ -93,13 +99,30 @@ class Prediction final : public TaskWork {
   }
 
   std::optional<std::string> compute(ml::Trainer& /*trainer*/,
-                                     const std::stop_token& /*stop*/,
-                                     TaskAnswer& /*answer*/) override {
+                                     const std::stop_token& stop,
+                                     TaskAnswer& answer) override {
     if (model_ == nullptr) {
       model_ = stores_.models.put(*file_);
       file_.reset();
     }
-    return packed(model_->predict(request_.batch->rows));
+    const RawRows& rows = request_.batch->rows;
+    check_call(rows, model_->layout());
+    const std::size_t row_bytes = rows.values.size() / rows.rows;
+    const std::uint64_t at_once = std::max(kPartRowsMin, kPartWeightBytes / model_->bytes());
+    Predictions all;
+    for (std::uint64_t first = 0; first < rows.rows; first += at_once) {
+      if (stop.stop_requested()) {
+        answer.state = TaskState::kCancelled;
+        return std::nullopt;
+      }
+      RawRows part = rows;
+      part.rows = static_cast<std::uint32_t>(std::min(at_once, rows.rows - first));
+      part.values = rows.values.substr(first * row_bytes, part.rows * row_bytes);
+      const Predictions more = model_->predict(part);
+      all.classes += more.classes;
+      all.values += more.values;
+    }
+    return packed(all);
   }
 
  private:
