@@ -176,7 +176,7 @@ PredictionsView unpacked(std::string_view bytes, const PredictionLayout& layout)
 
 std::uint32_t rows_at_once(const ServedModel& model) {
   // Each row is multiplied with all of the model's weights, which are most of its file.
-  constexpr std::uint64_t kWeightBytes = 40'000'000'000;
+  constexpr std::uint64_t kWeightBytes = 10'000'000'000;
   constexpr std::uint64_t kRowsMax = 65'536;
   const std::uint64_t of_answer = kCallBytesMax / model.layout.row_bytes();
   return static_cast<std::uint32_t>(

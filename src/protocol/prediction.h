@@ -130,7 +130,7 @@ void check_predictions(const PredictionsView& predictions,
                        const ServedModel& model);
 
 /// How many rows, >= 1, a node is asked about at a time: few enough that their predictions fit in a
-/// call, and that of a large model a slow node answers within a second or two.
+/// call, and that of a large model a slow node answers within some seconds.
 [[nodiscard]] std::uint32_t rows_at_once(const ServedModel& model);
 
 /// Throws Error(kInvalidInput) unless features and labels are within the caps of models.

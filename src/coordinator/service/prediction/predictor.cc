@@ -29,6 +29,15 @@ bool may_pass(const Error& error) {
   return error.code() == ErrorCode::kUnreachable || error.code() == ErrorCode::kUnavailable;
 }
 
+/// What a slow node may take to compute so many rows. To give up on one that lives would only add
+/// the same work to what it has; calls to one that has failed are interrupted.
+std::chrono::milliseconds time_for(std::uint64_t rows, const ServedModel& model) {
+  // Of weights, a row at a time: less than half of what the plainest kernel gets through.
+  constexpr std::uint64_t kBytesPerMillisecond = 500'000;
+  const std::uint64_t counted = std::min<std::uint64_t>(rows, rows_at_once(model));
+  return std::chrono::milliseconds(counted * model.file.bytes / kBytesPerMillisecond);
+}
+
 /// Throws as a call does that found nobody who makes sense.
 void check(const Predictions& predictions, std::uint64_t rows, const ServedModel& model) {
   try {
@@ -234,8 +243,8 @@ std::optional<Predictions> Predictor::ask(const Trip& trip) {
     parts.push_back(request->rows);
   }
   for (int delivery = 0;; ++delivery) {
-    std::optional<Predictions> predictions =
-        trip.link->link->predict(model.file.digest, parts, options_.call_deadline);
+    std::optional<Predictions> predictions = trip.link->link->predict(
+        model.file.digest, parts, options_.call_deadline + time_for(trip.rows, model));
     if (predictions) {
       check(*predictions, trip.rows, model);
       trip.link->model_kept = predictions->model_kept;

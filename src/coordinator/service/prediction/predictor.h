@@ -37,7 +37,7 @@ struct PredictorOptions {
   std::uint64_t queued_rows_max = 1U << 20U;
   std::uint32_t queued_requests_max = 1024;
   std::uint32_t calls_per_node = 2;                    ///< At a time; each is a connection.
-  std::chrono::milliseconds call_deadline{3000};       ///< Of one call to a node.
+  std::chrono::milliseconds call_deadline{3000};       ///< Of one call, beside its arithmetic.
   std::chrono::milliseconds request_deadline{10'000};  ///< Of all tries for one request.
 };
 

@@ -91,7 +91,7 @@ TEST_F(BatchQueueTest, ThePredictionsOfABatchFitInOneCall) {
 
 TEST_F(BatchQueueTest, ABatchOfALargeModelHasFewerRows) {
   Queue queue(100, 10'000, 4096);
-  const ServedModel large{"l", 1, {{}, 400'000'000}, 1, {"0"}};
+  const ServedModel large{"l", 1, {{}, 100'000'000}, 1, {"0"}};
   for (int n = 0; n < 3; ++n) {
     auto one = request(50);
     one->model = std::make_shared<const ServedModel>(large);

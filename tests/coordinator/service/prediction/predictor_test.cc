@@ -34,6 +34,7 @@ struct FakeNode {
   std::atomic<bool> is_small = false;      // has no room for the model "large"
   std::atomic<bool> takes_no_end = false;  // of models that it is sent
   std::atomic<bool> keeps_none = false;    // of them, after the call that one was sent for
+  milliseconds needs{0};                   // for a call
   std::atomic<int> sendings = 0;
   std::atomic<int> calls = 0;
   std::atomic<int> begun = 0;
@@ -81,7 +82,10 @@ class FakeLink final : public NodeLink {
   }
   std::optional<Predictions> predict(const Digest& model,
                                      std::span<const RawRows> parts,
-                                     milliseconds /*deadline*/) override {
+                                     milliseconds deadline) override {
+    if (deadline < node_.needs) {
+      throw Error(ErrorCode::kUnreachable, "no answer in time");
+    }
     ++node_.begun;
     node_.begun.notify_all();
     node_.held.wait(true);
@@ -138,8 +142,9 @@ class FakeModels final : public ModelSource {
 
  private:
   static std::shared_ptr<const ServedModel> model(const std::string& name) {
+    const BlobRef file = {sha256(name), name == "large" ? 100'000'000U : 1U};
     return std::make_shared<const ServedModel>(
-        ServedModel{name, 7, make_blob(name).ref, 2, std::vector<std::string>(100, "label")});
+        ServedModel{name, 7, file, 2, std::vector<std::string>(100, "label")});
   }
   const std::shared_ptr<const ServedModel> model_ = model("m");
   const std::shared_ptr<const ServedModel> large_ = model("large");
@@ -525,6 +530,14 @@ TEST_F(PredictorTest, ABatchMayWaitToFill) {
   threads.emplace_back([&] { EXPECT_EQ(ask({3}), (std::vector{3})); });
   await(nodes_[0].begun, 4);  // Its delay is over, though the first call still runs.
   nodes_[0].release();
+}
+
+TEST_F(PredictorTest, ASlowNodeHasTheTimeThatManyRowsOfALargeModelTake) {
+  nodes_[0].needs = seconds(10);
+  serve(0);
+  const std::vector<int> rows(100, 1);
+  EXPECT_EQ(ask(rows, "large"), rows);
+  EXPECT_EQ(failure({1}).first, ErrorCode::kUnavailable) << "one row of a small one has not";
 }
 
 }  // namespace
