@@ -206,7 +206,7 @@ double BatchKernel<T>::batch(const SampleRows<T>& samples,
   GRADMILL_CHECK(descent != nullptr || rows.size() <= kRowsAtOnce);
   reserve_way_back();
   double loss = 0;
-  for (std::size_t first = 0; first < rows.size(); first += kRowsAtOnce) {
+  for (std::size_t first = 0; first < rows.size() && !this->is_stopped(); first += kRowsAtOnce) {
     const std::size_t count = std::min(kRowsAtOnce, rows.size() - first);
     const bool is_last = first + count == rows.size();
     reserve(count);

@@ -45,9 +45,11 @@ TrainingResult BatchTrainer<T>::train(const TrainingRule& rule,
                                       const AfterEpoch& after_epoch) {
   const std::vector<T> start = parameters_from<T>(parameters);
   kernel_->import_parameters(start, block_.data());
+  kernel_->obey(stop);
   TrainingResult result = rule.optimizer == Optimizer::kGd
                               ? descend(rule, samples, stop)
                               : step_by_batch(rule, samples, position, stop, after_epoch);
+  result.cancelled = stop.stop_requested();  // The last step may have been cut short.
   std::vector<T> end(start.size());
   kernel_->export_parameters(block_.data(), end);
   set_delta<T>(result, start, end);
@@ -106,7 +108,7 @@ TrainingResult BatchTrainer<T>::step_by_batch(const TrainingRule& rule,
       result.diverged = true;
       return result;
     }
-    if (after_epoch && (result.steps + 1) % steps_per_epoch == 0) {
+    if (after_epoch && (result.steps + 1) % steps_per_epoch == 0 && !stop.stop_requested()) {
       kernel_->export_parameters(block_.data(), now);
       goes_on = after_epoch(static_cast<std::uint32_t>((result.steps + 1) / steps_per_epoch), now);
     }

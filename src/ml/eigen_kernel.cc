@@ -80,7 +80,8 @@ double EigenKernel<T>::sum_blocks(const RowBatch<T>& batch, const T* parameters,
   const std::size_t rows_at_once = 4 * static_cast<std::size_t>(threads_) * kEigenRows;
   double loss = 0;
   std::fill_n(descent, size_, T(0));
-  for (std::size_t next = 0; next < batch.rows.size(); next += rows_at_once) {
+  for (std::size_t next = 0; next < batch.rows.size() && !this->is_stopped();
+       next += rows_at_once) {
     const auto rows = batch.rows.subspan(next, std::min(rows_at_once, batch.rows.size() - next));
     std::vector<Part> parts(rounded_up(rows.size(), kEigenRows) / kEigenRows);
     parallel_for(parts.size(), threads_, [&](std::size_t n, int /*worker*/) {

@@ -6,6 +6,7 @@
 #include <functional>
 #include <memory>
 #include <span>
+#include <stop_token>
 
 #include "ml/dropout.h"
 #include "ml/sample_rows.h"
@@ -55,6 +56,9 @@ class GradientKernel {
                                      const Step& step,
                                      const Dropout& dropout = {}) = 0;
 
+  /// Once `stop` is requested, batch() ends after the rows in progress, and leaves nothing of use.
+  void obey(const std::stop_token& stop) { stop_ = stop; }
+
   /// Rows that go through the network at a time: activations stay within megabytes.
   static constexpr std::size_t kRowsAtOnce = 1024;
 
@@ -76,6 +80,12 @@ class GradientKernel {
   /// features are `stride` elements apart; infinite or NaN where values are too large.
   virtual void amounts(
       const T* features, std::size_t stride, std::size_t rows, const T* parameters, T* amounts) = 0;
+
+ protected:
+  [[nodiscard]] bool is_stopped() const { return stop_.stop_requested(); }
+
+ private:
+  std::stop_token stop_;
 };
 
 /// The one that this process chose, for the network of `rule`. Uses up to `threads` threads.

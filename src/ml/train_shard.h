@@ -18,7 +18,7 @@ namespace gradmill::ml {
 /// by the mean gradient of a batch; the order of rows and the schedule go on over the rounds.
 ///
 /// The bits depend on the rule, the samples, the parameters and the position alone, not on
-/// `threads`. Looks at `stop` between steps.
+/// `threads`. Looks at `stop` between steps, and within those of large networks.
 [[nodiscard]] TrainingResult train_shard(const TrainingRule& rule,
                                          const Samples& samples,
                                          std::string_view parameters,

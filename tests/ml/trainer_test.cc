@@ -7,6 +7,8 @@
 
 #include <gtest/gtest.h>
 
+#include "ml/aligned.h"
+#include "ml/gradient_kernel.h"
 #include "ml/gradients.h"
 #include "ml/train_shard.h"
 
@@ -48,6 +50,26 @@ TEST(Trainer, GivesTheSameBitsAsOneForEachTask) {
       }
     }
   }
+}
+
+TEST(LongStep, IsGivenUpOnRequest) {
+  const TrainingRule rule = different_rules().front();
+  const auto kernel = make_gradient_kernel<float>(rule, 1);
+  const SampleRows<float> samples(random_shard(10, rule.topology, 1), rule.standardization);
+  const std::vector<std::uint32_t> rows(3 * GradientKernel<float>::kRowsAtOnce, 0);
+  AlignedArray<float> block(kernel->size());
+  AlignedArray<float> descent(kernel->size());
+  kernel->import_parameters(std::vector<float>(parameter_count(rule.topology)), block.data());
+  const auto loss = [&] {
+    return kernel->batch(samples, rows, block.data(), descent.data(), [](const auto&) {});
+  };
+  std::stop_source stop;
+  kernel->obey(stop.get_token());
+  const double whole = loss();
+  stop.request_stop();
+  EXPECT_LT(loss(), whole / 2);
+  kernel->obey({});
+  EXPECT_EQ(loss(), whole) << "the next task is not touched";
 }
 
 }  // namespace
