@@ -150,7 +150,7 @@ std::string npy_header(const std::string& dtype, const std::vector<std::uint64_t
   return header + dict;
 }
 
-NpyArray parse_npy(std::string bytes, const std::string& what) {
+NpyArray parse_npy(std::string bytes, const std::string& what, NpyOrder order) {
   const std::string_view text = bytes;
   const std::size_t prefix = kMagic.size() + 2;
   if (!text.starts_with(kMagic) || text.size() < prefix) {
@@ -172,13 +172,14 @@ NpyArray parse_npy(std::string bytes, const std::string& what) {
   if (!dict) {
     throw invalid_input(what + " has a header that is not of a plain NumPy array");
   }
-  if (*dict->fortran_order) {
+  if (*dict->fortran_order && order == NpyOrder::kC) {
     throw invalid_input(what + " is in Fortran order; numpy.ascontiguousarray makes it fit");
   }
   return {.bytes = std::move(bytes),
           .header_bytes = header_bytes,
           .dtype = std::move(*dict->descr),
-          .shape = std::move(*dict->shape)};
+          .shape = std::move(*dict->shape),
+          .is_fortran_order = *dict->fortran_order};
 }
 
 void check_elements(const NpyArray& array, std::uint64_t element_bytes, const std::string& what) {

@@ -15,6 +15,7 @@ struct NpyArray {
   std::size_t header_bytes = 0;      ///< Where the elements begin.
   std::string dtype;                 ///< As NumPy names it: "<f4".
   std::vector<std::uint64_t> shape;  ///< Empty for a scalar.
+  bool is_fortran_order = false;     ///< The first axis runs fastest.
 
   [[nodiscard]] std::string_view data() const {
     return std::string_view(bytes).substr(header_bytes);
@@ -25,10 +26,15 @@ struct NpyArray {
 [[nodiscard]] std::string npy_header(const std::string& dtype,
                                      const std::vector<std::uint64_t>& shape);
 
+/// The orders of elements that a caller can deal with.
+enum class NpyOrder { kC, kAny };
+
 /// Reads versions 1.0 to 3.0. Throws Error(kInvalidInput) starting with `what` ("m.npz: is not a
 /// model: mean") for anything that NumPy would not write, a header of more than 10,000 bytes,
-/// dtypes with fields, and Fortran order.
-[[nodiscard]] NpyArray parse_npy(std::string bytes, const std::string& what);
+/// dtypes with fields, and an order that is not asked for.
+[[nodiscard]] NpyArray parse_npy(std::string bytes,
+                                 const std::string& what,
+                                 NpyOrder order = NpyOrder::kC);
 
 /// Throws as parse_npy() unless the elements, of `element_bytes` each, fill the file exactly.
 void check_elements(const NpyArray& array, std::uint64_t element_bytes, const std::string& what);

@@ -17,6 +17,8 @@ namespace {
 constexpr std::uint16_t kDosTime = 0;
 constexpr std::uint16_t kDosDate = 33;
 
+constexpr std::uint64_t kDeflateRatioMax = 1032;  // Two bits stand for 258 bytes at most.
+
 /// Writing to memory fails only for want of it.
 void require(bool done) {
   if (!done) {
@@ -105,7 +107,10 @@ std::string write_zip(const std::vector<ZipContent>& contents) {
 
 void ZipReader::Discard::operator()(struct zip* archive) const noexcept { zip_discard(archive); }
 
-ZipReader::ZipReader(std::string_view archive, std::size_t entries_max, std::string what)
+ZipReader::ZipReader(std::string_view archive,
+                     std::size_t entries_max,
+                     std::string what,
+                     Methods methods)
     : what_(std::move(what)) {
   int code = ZIP_ER_OK;
   if (!archive.empty()) {  // Which libzip takes for an archive without entries.
@@ -138,7 +143,9 @@ ZipReader::ZipReader(std::string_view archive, std::size_t entries_max, std::str
     if (!names.insert(name).second) {
       throw invalid_input(what_ + " it has " + quoted + " twice");
     }
-    if (stat.comp_method != ZIP_CM_STORE) {
+    const bool is_deflated =
+        methods == Methods::kAlsoDeflated && stat.comp_method == ZIP_CM_DEFLATE;
+    if (stat.comp_method != ZIP_CM_STORE && !is_deflated) {
       throw invalid_input(what_ + ' ' + quoted +
                           " is compressed; numpy.savez writes what can be read");
     }
@@ -146,11 +153,12 @@ ZipReader::ZipReader(std::string_view archive, std::size_t entries_max, std::str
       throw invalid_input(what_ + ' ' + quoted + " is encrypted");
     }
     // Entries that share bytes of the archive would make more of it than it is.
-    if (stat.size != stat.comp_size || stat.size > left) {
+    if (stat.comp_size > left || (is_deflated ? stat.size > stat.comp_size * kDeflateRatioMax
+                                              : stat.size != stat.comp_size)) {
       throw invalid_input(what_ + ' ' + quoted + " would have " + std::to_string(stat.size) +
                           " bytes, more than the file");
     }
-    left -= stat.size;
+    left -= stat.comp_size;
     entries_.push_back({name, stat.size});
   }
 }

@@ -23,9 +23,12 @@ struct ZipContent {
 /// same bytes for the same contents.
 [[nodiscard]] std::string write_zip(const std::vector<ZipContent>& contents);
 
-/// Reads an archive of stored entries, so that none is larger than the archive. Not thread-safe.
+/// Reads an archive whose entries claim no more bytes than it can hold. Not thread-safe.
 class ZipReader {
  public:
+  /// Deflated entries may be a thousand times as large as the archive.
+  enum class Methods { kStored, kAlsoDeflated };
+
   struct Entry {
     std::string name;
     std::uint64_t bytes = 0;
@@ -33,9 +36,12 @@ class ZipReader {
 
   /// Reads the directory of `archive`, which must outlive this. Throws Error(kInvalidInput)
   /// starting with `what` ("m.npz: is not a model:") unless it is a whole archive of at most
-  /// `entries_max` entries, all stored, none encrypted, each of another name, and together no
-  /// larger than the archive.
-  ZipReader(std::string_view archive, std::size_t entries_max, std::string what);
+  /// `entries_max` entries, all of these `methods`, none encrypted, each of another name, and
+  /// together no larger than the archive.
+  ZipReader(std::string_view archive,
+            std::size_t entries_max,
+            std::string what,
+            Methods methods = Methods::kStored);
 
   [[nodiscard]] const std::vector<Entry>& entries() const { return entries_; }
 
