@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <cmath>
 #include <cstddef>
 #include <cstdint>
 #include <optional>
@@ -9,31 +10,23 @@
 
 #include "base/number.h"
 #include "formats/number_field.h"
+#include "formats/text.h"
 #include "table/text_input.h"
 
 namespace gradmill::table {
 namespace {
 
-// As pandas, R, databases and the UCI repository have them.
-constexpr auto kGaps = std::to_array<std::string_view>({"?",
-                                                        "NA",
-                                                        "N/A",
-                                                        "n/a",
-                                                        "#N/A",
-                                                        "#NA",
-                                                        "<NA>",
-                                                        "NaN",
-                                                        "nan",
-                                                        "-NaN",
-                                                        "-nan",
-                                                        "NULL",
-                                                        "null",
-                                                        "None",
-                                                        "NaT",
-                                                        "\\N",
-                                                        "#DIV/0!",
-                                                        "#VALUE!",
-                                                        "#REF!"});
+// As pandas, R, databases, spreadsheets and the UCI repository have them. "None" is not among them,
+// since it is a category as often.
+constexpr std::array<std::string_view, 29> kGaps = {
+    "?",      "NA",   "N/A",  "n/a",  "#N/A", "#NA",  "<NA>",    "NaN",      "nan",       "NAN",
+    "-NaN",   "-nan", "NULL", "null", "NaT",  "\\N",  "#DIV/0!", "#VALUE!",  "#REF!",     "#NUM!",
+    "#NAME?", "inf",  "-inf", "+inf", "Inf",  "-Inf", "+Inf",    "Infinity", "-Infinity",
+};
+
+// Per cent, dollar, euro, pound, yen and rupee.
+constexpr auto kUnits =
+    std::to_array<std::string_view>({"%", "$", "\u20AC", "\u00A3", "\u00A5", "\u20B9"});
 
 /// What may stand between groups of digits, besides the comma or point that is no decimal sign.
 constexpr auto kSeparators = std::to_array<std::string_view>({" ", "'", "\u00A0", "\u202F"});
@@ -71,6 +64,9 @@ std::optional<std::string> without_groups(std::string_view field, char decimal) 
     if (digits == 0 || digits > kGroup || (!is_first && (digits != kGroup || found != separator))) {
       return std::nullopt;
     }
+    if (is_first && plain[plain.size() - digits] == '0') {
+      return std::nullopt;
+    }
     separator = found;
     digits = 0;
     field.remove_prefix(found.size());
@@ -85,62 +81,125 @@ std::optional<std::string> without_groups(std::string_view field, char decimal) 
   return plain.append(field);
 }
 
-}  // namespace
-
-Cell cell_of(std::string_view field, const Dialect& dialect, TextPool& texts) {
-  if (field.empty() || std::find(kGaps.begin(), kGaps.end(), field) != kGaps.end()) {
-    return {};
-  }
-  const char first = field.front();
-  if (is_digit(first) || first == '-' || first == '+' || first == '.' || first == ',' ||
-      first == 'i' || first == 'I') {
-    const std::optional<std::string> plain = without_groups(field, dialect.decimal);
-    double value = 0;
-    using formats::NumberFault;
-    const NumberFault fault =
-        plain ? formats::parse_number(*plain, value) : NumberFault::kNotANumber;
-    if (fault == NumberFault::kNone) {
-      return Cell::of_number(value + 0.0);  // Of -0 and 0 there is one.
-    }
-    if (fault == NumberFault::kOutOfRange ||
-        (fault == NumberFault::kNotFinite &&
-         field.size() <= std::string_view("-Infinity").size())) {
-      return {};
-    }
-  }
-  return Cell::of_text(texts.place_of(in_utf8(std::string(field))));
+bool take_prefix(std::string_view& text, std::string_view prefix) {
+  const bool is_there = text.starts_with(prefix);
+  text.remove_prefix(is_there ? prefix.size() : 0);
+  return is_there;
 }
 
-bool read_short_number(const char*& at, char decimal, double& value) {
-  // Both parts of the quotient are exact, so that it is the nearest double: Clinger, How to Read
-  // Floating Point Numbers Accurately, 1990.
-  static constexpr auto kPowers = std::to_array<double>(
-      {1, 1e1, 1e2, 1e3, 1e4, 1e5, 1e6, 1e7, 1e8, 1e9, 1e10, 1e11, 1e12, 1e13, 1e14, 1e15});
-  const char* scan = at;
-  const bool is_negative = *scan == '-';
-  scan += is_negative ? 1 : 0;
-  const char* const first = scan;
-  std::uint64_t digits = 0;
-  while (is_digit(*scan)) {
-    digits = digits * 10 + static_cast<std::uint64_t>(*scan++ - '0');
-  }
-  std::ptrdiff_t count = scan - first;
-  std::ptrdiff_t places = 0;
-  if (*scan == decimal) {
-    const char* const fraction = ++scan;
-    while (is_digit(*scan)) {
-      digits = digits * 10 + static_cast<std::uint64_t>(*scan++ - '0');
+bool take_suffix(std::string_view& text, std::string_view suffix) {
+  const bool is_there = text.ends_with(suffix);
+  text.remove_suffix(is_there ? suffix.size() : 0);
+  return is_there;
+}
+
+bool take_minus(std::string_view& text) {
+  return take_prefix(text, "-") || take_prefix(text, "\u2212");
+}
+
+/// Takes a unit off either end, with the blank beside it.
+bool take_unit(std::string_view& text) {
+  for (const std::string_view unit : kUnits) {
+    if (take_prefix(text, unit) || take_suffix(text, unit)) {
+      take_prefix(text, "\u00A0");
+      take_suffix(text, "\u00A0");
+      take_suffix(text, "\u202F");
+      text = formats::trimmed(text);
+      return true;
     }
-    places = scan - fraction;
-    count += places;
   }
-  if (count == 0 || count >= static_cast<std::ptrdiff_t>(kPowers.size())) {
-    return false;
+  return false;
+}
+
+/// Accountants write a debt in parentheses.
+bool take_parentheses(std::string_view& text) {
+  return text.ends_with(')') && take_prefix(text, "(") && take_suffix(text, ")");
+}
+
+/// Spares words, dates and times the closer look.
+bool may_be_number(std::string_view field) {
+  bool has_digit = false;
+  char last = 0;
+  for (const char byte : field) {
+    if ((byte > '9' && byte <= 'z' && byte != 'e' && byte != 'E') ||
+        (byte == '-' && is_digit(last))) {
+      return false;
+    }
+    has_digit = has_digit || is_digit(byte);
+    last = byte;
   }
-  const double size = static_cast<double>(digits) / kPowers[static_cast<std::size_t>(places)];
-  value = is_negative ? 0 - size : size;
-  at = scan;
-  return true;
+  return has_digit;
+}
+
+}  // namespace
+
+std::optional<double> number_in(std::string_view field, char decimal) {
+  if (!may_be_number(field)) {
+    return std::nullopt;
+  }
+  field = formats::trimmed(field);
+  const bool is_debt = take_parentheses(field);
+  bool is_negative = is_debt || take_minus(field);
+  if (take_unit(field)) {
+    is_negative = is_negative || take_minus(field) || take_parentheses(field);
+  } else if (is_debt && field.find('.') == std::string_view::npos) {
+    return std::nullopt;  // (1) is rather a footnote, and (1,5) an interval.
+  }
+  const std::optional<std::string> plain = without_groups(field, decimal);
+  if (!plain || (is_negative && (field.starts_with('-') || field.starts_with('+')))) {
+    return std::nullopt;
+  }
+  double value = 0;
+  switch (formats::parse_number(*plain, value)) {
+    case formats::NumberFault::kNone:
+      return is_negative ? 0 - value : value;  // Of -0 and 0 there is one.
+    case formats::NumberFault::kOutOfRange:
+      return HUGE_VAL;
+    default:
+      return std::nullopt;
+  }
+}
+
+bool spells_number(std::string_view field) {
+  return number_in(field, '.') || number_in(field, ',');
+}
+
+std::optional<char> decimal_in(std::string_view field) {
+  if (field.find('.') == std::string_view::npos && field.find(',') == std::string_view::npos) {
+    return std::nullopt;
+  }
+  const bool by_point = number_in(field, '.').has_value();
+  // Three points are rather those of an IP address than of a thousand millions.
+  const bool by_comma = number_in(field, ',') && std::count(field.begin(), field.end(), '.') < 3;
+  return by_point == by_comma ? std::nullopt : std::optional(by_point ? '.' : ',');
+}
+
+bool is_ambiguous_number(std::string_view field) {
+  const std::optional<double> by_point = number_in(field, '.');
+  return by_point && number_in(field, ',').value_or(*by_point) != *by_point;
+}
+
+Cell cell_of(std::string_view field, char decimal, TextPool& texts) {
+  // Blanks around a field do not count, so that it is the same with quotes and without.
+  field = formats::trimmed(field);
+  std::string converted;
+  if (std::any_of(field.begin(), field.end(), [](unsigned char byte) { return byte >= 0x80; })) {
+    field = converted = in_utf8(std::string(field));
+  }
+  std::optional<double> number = number_in(field, decimal);
+  if (!number && decimal != '.') {
+    number = number_in(field, '.');  // 2.5 means nothing else among decimal commas, either.
+  }
+  if (number) {
+    return std::isfinite(*number) ? Cell::of_number(*number) : Cell();
+  }
+  const auto is_field = [field](std::string_view gap) {
+    return gap[0] == field[0] && gap == field;
+  };
+  if (field.empty() || std::any_of(kGaps.begin(), kGaps.end(), is_field)) {
+    return {};
+  }
+  return Cell::of_text(texts.place_of(field));
 }
 
 }  // namespace gradmill::table

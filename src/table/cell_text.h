@@ -1,20 +1,29 @@
 // What a field of a text stands for.
 #pragma once
 
+#include <optional>
 #include <string_view>
 
-#include "table/dialect.h"
 #include "table/table.h"
 
 namespace gradmill::table {
 
-/// A gap for an empty field, for what programs write in its place (NA, NaN, ?, NULL and the like),
-/// and for what no double holds, such as inf; a number, also with its digits in groups, as 1,234.5;
-/// or else a text, which `texts` then has.
-[[nodiscard]] Cell cell_of(std::string_view field, const Dialect& dialect, TextPool& texts);
+/// The number that a field spells with this decimal sign, also as spreadsheets show one: with its
+/// digits in groups (1,234.5), or with a unit that does not count ($5, 12%). Infinite if no double
+/// holds it.
+[[nodiscard]] std::optional<double> number_in(std::string_view field, char decimal);
 
-/// Reads a number of few digits, as most are, and leaves `at` behind it; false, with `at` as it
-/// was, for all else. The text must end with a zero byte.
-[[nodiscard]] bool read_short_number(const char*& at, char decimal, double& value);
+/// Whether a field spells a number with either decimal sign.
+[[nodiscard]] bool spells_number(std::string_view field);
+
+/// The decimal sign of a field that is a number with one of them alone, as 1,5 and 0.125 are.
+[[nodiscard]] std::optional<char> decimal_in(std::string_view field);
+
+/// Whether a field is another number with each decimal sign, as 1,234 is.
+[[nodiscard]] bool is_ambiguous_number(std::string_view field);
+
+/// A gap for an empty field, for what programs write in its place (NA, NaN, ?, NULL and the like),
+/// and for what no double holds, such as inf; a number; or else a text, which `texts` then has.
+[[nodiscard]] Cell cell_of(std::string_view field, char decimal, TextPool& texts);
 
 }  // namespace gradmill::table

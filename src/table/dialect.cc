@@ -5,7 +5,7 @@
 #include <map>
 #include <optional>
 
-#include "base/number.h"
+#include "table/cell_text.h"
 
 namespace gradmill::table {
 namespace {
@@ -59,6 +59,7 @@ const char* end_of_plain(const char* at, const char* end, const Dialect& dialect
 /// Reads what is in quotes, of which the first is behind `at`. Nothing if no quote ends it.
 std::optional<std::string_view> read_quoted(const char*& at,
                                             const char* end,
+                                            const Dialect& dialect,
                                             std::string& unquoted) {
   const char* const begin = at;
   unquoted.clear();
@@ -67,6 +68,12 @@ std::optional<std::string_view> read_quoted(const char*& at,
     const char* const quote = std::find(at, end, '"');
     if (quote == end) {
       return std::nullopt;
+    }
+    // Between blanks a backslash escapes a quote, as R's write.table has it.
+    if (dialect.delimiter == ' ' && quote[-1] == '\\') {
+      unquoted.append(copied, quote - 1) += '"';
+      at = copied = quote + 1;
+      continue;
     }
     if (quote + 1 == end || quote[1] != '"') {
       at = quote + 1;
@@ -80,93 +87,72 @@ std::optional<std::string_view> read_quoted(const char*& at,
   }
 }
 
-/// How evenly a delimiter cuts the rows of a text.
-struct Cut {
-  std::size_t columns = 0;  ///< Of most rows.
-  std::size_t even = 0;     ///< Rows that have so many.
-  std::size_t rows = 0;
+/// The first rows without the comments among them.
+std::vector<Fields> sample_rows(std::string_view sample, const Dialect& dialect) {
+  std::vector<Fields> rows = first_rows(sample, dialect, kRowsLookedAt);
+  const auto is_comment = [](const Fields& row) {
+    return row[0] == "#" || row[0].starts_with("# ");
+  };
+  std::erase_if(rows, is_comment);
+  return rows;
+}
 
-  [[nodiscard]] bool is_even() const { return columns > 1 && even == rows; }
-  /// Worth more if more rows agree, and of equals if there are more columns.
+std::size_t commonest_width(const std::vector<Fields>& rows) {
+  std::map<std::size_t, std::size_t> counts;
+  std::size_t width = 1;
+  for (const Fields& row : rows) {
+    const std::size_t count = ++counts[row.size()];
+    width = std::pair(count, row.size()) > std::pair(counts[width], width) ? row.size() : width;
+  }
+  return width;
+}
+
+/// How much a field looks like a value, from 0 to 1. A wrong delimiter leaves the right one in the
+/// fields, and quotes: of 3,5;2,1 commas make as even rows as semicolons do.
+double plausibility_of(const std::string& field) {
+  if (spells_number(field) && field.back() != ',' && field.front() != ',') {
+    return 1;
+  }
+  if (field.find('"') != std::string::npos) {
+    return 0;
+  }
+  return field.find_first_of(",;\t|") == std::string::npos ? 0.75 : 0.25;
+}
+
+/// How well a delimiter cuts the rows of a text.
+struct Cut {
+  double evenness = 0;      ///< The share of rows of the usual width; 0 if that is one field.
+  double plausibility = 0;  ///< The mean of the fields.
+
+  /// A single row that differs may be the header, which says more than others.
   [[nodiscard]] double worth() const {
-    return columns <= 1 ? 0
-                        : static_cast<double>(even) / static_cast<double>(rows) +
-                              1e-6 * static_cast<double>(columns);
+    return evenness + plausibility + (evenness == 1 ? 0.25 : 0);
   }
 };
 
-Cut cut_of(const std::vector<std::vector<std::string>>& rows) {
-  std::map<std::size_t, std::size_t> counts;
-  for (const auto& row : rows) {
-    ++counts[row.size()];
-  }
-  Cut cut;
-  cut.rows = rows.size();
-  for (const auto& [columns, count] : counts) {
-    if (count >= cut.even) {
-      cut.columns = columns;
-      cut.even = count;
-    }
+Cut cut_of(std::string_view sample, char delimiter) {
+  const std::vector<Fields> rows = sample_rows(sample, {delimiter});
+  const std::size_t width = commonest_width(rows);
+  if (width == 1) {
+    return {};
   }
   // R names all columns but that of the names of rows.
-  if (cut.rows > 1 && rows.front().size() + 1 == cut.columns) {
-    ++cut.even;
-  }
-  return cut;
-}
-
-/// What a field says of the decimal sign: of 1.234 either may be one, of 1.5 and 0.125 the point.
-/// Nothing of what is no number or has none of the two.
-std::optional<char> decimal_in(std::string_view field) {
-  const std::size_t last = field.find_last_of(".,");
-  const bool is_number = field.find_first_not_of("0123456789.,+-") == std::string_view::npos;
-  if (last == std::string_view::npos || !is_number) {
-    return std::nullopt;
-  }
-  const char sign = field[last];
-  const char other = sign == '.' ? ',' : '.';
-  constexpr std::size_t kGroup = 3;
-  const std::size_t first_digit = std::min(field.find_first_not_of("+-"), last);
-  if (field.find(sign) != last) {
-    return other;  // What is there twice groups digits.
-  }
-  const std::size_t before = last - first_digit;
-  const bool may_group = field.size() - last - 1 == kGroup && before > 0 && before <= kGroup &&
-                         field[first_digit] != '0' && field.find(other) == std::string_view::npos;
-  return may_group ? std::nullopt : std::optional(sign);
-}
-
-/// Whether a comma is the decimal sign in most fields that tell. Where none does, 1,234 has three
-/// decimals if no comma ends a field.
-char decimal_of(const std::vector<std::vector<std::string>>& rows, char delimiter) {
-  std::size_t commas = 0;
-  std::size_t points = 0;
-  bool has_comma = false;
-  bool has_point = false;
-  for (const auto& row : rows) {
+  const bool has_row_names = rows[0].size() + 1 == width &&
+                             (width > 2 || sample.starts_with('"')) &&
+                             plausibility_of(rows[0][0]) > 0.5;
+  double even = has_row_names ? 1 : 0;
+  double plausible = 0;
+  double fields = 0;
+  for (const Fields& row : rows) {
+    even += row.size() == width ? 1 : 0;
     for (const std::string& field : row) {
-      const std::optional<char> sign = decimal_in(field);
-      commas += sign == ',' ? 1 : 0;
-      points += sign == '.' ? 1 : 0;
-      const bool is_number = field.find_first_not_of("0123456789.,+-") == std::string::npos;
-      has_comma = has_comma || (is_number && field.find(',') != std::string::npos);
-      has_point = has_point || (is_number && field.find('.') != std::string::npos);
+      plausible += plausibility_of(field);
+      ++fields;
     }
   }
-  if (commas != points) {
-    return commas > points ? ',' : '.';
-  }
-  return delimiter != ',' && has_comma && !has_point ? ',' : '.';
-}
-
-/// Whether each comma that is left in fields belongs to a number.
-bool has_commas_in_numbers_alone(const std::vector<std::vector<std::string>>& rows) {
-  return std::all_of(rows.begin(), rows.end(), [](const auto& row) {
-    return std::all_of(row.begin(), row.end(), [](const std::string& field) {
-      return field.find(',') == std::string::npos ||
-             field.find_first_not_of("0123456789.,+-eE") == std::string::npos;
-    });
-  });
+  // What a header of one field lacks stands within the values.
+  const bool is_in_values = rows[0].size() == 1 && !has_row_names;
+  return {even / static_cast<double>(rows.size()), plausible / fields / (is_in_values ? 2 : 1)};
 }
 
 }  // namespace
@@ -188,7 +174,7 @@ FieldEnd read_field(const char*& at,
     return skip_end(at, end, dialect);
   }
   ++at;
-  const std::optional<std::string_view> quoted = read_quoted(at, end, unquoted);
+  const std::optional<std::string_view> quoted = read_quoted(at, end, dialect, unquoted);
   if (!quoted) {
     return FieldEnd::kText;
   }
@@ -205,49 +191,81 @@ FieldEnd read_field(const char*& at,
   return skip_end(at, end, dialect);
 }
 
-std::vector<std::vector<std::string>> first_rows(std::string_view text,
-                                                 const Dialect& dialect,
-                                                 std::size_t rows) {
-  std::vector<std::vector<std::string>> all;
+Fields take_row(std::string_view& text, const Dialect& dialect) {
   const char* at = text.data();
   const char* const end = at + text.size();
-  std::vector<std::string> row;
+  Fields row;
   std::string unquoted;
   std::string_view field;
-  while (all.size() < rows) {
+  for (;;) {
     const FieldEnd how = read_field(at, end, dialect, unquoted, field);
     if (how == FieldEnd::kText) {
-      return all;
+      return {};
     }
-    row.emplace_back(field);
-    if (how == FieldEnd::kRow) {
-      if (row.size() > 1 || !row.front().empty()) {
-        all.push_back(std::move(row));
-      }
-      row = {};
+    const bool is_blank_line = how == FieldEnd::kRow && row.empty() && field.empty();
+    if (!is_blank_line && row.size() <= kColumnsMax) {
+      row.emplace_back(field);
     }
+    if (how == FieldEnd::kRow && !is_blank_line) {
+      text = {at, static_cast<std::size_t>(end - at)};
+      return row;
+    }
+  }
+}
+
+std::vector<Fields> first_rows(std::string_view text, const Dialect& dialect, std::size_t rows) {
+  std::vector<Fields> all;
+  while (all.size() < rows) {
+    Fields row = take_row(text, dialect);
+    if (row.empty()) {
+      break;
+    }
+    all.push_back(std::move(row));
   }
   return all;
 }
 
-Dialect dialect_of(std::string_view sample) {
-  Dialect best;
-  double most = 0;
-  // Blanks are tried last, since they stand within texts, too.
-  for (const char delimiter : {',', ';', '\t', '|', ' '}) {
-    const Dialect dialect = {.delimiter = delimiter};
-    const auto rows = first_rows(sample, dialect, kRowsLookedAt);
-    const Cut cut = cut_of(rows);
-    // 3,5;2,1 has as many commas in each row as semicolons, or more.
-    const bool has_decimals = delimiter != ',' && cut.is_even() && best.delimiter == ',' &&
-                              has_commas_in_numbers_alone(rows);
-    if (delimiter == ' ' ? most < 1 && cut.is_even() : cut.worth() > most || has_decimals) {
-      best = dialect;
-      most = cut.worth();
+Dialect dialect_of(std::string_view sample, std::optional<char> delimiter) {
+  if (delimiter) {
+    return {*delimiter};
+  }
+  Dialect dialect;
+  Cut best;
+  for (const char candidate : {',', ';', '\t', '|', ' '}) {
+    // Blanks stand within texts and dates, too, so that they count only where nothing else fits.
+    const bool is_last_resort = candidate == ' ';
+    if (sample.find(candidate) == std::string_view::npos ||
+        (is_last_resort && best.evenness == 1 && best.plausibility > 0.5)) {
+      continue;
+    }
+    const Cut cut = cut_of(sample, candidate);
+    const bool is_clear =
+        cut.plausibility > best.plausibility || cut.evenness > best.evenness + 0.4;
+    if (cut.worth() > best.worth() && (!is_last_resort || is_clear)) {
+      dialect.delimiter = candidate;
+      best = cut;
     }
   }
-  best.decimal = decimal_of(first_rows(sample, best, kRowsLookedAt), best.delimiter);
-  return best;
+  return dialect;
+}
+
+std::optional<char> decimal_of(std::string_view sample, char delimiter) {
+  std::size_t commas = 0;
+  std::size_t points = 0;
+  for (const Fields& row : sample_rows(sample, {delimiter})) {
+    for (const std::string& field : row) {
+      const std::optional<char> sign = decimal_in(field);
+      commas += sign == ',' ? 1 : 0;
+      points += sign == '.' ? 1 : 0;
+    }
+  }
+  // Between commas "1,2" may be a list, so that a single point outweighs it.
+  const bool has_commas = delimiter == ',' ? points == 0 : commas > points;
+  return commas + points == 0 ? std::nullopt : std::optional(has_commas ? ',' : '.');
+}
+
+std::size_t usual_width(std::string_view sample, const Dialect& dialect) {
+  return commonest_width(sample_rows(sample, dialect));
 }
 
 }  // namespace gradmill::table

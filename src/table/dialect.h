@@ -1,23 +1,34 @@
 // How a text spells a table: CSV and its kin.
 #pragma once
 
-#include <cstdint>
+#include <cstddef>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
 namespace gradmill::table {
 
+inline constexpr std::size_t kColumnsMax = 100'000;
+
+/// A row as it is written, without its quotes.
+using Fields = std::vector<std::string>;
+
 struct Dialect {
   char delimiter = ',';  ///< A blank stands for any number of blanks and tabs.
-  char decimal = '.';    ///< Of numbers: a point, or a comma. The other one groups digits.
 
   friend bool operator==(const Dialect&, const Dialect&) = default;
 };
 
 /// The dialect of a text, by its first rows, of which the last may be cut off. The delimiter is
-/// what cuts all rows into equally many fields; a text of one column may have any.
-[[nodiscard]] Dialect dialect_of(std::string_view sample);
+/// what cuts rows into equally many fields that look like values, unless it is given.
+[[nodiscard]] Dialect dialect_of(std::string_view sample, std::optional<char> delimiter = {});
+
+/// The decimal sign of most numbers in the first rows that show one: a point, or a comma.
+[[nodiscard]] std::optional<char> decimal_of(std::string_view sample, char delimiter);
+
+/// The number of fields that most of the first rows have, 1 at least.
+[[nodiscard]] std::size_t usual_width(std::string_view sample, const Dialect& dialect);
 
 /// What ended a field.
 enum class FieldEnd {
@@ -35,10 +46,14 @@ FieldEnd read_field(const char*& at,
                     std::string& unquoted,
                     std::string_view& field);
 
+/// Takes the first row that is not blank off the text; empty if there is no whole one. It has at
+/// most one field more than kColumnsMax.
+[[nodiscard]] Fields take_row(std::string_view& text, const Dialect& dialect);
+
 /// The fields of the first rows of the text, `rows` at most; what is cut off at its end is left
 /// out, and so are blank lines.
-[[nodiscard]] std::vector<std::vector<std::string>> first_rows(std::string_view text,
-                                                               const Dialect& dialect,
-                                                               std::size_t rows);
+[[nodiscard]] std::vector<Fields> first_rows(std::string_view text,
+                                             const Dialect& dialect,
+                                             std::size_t rows);
 
 }  // namespace gradmill::table

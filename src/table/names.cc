@@ -1,75 +1,230 @@
 #include "table/names.h"
 
 #include <algorithm>
-#include <cstddef>
-#include <optional>
+#include <cmath>
+#include <functional>
+#include <set>
+
+#include "base/error.h"
+#include "formats/text.h"
+#include "table/cell_text.h"
+#include "table/text_input.h"
 
 namespace gradmill::table {
 namespace {
 
-/// How the first cell of a column stands to those below it.
-struct First {
-  bool is_number = false;
-  bool is_text = false;
-  bool above_numbers = false;  ///< Below are numbers and gaps alone.
-  bool is_below = false;       ///< Some other row has the same.
-};
+constexpr std::size_t kLongSeries = 6;  // So many numbers do not count up by chance.
 
-First look_at(const Column& column) {
-  const Cell first = column.cells.front();
-  First look = {.is_number = first.is_number(), .is_text = first.is_text()};
-  bool has_numbers = false;
-  bool has_texts = false;
-  for (std::size_t row = 1; row < column.cells.size(); ++row) {
-    const Cell cell = column.cells[row];
-    has_numbers = has_numbers || cell.is_number();
-    has_texts = has_texts || cell.is_text();
-    look.is_below = look.is_below || (cell == first && !cell.is_gap());
+/// The first row and those that equal it, in ascending order.
+std::vector<std::size_t> copies_of_first_row(const Table& table) {
+  std::vector<std::size_t> copies;
+  const std::size_t rows = table.rows();
+  for (std::size_t row = 0; row < rows; ++row) {
+    const auto is_same = [row](const Column& column) {
+      return column.cells[row] == column.cells[0];
+    };
+    if (is_same(table.columns.front()) &&
+        std::all_of(table.columns.begin(), table.columns.end(), is_same)) {
+      copies.push_back(row);
+    }
   }
-  look.above_numbers = has_numbers && !has_texts;
-  return look;
+  return copies;
 }
 
-/// Whether the numbers of the first row count up by 1: names of columns, or of years.
-bool counts_up(const Table& table) {
-  constexpr std::size_t kFewest = 3;
-  std::size_t count = 0;
-  double last = 0;
+std::vector<double> numbers_of_row(const Table& table, std::size_t row) {
+  std::vector<double> numbers;
+  for (const Column& column : table.columns) {
+    if (column.cells[row].is_number()) {
+      numbers.push_back(column.cells[row].number());
+    }
+  }
+  return numbers;
+}
+
+bool ascends(const std::vector<double>& numbers) {
+  return numbers.size() > 1 &&
+         std::adjacent_find(numbers.begin(), numbers.end(), std::greater_equal()) == numbers.end();
+}
+
+/// Numbers of columns, by how their first cell stands to those below it.
+struct FirstCells {
+  std::size_t texts = 0;
+  std::size_t above_numbers = 0;  ///< A text of its own, and mostly numbers below.
+  std::size_t repeated = 0;       ///< A row that is no copy of the first has the same.
+  std::size_t outliers = 0;       ///< A number that none below comes near.
+};
+
+FirstCells look_at_first_cells(const Table& table, std::size_t copies) {
+  FirstCells all;
   for (const Column& column : table.columns) {
     const Cell first = column.cells.front();
-    if (!first.is_number()) {
-      continue;
+    std::size_t same = 0;
+    std::size_t texts = 0;
+    std::size_t numbers = 0;
+    for (const Cell cell : column.cells) {
+      same += cell == first ? 1 : 0;
+      texts += cell.is_text() ? 1 : 0;
+      numbers += cell.is_number() ? 1 : 0;
     }
-    if (count > 0 && first.number() != last + 1) {
-      return false;
+    const auto is_near = [first](Cell cell) {
+      return std::abs(cell.number() - first.number()) < 0.05 * first.number();
+    };
+    all.texts += first.is_text() ? 1 : 0;
+    all.above_numbers += first.is_text() && same == copies && numbers > texts - same ? 1 : 0;
+    all.repeated += !first.is_gap() && same > copies ? 1 : 0;
+    if (first.is_number()) {
+      const auto near = std::count_if(column.cells.begin() + 1, column.cells.end(), is_near);
+      all.outliers += 10 * static_cast<std::size_t>(near) < numbers ? 1 : 0;
     }
-    last = first.number();
-    ++count;
   }
-  return count >= kFewest;
+  return all;
+}
+
+/// Whether rows ascend as a rule, as windows of a growing series do.
+bool most_rows_ascend(const Table& table) {
+  std::size_t count = 0;
+  for (std::size_t row = 1; row < table.rows(); ++row) {
+    count += ascends(numbers_of_row(table, row)) ? 1 : 0;
+  }
+  return 2 * count >= table.rows();
+}
+
+/// The evidence of ascending numbers: the 0, 1, 2 of pandas, years, or the wavelengths of spectra.
+HeaderEvidence evidence_of_series(const std::vector<double>& numbers,
+                                  const FirstCells& first,
+                                  const Table& table) {
+  const double step = numbers[1] - numbers[0];
+  const bool is_even = std::adjacent_find(numbers.begin(), numbers.end(), [&](double a, double b) {
+                         return b - a != step;
+                       }) == numbers.end();
+  const bool are_years = std::all_of(numbers.begin(), numbers.end(), [](double number) {
+    return number >= 1800 && number <= 2100 && number == std::floor(number);
+  });
+  if (are_years && numbers.size() + first.texts > 2 && first.outliers == numbers.size()) {
+    return HeaderEvidence::kStrong;
+  }
+  if (numbers.size() >= kLongSeries && (is_even || first.above_numbers > 0) &&
+      !most_rows_ascend(table)) {
+    return HeaderEvidence::kStrong;
+  }
+  const bool counts = is_even && step == 1 && (numbers[0] == 0 || numbers[0] == 1);
+  if (counts && first.above_numbers > 0) {
+    return HeaderEvidence::kStrong;
+  }
+  return counts && numbers.size() > 2 && 2 * first.repeated < table.columns.size() &&
+                 (numbers[0] == 0 || !most_rows_ascend(table))
+             ? HeaderEvidence::kWeak
+             : HeaderEvidence::kNone;
 }
 
 }  // namespace
 
-bool begins_with_names(const Table& table) {
-  std::size_t numbers = 0;
-  std::size_t texts = 0;
-  std::size_t above_numbers = 0;
-  std::size_t below = 0;
-  for (const Column& column : table.columns) {
-    const First first = look_at(column);
-    numbers += first.is_number ? 1 : 0;
-    texts += first.is_text ? 1 : 0;
-    above_numbers += first.is_text && first.above_numbers ? 1 : 0;
-    below += first.is_below ? 1 : 0;
+std::string columns_text(std::size_t columns) {
+  return std::to_string(columns) + (columns == 1 ? " column" : " columns");
+}
+
+std::vector<Column> numbered_columns(std::size_t count, const std::string& file) {
+  if (count > kColumnsMax) {
+    throw invalid_input(file + ": has more than " + columns_text(kColumnsMax) +
+                        "; are its rows and columns swapped?");
   }
-  if (numbers > 0 && counts_up(table)) {
-    return 2 * below < table.columns.size();
+  std::vector<Column> columns(count);
+  for (std::size_t n = 0; n < count; ++n) {
+    columns[n].name = std::to_string(n + 1);
   }
-  if (above_numbers > 0) {
-    return above_numbers >= numbers;
+  return columns;
+}
+
+void set_names(Table& table, const Fields& names, const std::string& file) {
+  std::set<std::string> taken;
+  for (const std::string& name : names) {
+    if (!name.empty() && !taken.insert(in_utf8(name)).second) {
+      throw invalid_input(file + ": two columns are called " + formats::in_quotes(in_utf8(name)));
+    }
   }
-  return numbers == 0 && texts > 0 && below == 0;
+  for (std::size_t n = 0; n < names.size(); ++n) {
+    std::string name = in_utf8(names[n]);
+    if (name.empty()) {
+      name = n == 0 ? "row" : std::to_string(n + 1);
+      while (taken.contains(name)) {
+        name += '_';
+      }
+    }
+    table.columns[n].name = std::move(name);
+  }
+  table.has_names = true;
+}
+
+HeaderEvidence header_evidence(const Table& table) {
+  if (table.rows() == 0) {
+    return HeaderEvidence::kNone;
+  }
+  const std::vector<double> numbers = numbers_of_row(table, 0);
+  const bool is_series = table.rows() > 1 && ascends(numbers);
+  if (!is_series && 2 * numbers.size() > table.columns.size()) {
+    return HeaderEvidence::kNone;
+  }
+  const std::size_t copies = copies_of_first_row(table).size();
+  const FirstCells first = look_at_first_cells(table, copies);
+  if (first.above_numbers > 0 && first.above_numbers >= numbers.size() &&
+      first.above_numbers >= first.repeated) {
+    return HeaderEvidence::kStrong;
+  }
+  if (is_series) {
+    return evidence_of_series(numbers, first, table);
+  }
+  // A name may be among its own values, as "married" is, but not many are.
+  return numbers.empty() && 4 * first.repeated < first.texts && (copies == 1 || first.texts > 2)
+             ? HeaderEvidence::kWeak
+             : HeaderEvidence::kNone;
+}
+
+bool begins_with_names(const Table& table,
+                       const Fields& first_row,
+                       std::span<const std::string> wanted) {
+  if (first_row.empty() || table.rows() == 0) {
+    return false;
+  }
+  std::set<std::string> fields;
+  for (const std::string& field : first_row) {
+    fields.insert(in_utf8(field));
+  }
+  const auto found = std::count_if(
+      wanted.begin(), wanted.end(), [&](const std::string& name) { return fields.contains(name); });
+  const bool wants_words = !std::all_of(wanted.begin(), wanted.end(), spells_number);
+  if (wants_words && found == std::ssize(wanted)) {
+    return true;
+  }
+  const HeaderEvidence evidence = header_evidence(table);
+  if (evidence != HeaderEvidence::kWeak || wanted.empty()) {
+    return evidence != HeaderEvidence::kNone;
+  }
+  // Of columns that are called by their number none is called 0.
+  return found > 0 && (wants_words || std::count(wanted.begin(), wanted.end(), "0") > 0 ||
+                       table.rows() > kLongSeries);
+}
+
+void remove_header(Table& table) {
+  const bool may_be_row =
+      numbers_of_row(table, 0).size() == table.columns.size() && table.columns.size() < kLongSeries;
+  std::vector<std::size_t> rows =
+      may_be_row ? std::vector<std::size_t>{0} : copies_of_first_row(table);
+  if (rows.size() > 1) {
+    table.notes.push_back("rows that repeat the names of the columns: " +
+                          std::to_string(rows.size() - 1) + "; they are left out");
+  }
+  for (std::size_t& end : table.file_ends) {
+    end -= static_cast<std::size_t>(std::lower_bound(rows.begin(), rows.end(), end) - rows.begin());
+  }
+  rows.push_back(table.rows());
+  for (Column& column : table.columns) {
+    Cell* const cells = column.cells.data();
+    Cell* to = cells;
+    for (std::size_t n = 0; n + 1 < rows.size(); ++n) {
+      to = std::copy(cells + rows[n] + 1, cells + rows[n + 1], to);
+    }
+    column.cells.resize(static_cast<std::size_t>(to - cells));
+  }
 }
 
 }  // namespace gradmill::table

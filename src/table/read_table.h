@@ -3,6 +3,7 @@
 
 #include <span>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "table/table.h"
@@ -23,5 +24,10 @@ namespace gradmill::table {
 /// the table should have gives them as `wanted`: numbers alone, if there were no names.
 [[nodiscard]] Table read_table(std::span<const std::string> files,
                                std::span<const std::string> wanted = {});
+
+/// As read_table() of one file with this content, which is not packed. Messages call it `name`.
+[[nodiscard]] Table table_of_text(std::string_view text,
+                                  const std::string& name,
+                                  std::span<const std::string> wanted = {});
 
 }  // namespace gradmill::table

@@ -4,10 +4,8 @@
 #include <bit>
 #include <cstddef>
 #include <cstdint>
-#include <deque>
 #include <string>
 #include <string_view>
-#include <unordered_map>
 #include <utility>
 #include <vector>
 
@@ -53,8 +51,11 @@ class TextPool {
   [[nodiscard]] std::size_t size() const { return texts_.size(); }
 
  private:
-  std::deque<std::string> texts_;  // which stay where they are: the keys are views of them
-  std::unordered_map<std::string_view, std::uint32_t> places_;
+  [[nodiscard]] std::uint32_t& slot_of(std::string_view text);
+
+  std::vector<std::string> texts_;
+  // A hash table with linear probing, of places from 1. Unlike views, they hold in a copy, too.
+  std::vector<std::uint32_t> slots_;
 };
 
 struct Column {
@@ -70,6 +71,9 @@ struct Column {
 struct Table {
   std::vector<Column> columns;
   bool has_names = false;  ///< From the files; else columns are called by their number, from 1.
+  /// Of each file that it was read from: the rows up to its end.
+  std::vector<std::size_t> file_ends = {};
+  std::vector<std::string> notes = {};  ///< What reading left out or guessed, a line each.
 
   [[nodiscard]] std::size_t rows() const {
     return columns.empty() ? 0 : columns.front().cells.size();

@@ -1,16 +1,12 @@
 #include "table/text_input.h"
 
-#include <fcntl.h>
 #include <iconv.h>
-#include <unistd.h>
-#include <zlib.h>
 
 #include <algorithm>
 #include <array>
 #include <cerrno>
 #include <cstddef>
 #include <string_view>
-#include <system_error>
 #include <utility>
 
 #include "base/error.h"
@@ -18,8 +14,6 @@
 
 namespace gradmill::table {
 namespace {
-
-constexpr std::size_t kPieceBytes = std::size_t{1} << 20U;
 
 /// How other files begin that people take for tables, and what to do about them.
 struct Foreign {
@@ -33,11 +27,26 @@ constexpr const char* kUnpackFirst = "unpack it first, or pack it with gzip";
 constexpr auto kForeign = std::to_array<Foreign>({
     {"PK\x03\x04", "a spreadsheet, or another zip archive", kSaveAsCsv},
     {"\xD0\xCF\x11\xE0", "a spreadsheet of an old Excel", kSaveAsCsv},
-    {"PAR1", "a Parquet file", kSaveAsCsv},
+    {"PAR1\x15", "a Parquet file", kSaveAsCsv},
     {"ARROW1", "an Arrow file", kSaveAsCsv},
     {"\x89HDF", "an HDF5 file", kSaveAsCsv},
     {"SQLite format 3", "an SQLite database", kSaveAsCsv},
     {"%PDF", "a PDF", kSaveAsCsv},
+    {"\x89PNG", "a picture", kSaveAsCsv},
+    {"\xFF\xD8\xFF", "a picture", kSaveAsCsv},
+    {"\x80\x04\x95", "a pickle of Python", kSaveAsCsv},
+    {"\x80\x05\x95", "a pickle of Python", kSaveAsCsv},
+    {"RDX3\n", "a workspace of R", kSaveAsCsv},
+    {"MATLAB 5.0", "a file of MATLAB", kSaveAsCsv},
+    {"{\"", "JSON", kSaveAsCsv},
+    {"{\n", "JSON", kSaveAsCsv},
+    {"[{", "JSON", kSaveAsCsv},
+    {"[\n", "JSON", kSaveAsCsv},
+    {"<?xml", "XML", kSaveAsCsv},
+    {"<!DOCTYPE", "a web page", "download the raw file"},
+    {"<!doctype", "a web page", "download the raw file"},
+    {"<html", "a web page", "download the raw file"},
+    {"version https://git-lfs", "a pointer of Git LFS", "git lfs pull fetches the file"},
     {"BZh", "packed with bzip2", kUnpackFirst},
     {std::string_view("\xFD"
                       "7zXZ"),
@@ -45,6 +54,20 @@ constexpr auto kForeign = std::to_array<Foreign>({
      kUnpackFirst},
     {"\x28\xB5\x2F\xFD", "packed with zstd", kUnpackFirst},
 });
+
+/// Whether there are more control characters than the odd one that gets into a text.
+bool is_binary(std::string_view start) {
+  const std::string_view sample = start.substr(0, 4096);
+  const auto controls = std::count_if(sample.begin(), sample.end(), [](unsigned char byte) {
+    return byte < '\t' || (byte > '\r' && byte < ' ');
+  });
+  return controls > 1 + std::ssize(sample) / 32;
+}
+
+bool is_arff(std::string_view start) {
+  return (start.starts_with('%') || start.starts_with('@')) &&
+         in_lower_case(std::string(start)).find("\n@attribute") != std::string::npos;
+}
 
 enum class Encoding { kUtf8, kUtf16Little, kUtf16Big };
 
@@ -117,52 +140,6 @@ class Converter {
   iconv_t handle_;
 };
 
-/// The bytes of the file, unpacked. zlib passes on what is not packed.
-class TextInput::File {
- public:
-  File(const std::string& path, const std::string& name) : name_(name) {
-    const int descriptor =
-        path == "-" ? ::dup(STDIN_FILENO) : ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
-    if (descriptor >= 0) {
-      file_ = ::gzdopen(descriptor, "rb");
-    }
-    if (file_ == nullptr) {
-      const int fault = errno;
-      if (descriptor >= 0) {
-        ::close(descriptor);
-      }
-      throw invalid_input(name_ + ": cannot be read: " + std::generic_category().message(fault));
-    }
-    ::gzbuffer(file_, kPieceBytes / 4);
-  }
-  File(const File&) = delete;
-  File& operator=(const File&) = delete;
-  ~File() { ::gzclose(file_); }
-
-  bool read(std::string& bytes) {
-    const std::size_t before = bytes.size();
-    bytes.resize(before + kPieceBytes);
-    errno = 0;
-    const int count = ::gzread(file_, bytes.data() + before, kPieceBytes);
-    const int system_fault = errno;
-    int fault = Z_OK;
-    static_cast<void>(::gzerror(file_, &fault));
-    bytes.resize(before + static_cast<std::size_t>(std::max(count, 0)));
-    if (fault == Z_ERRNO) {
-      throw invalid_input(name_ +
-                          ": cannot be read: " + std::generic_category().message(system_fault));
-    }
-    if (fault != Z_OK && fault != Z_STREAM_END) {
-      throw invalid_input(name_ + ": is damaged or cut off: its packed data end too early");
-    }
-    return count > 0;
-  }
-
- private:
-  const std::string& name_;
-  gzFile file_ = nullptr;
-};
-
 class TextInput::Utf16 {
  public:
   explicit Utf16(Encoding encoding)
@@ -179,13 +156,15 @@ class TextInput::Utf16 {
   std::string rest_;  // half a character
 };
 
-TextInput::TextInput(const std::string& path)
-    : name_(path == "-" ? "stdin" : plain_line(path)), file_(std::make_unique<File>(path, name_)) {
+TextInput::TextInput(ByteInput& bytes) : bytes_(bytes) {
   std::string start;
-  file_->read(start);
+  bytes_.read(start);
+  if (is_arff(start)) {
+    throw invalid_input(bytes_.name() + ": is an ARFF file of Weka; " + kSaveAsCsv);
+  }
   for (const Foreign& foreign : kForeign) {
     if (start.starts_with(foreign.start)) {
-      throw invalid_input(name_ + ": is " + foreign.what + "; " + foreign.advice);
+      throw invalid_input(bytes_.name() + ": is " + foreign.what + "; " + foreign.advice);
     }
   }
   const Encoding encoding = encoding_of(start);
@@ -194,11 +173,11 @@ TextInput::TextInput(const std::string& path)
   } else {
     utf16_ = std::make_unique<Utf16>(encoding);
     if (!utf16_->convert(start, first_)) {
-      throw invalid_input(name_ + ": is no text");
+      throw invalid_input(bytes_.name() + ": is no text");
     }
   }
-  if (first_.find('\0') != std::string::npos) {
-    throw invalid_input(name_ + ": is no text; " + kSaveAsCsv);
+  if (is_binary(first_) || first_.find('\0') != std::string::npos) {
+    throw invalid_input(bytes_.name() + ": is no text but a binary file; " + kSaveAsCsv);
   }
 }
 
@@ -207,6 +186,10 @@ TextInput::~TextInput() = default;
 bool TextInput::read(std::string& text) {
   const std::size_t before = text.size();
   if (read_piece(text)) {
+    if (text.find('\0', before) != std::string::npos) {
+      throw invalid_input(bytes_.name() +
+                          ": begins as text and goes on with zero bytes; is it damaged?");
+    }
     last_ = text.size() > before ? text.back() : last_;
     return true;
   }
@@ -223,12 +206,12 @@ bool TextInput::read_piece(std::string& text) {
     return true;
   }
   if (utf16_ == nullptr) {
-    return file_->read(text);
+    return bytes_.read(text);
   }
   std::string bytes;
-  const bool is_there = file_->read(bytes);
+  const bool is_there = bytes_.read(bytes);
   if (!utf16_->convert(bytes, text)) {
-    throw invalid_input(name_ + ": begins as UTF-16 text and goes on as something else");
+    throw invalid_input(bytes_.name() + ": begins as UTF-16 text and goes on as something else");
   }
   return is_there;
 }
@@ -240,6 +223,21 @@ std::string in_utf8(std::string text) {
   static const thread_local Converter windows("WINDOWS-1252");
   std::string converted;
   return windows.convert(text, converted) ? converted : plain_line(text);
+}
+
+std::string utf32_in_utf8(std::string text, bool is_big_endian) {
+  static const thread_local Converter little("UTF-32LE");
+  static const thread_local Converter big("UTF-32BE");
+  std::string converted;
+  (is_big_endian ? big : little).convert(text, converted);
+  return converted;
+}
+
+std::string in_lower_case(std::string text) {
+  for (char& byte : text) {
+    byte = byte >= 'A' && byte <= 'Z' ? static_cast<char>(byte - 'A' + 'a') : byte;
+  }
+  return text;
 }
 
 }  // namespace gradmill::table

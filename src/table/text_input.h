@@ -1,19 +1,21 @@
-// The text of tables, from wherever people keep them.
+// The text of tables, in whatever encoding.
 #pragma once
 
 #include <cstddef>
 #include <memory>
 #include <string>
 
+#include "table/byte_input.h"
+
 namespace gradmill::table {
 
-/// The text of a file in UTF-8, a piece at a time: unpacked if it is gzip, converted if it is
-/// UTF-16, and without its byte-order mark.
+/// The text of a file, a piece at a time: in UTF-8 if it is UTF-16, and without its byte-order
+/// mark.
 class TextInput {
  public:
-  /// Opens the file, or standard input for "-". Throws Error(kInvalidInput) if there is none, or if
-  /// its first bytes are those of something else than text, such as a spreadsheet.
-  explicit TextInput(const std::string& path);
+  /// `bytes` must outlive this. Throws Error(kInvalidInput) if they begin as something else than
+  /// the text of a table, such as a spreadsheet.
+  explicit TextInput(ByteInput& bytes);
   TextInput(const TextInput&) = delete;
   TextInput& operator=(const TextInput&) = delete;
   ~TextInput();
@@ -23,17 +25,12 @@ class TextInput {
   /// packed data.
   bool read(std::string& text);
 
-  /// What messages call the file.
-  [[nodiscard]] const std::string& name() const noexcept { return name_; }
-
  private:
-  class File;
   class Utf16;
 
   bool read_piece(std::string& text);
 
-  std::string name_;
-  std::unique_ptr<File> file_;
+  ByteInput& bytes_;
   std::unique_ptr<Utf16> utf16_;  // null for UTF-8
   std::string first_;             // of the text: read to know what the file is
   char last_ = '\n';              // that was read
@@ -42,5 +39,11 @@ class TextInput {
 /// `text` as it is if that is UTF-8; else as what its bytes mean in Windows-1252, in which old
 /// programs write.
 [[nodiscard]] std::string in_utf8(std::string text);
+
+/// As much of the text as is UTF-32, in which NumPy keeps strings.
+[[nodiscard]] std::string utf32_in_utf8(std::string text, bool is_big_endian);
+
+/// Changes the letters of ASCII alone, whatever the locale.
+[[nodiscard]] std::string in_lower_case(std::string text);
 
 }  // namespace gradmill::table

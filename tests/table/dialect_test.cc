@@ -8,26 +8,31 @@ namespace {
 
 using testing::ElementsAre;
 
+/// The delimiter and the decimal sign.
+std::pair<char, char> signs_of(std::string_view text) {
+  const char delimiter = dialect_of(text).delimiter;
+  return {delimiter, decimal_of(text, delimiter).value_or('.')};
+}
+
 TEST(Dialect, IsWhatCutsAllRowsAlike) {
-  EXPECT_EQ(dialect_of("a,b c;d\n1,2\n"), (Dialect{',', '.'}));
-  EXPECT_EQ(dialect_of("a;b\n1;2\n"), (Dialect{';', '.'}));
-  EXPECT_EQ(dialect_of("a b\tc,d\n1 2\t3\n"), (Dialect{'\t', '.'}));
-  EXPECT_EQ(dialect_of("a|b\n1|2\n"), (Dialect{'|', '.'}));
-  EXPECT_EQ(dialect_of("  1.5   2\n 11.5  3\n"), (Dialect{' ', '.'}));
+  EXPECT_EQ(signs_of("a,b c;d\n1,2\n"), std::pair(',', '.'));
+  EXPECT_EQ(signs_of("a;b\n1;2\n"), std::pair(';', '.'));
+  EXPECT_EQ(signs_of("a b\tc,d\n1 2\t3\n"), std::pair('\t', '.'));
+  EXPECT_EQ(signs_of("a|b\n1|2\n"), std::pair('|', '.'));
+  EXPECT_EQ(signs_of("  1.5   2\n 11.5  3\n"), std::pair(' ', '.'));
 }
 
 TEST(Dialect, OfNumbersHasTheSignThatMakesDecimals) {
-  EXPECT_EQ(dialect_of("3,56;2388,0;1\n-0,1;1,2;0\n"), (Dialect{';', ','}));
-  EXPECT_EQ(dialect_of("3.56;2,388.0;1\n"), (Dialect{';', '.'}));
-  EXPECT_EQ(dialect_of("1.234,5;1\n"), (Dialect{';', ','}));
-  EXPECT_EQ(dialect_of("1,234;1\n5,678;0\n"), (Dialect{';', ','}));
-  EXPECT_EQ(dialect_of("\"0,5\",1\n\"12,25\",2\n"), (Dialect{',', ','}));
-  EXPECT_EQ(dialect_of("\"1,234\",1.5\n"), (Dialect{',', '.'}));
+  EXPECT_EQ(signs_of("3,56;2388,0;1\n-0,1;1,2;0\n"), std::pair(';', ','));
+  EXPECT_EQ(signs_of("3.56;2,388.0;1\n"), std::pair(';', '.'));
+  EXPECT_EQ(signs_of("1.234,5;1\n"), std::pair(';', ','));
+  EXPECT_EQ(signs_of("\"0,5\",1\n\"12,25\",2\n"), std::pair(',', ','));
+  EXPECT_EQ(signs_of("\"1,234\",1.5\n"), std::pair(',', '.'));
 }
 
 TEST(Dialect, DoesNotCountWhatIsInQuotes) {
-  EXPECT_EQ(dialect_of("\"a;b\",1\n\"c;d\",2\n"), (Dialect{',', '.'}));
-  EXPECT_EQ(dialect_of("\"Smith, J\";1\n\"Jones\";2\n"), (Dialect{';', '.'}));
+  EXPECT_EQ(signs_of("\"a;b\",1\n\"c;d\",2\n"), std::pair(',', '.'));
+  EXPECT_EQ(signs_of("\"Smith, J\";1\n\"Jones\";2\n"), std::pair(';', '.'));
 }
 
 TEST(Fields, AreReadByRfc4180) {

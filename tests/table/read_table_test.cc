@@ -4,13 +4,18 @@
 
 #include <cmath>
 #include <cstddef>
+#include <deque>
+#include <random>
 #include <string>
 #include <vector>
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "base/number_text.h"
 #include "formats/error_of.h"
+#include "formats/npy_array.h"
+#include "formats/zip_archive.h"
 #include "table/table_file.h"
 
 namespace gradmill::table {
@@ -70,12 +75,12 @@ std::string written(const std::vector<std::vector<std::string>>& rows, const Sty
   for (const auto& row : rows) {
     for (std::size_t n = 0; n < row.size(); ++n) {
       std::string field = row[n].empty() ? style.gap : row[n];
-      const bool is_number = field.find_first_not_of("0123456789.-") == std::string::npos;
+      const bool is_number = field.find_first_not_of("0123456789.-e+") == std::string::npos;
       if (is_number && style.decimal != '.' && field.find('.') != std::string::npos) {
         field[field.find('.')] = style.decimal;
       }
       const bool needs =
-          field.find_first_of(std::string(",;\t|\"\r\n") + style.delimiter) != std::string::npos;
+          field.find_first_of(std::string("\"\r\n") + style.delimiter) != std::string::npos;
       text += (n == 0 ? "" : std::string(1, style.delimiter));
       text += style.quotes_all || needs ? in_quotes(field) : field;
     }
@@ -199,7 +204,6 @@ TEST(ReadTable, ReadsTextOfOldPrograms) {
 TEST(ReadTable, JoinsFilesByTheNamesOfTheirColumns) {
   const TableFile first("a,b\n1,2\n");
   const TableFile second("b,a\n4,3\n");
-  const TableFile other("b,c\n4,3\n");
   const std::vector<std::string> paths = {first.path(), second.path()};
   const Table table = read_table(paths);
   EXPECT_THAT(words_of(table, 0), ElementsAre("1", "3"));
@@ -248,6 +252,154 @@ TEST(ReadTable, OfAFileCutAtAnyByteIsATableOrAnError) {
       EXPECT_EQ(error.code(), ErrorCode::kInvalidInput);
     }
   }
+}
+
+using Rows = std::vector<std::vector<std::string>>;
+
+Rows rows_of(const Table& table) {
+  Rows rows(table.rows());
+  for (const Column& column : table.columns) {
+    for (std::size_t row = 0; row < rows.size(); ++row) {
+      rows[row].push_back(column.in_words(column.cells[row]));
+    }
+  }
+  return rows;
+}
+
+/// The first column has measurements, without which nobody could tell names from rows.
+Rows random_rows(std::mt19937& random) {
+  const std::vector<std::string> words = {
+      "elm", "red oak", "a,b", "c;d", "5\" nail", "two\nlines", "info", "x|y", "#1", "None"};
+  Rows rows(24 + random() % 20);
+  for (std::size_t n = 0, columns = 2 + random() % 5; n < columns; ++n) {
+    const auto kind = n == 0 ? 0 : random() % 4;
+    for (auto& row : rows) {
+      const int number = static_cast<int>(random() % 20'000) - 10'000;
+      const std::vector<std::string> kinds = {number_text(number / 7.0),
+                                              number_text(number / 1000.0),
+                                              std::to_string(number),
+                                              words[random() % words.size()]};
+      row.push_back(n > 0 && random() % 9 == 0 ? "" : kinds[kind]);
+    }
+  }
+  return rows;
+}
+
+Style random_style(std::mt19937& random) {
+  const char delimiter = ",;\t| "[random() % 5];
+  return {.delimiter = delimiter,
+          .decimal = ".,"[random() % 2],
+          .end = std::vector{"\n", "\r\n", "\r", "\n\n"}[random() % 4],
+          .gap = std::vector{"NA", "?", "NaN", ""}[random() % (delimiter == ' ' ? 3 : 4)],
+          .quotes_all = random() % 3 == 0,
+          .packed = static_cast<decltype(Style::packed)>(random() % 5)};
+}
+
+TEST(ReadTable, GivesTheSameCellsInAnyDialectsAndAnyFiles) {
+  for (unsigned seed = 0; seed < 300; ++seed) {
+    std::mt19937 random(seed);
+    const Rows rows = random_rows(random);
+    const bool has_names = random() % 2 == 0;
+    std::vector<std::string> names = {"size", "kind", "net weight", "d", "e1", "f"};
+    names.resize(rows[0].size());
+    std::deque<TableFile> files;
+    std::vector<std::string> paths;
+    std::vector<std::size_t> ends;
+    for (std::size_t n = 0, count = 1 + random() % 3; n < count; ++n) {
+      ends.push_back(rows.size() * (n + 1) / count);
+      Rows part(rows.data() + rows.size() * n / count, rows.data() + ends.back());
+      if (has_names) {
+        part.insert(part.begin(), names);
+        for (auto& row : part) {
+          std::swap(row[0], row[n % 2]);
+        }
+      }
+      paths.push_back(files.emplace_back(written(part, random_style(random))).path());
+    }
+    Table table;
+    EXPECT_NO_THROW(table = read_table(paths)) << "seed " << seed;
+    EXPECT_EQ(rows_of(table), rows) << "seed " << seed;
+    EXPECT_EQ(table.file_ends, ends) << "seed " << seed;
+  }
+}
+
+TEST(ReadTable, OfAnyKindOfFileCutAtAnyByteIsATableOrAnError) {
+  const std::string npy = formats::npy_header("<i2", {3, 2}) + "123456789012";
+  std::vector<std::string> files = {npy,
+                                    formats::write_zip({{"X.npy", npy, ""}}),
+                                    std::string("\0\0\x08\2\0\0\0\2\0\0\0\2wxyz", 16)};
+  std::mt19937 random(1);
+  while (files.size() < 15) {
+    Rows rows = random_rows(random);
+    rows.resize(3);
+    files.push_back(written(rows, random_style(random)));
+  }
+  for (const std::string& bytes : files) {
+    for (std::size_t size = 0; size < bytes.size(); ++size) {
+      try {
+        EXPECT_GT(table_of(bytes.substr(0, size)).rows(), 0U);
+      } catch (const Error& error) {
+        EXPECT_EQ(error.code(), ErrorCode::kInvalidInput);
+      }
+    }
+  }
+}
+
+TEST(ReadTable, FindsTheTableAmidWhatElseAFileHas) {
+  for (const char* const text : {"sep=;\na;b;c\n1;2;3\n4;5;6",
+                                 "# by \"me, today\n#\na,b,c\n1,2,3\n# x,y,z\n4,5,6\n",
+                                 "# a b c\n1 2 3 \n4  5 6\n",
+                                 "Sales of 2024\n\na,b,c\n1,2,3\n4,5,6\n",
+                                 "Sales,,\n,,\na,b,c\n1,2,3\n4,5,6\n",
+                                 "a,b,c,\n1,2,3,\n4,5,6,\n",
+                                 "a,b,c\n1,2,3,\n4,5,6,\n",
+                                 "a,b,c\n1,2,3\na,b,c\n4,5,6\n",
+                                 "a, b, c\r\n1, 2, 3\r\n4, 5, 6\r\n\x1A",
+                                 "a,b,c\n$1,2%,3 \u20AC\n$4.00,5 %,\u00A36\n"}) {
+    const Table table = table_of_text(text, "text");
+    EXPECT_THAT(names_of(table), ElementsAre("a", "b", "c")) << text;
+    EXPECT_EQ(rows_of(table), (Rows{{"1", "2", "3"}, {"4", "5", "6"}})) << text;
+  }
+  EXPECT_EQ(table_of("2,3,elm,ash\n.5,1,2,0\n.5,3,4,1\n").rows(), 2U) << "of scikit-learn";
+  EXPECT_THAT(names_of(table_of("\"40\" \"45\"\n\"x\" 1 2\n")), ElementsAre("row", "40", "45"));
+  EXPECT_THAT(names_of(table_of("#,a\n1,2\n")), ElementsAre("#", "a"));
+  EXPECT_THAT(names_of(table_of("land,1990,2000\nx,1,2\ny,3,4\n")),
+              ElementsAre("land", "1990", "2000"));
+}
+
+TEST(ReadTable, FindsTheDecimalSignInAnyRow) {
+  std::string text;
+  for (int n = 0; n < 300; ++n) {
+    text += "1.234;7\n";
+  }
+  EXPECT_EQ(words_of(table_of(text + "0,5;7\n"), 0).front(), "1234");
+  EXPECT_EQ(words_of(table_of(text + "0.5;7\n"), 0).front(), "1.234");
+  EXPECT_THAT(table_of("1,234;1\n5,678;0\n").notes, ElementsAre(EndsWith("is read as 1.234")));
+}
+
+TEST(ReadTable, TakesOneLineOfValuesForARow) {
+  const std::vector<std::string> wanted = {"a", "b"};
+  for (const char* const text :
+       {"1,abc,3", "1,2,3", "x,y,z", "1,2,", "1, 2, 3", "1,New York,2", "1 2 3"}) {
+    EXPECT_THAT(rows_of(table_of_text(text, "--row", wanted)), ElementsAre(testing::SizeIs(3)))
+        << text;
+  }
+}
+
+TEST(ReadTable, DoesNotExplainAFaultAway) {
+  const auto refusal = [](std::string_view text) {
+    return error_of([&] { return table_of(text); });
+  };
+  EXPECT_THAT(refusal("1,2\r3,4,5\r6,7,8\r"), EndsWith("as most have: 1; line 1 has 2"));
+  EXPECT_THAT(refusal("2024-01-01 10:00,1\n2024-01-01 11:00,1\n2024-01-01 12:00,1,2\n"),
+              EndsWith("line 3 has 3"));
+  EXPECT_THAT(refusal("[{\"a\": 1, \"b\": 2}]"), HasSubstr("is JSON"));
+  const TableFile first("a,b\n1,2\n");
+  const TableFile other("b,c\n4,3\n");
+  EXPECT_THAT(error_of([&] {
+                return read_table(std::vector{first.path(), other.path()});
+              }),
+              HasSubstr("has no column 'a'"));
 }
 
 }  // namespace

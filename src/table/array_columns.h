@@ -1,0 +1,18 @@
+// The elements of an array as cells.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "formats/npy_array.h"
+#include "table/table.h"
+
+namespace gradmill::table {
+
+/// The columns of an array whose first axis is the rows; further axes, as of images, are flattened
+/// with the last one running fastest. Elements are Booleans, integers, floats or strings, in either
+/// byte order. Throws Error(kInvalidInput) starting with `what` for others, and if there are none.
+[[nodiscard]] std::vector<Column> columns_of_array(const formats::NpyArray& array,
+                                                   const std::string& what);
+
+}  // namespace gradmill::table

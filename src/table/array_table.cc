@@ -1,0 +1,226 @@
+#include "table/array_table.h"
+
+#include <algorithm>
+#include <array>
+#include <filesystem>
+#include <utility>
+
+#include "base/error.h"
+#include "formats/idx_array.h"
+#include "formats/npy_array.h"
+#include "formats/text.h"
+#include "formats/zip_archive.h"
+#include "table/array_columns.h"
+#include "table/names.h"
+#include "table/text_input.h"
+
+namespace gradmill::table {
+namespace {
+
+constexpr std::string_view kNpyEnding = ".npy";
+
+/// What people call features and labels, in lower case. The first that an archive has is read.
+constexpr auto kArrayPairs = std::to_array<std::array<std::string_view, 2>>({
+    {"x", "y"},
+    {"x_train", "y_train"},
+    {"train_x", "train_y"},
+    {"train_images", "train_labels"},
+    {"data", "target"},
+    {"data", "labels"},
+    {"features", "labels"},
+    {"images", "labels"},
+    {"x_test", "y_test"},
+    {"arr_0", "arr_1"},
+});
+
+/// A spreadsheet is a zip archive, too. The name of the first entry tells them apart.
+bool begins_as_npz(std::string_view start) {
+  constexpr std::size_t kLengthAt = 26;
+  constexpr std::size_t kNameAt = 30;
+  return start.starts_with("PK\x03\x04") && start.size() > kNameAt &&
+         start.substr(kNameAt, static_cast<unsigned char>(start[kLengthAt])).ends_with(kNpyEnding);
+}
+
+std::vector<Column> read_array(std::string bytes, const std::string& what) {
+  if (formats::begins_as_idx(bytes)) {
+    return columns_of_array(formats::parse_idx(std::move(bytes), what), what);
+  }
+  return columns_of_array(formats::parse_npy(std::move(bytes), what, formats::NpyOrder::kAny),
+                          what);
+}
+
+/// The place of the 1 in each row, if the columns are one-hot.
+std::optional<Column> one_hot_classes(const std::vector<Column>& columns) {
+  Column classes;
+  classes.cells.resize(columns.front().cells.size());
+  for (std::size_t n = 0; n < columns.size(); ++n) {
+    for (std::size_t row = 0; row < classes.cells.size(); ++row) {
+      const Cell cell = columns[n].cells[row];
+      if (cell == Cell::of_number(1) && classes.cells[row].is_gap()) {
+        classes.cells[row] = Cell::of_number(static_cast<double>(n));
+      } else if (cell != Cell::of_number(0)) {
+        return std::nullopt;
+      }
+    }
+  }
+  const bool is_whole = std::count(classes.cells.begin(), classes.cells.end(), Cell()) == 0;
+  return is_whole ? std::optional(std::move(classes)) : std::nullopt;
+}
+
+void append_labels(Table& table, std::vector<Column> labels, const std::string& what) {
+  const std::size_t rows = labels.front().cells.size();
+  if (rows != table.rows()) {
+    throw invalid_input(what + " has " + std::to_string(rows) + " labels for " +
+                        std::to_string(table.rows()) + " rows");
+  }
+  if (auto classes = labels.size() > 1 ? one_hot_classes(labels) : std::nullopt) {
+    labels.resize(1);
+    labels.front() = std::move(*classes);
+  }
+  std::string names;
+  for (Column& label : labels) {
+    label.name = std::to_string(table.columns.size() + 1);
+    names += (names.empty() ? "" : ",") + label.name;
+    table.columns.push_back(std::move(label));
+  }
+  table.notes.push_back(what + (labels.size() == 1
+                                    ? " is the last column"
+                                    : " is the last " + columns_text(labels.size()) + "; --label " +
+                                          names + " learns them all"));
+}
+
+/// Finds the table among the arrays of an .npz file, which must outlive this.
+class NpzReader {
+ public:
+  NpzReader(std::string_view bytes, const std::string& file)
+      : file_(file),
+        zip_(bytes, kColumnsMax, file + ":", formats::ZipReader::Methods::kAlsoDeflated) {
+    for (const auto& entry : zip_.entries()) {
+      names_.push_back(entry.name.substr(0, entry.name.rfind(kNpyEnding)));
+    }
+  }
+
+  [[nodiscard]] Table read() const {
+    for (const auto& pair : kArrayPairs) {
+      const std::optional<std::size_t> x = find(pair[0]);
+      const std::optional<std::size_t> y = find(pair[1]);
+      if (x && y) {
+        return read_pair(*x, *y);
+      }
+    }
+    if (names_.size() == 1) {
+      return {.columns = columns(0)};
+    }
+    if (names_.size() == 2) {
+      for (const std::size_t x : {0U, 1U}) {
+        if (columns(1 - x).size() == 1 && columns(x).size() > 1) {
+          return read_pair(x, 1 - x);
+        }
+      }
+    }
+    return read_vectors();
+  }
+
+ private:
+  [[nodiscard]] std::optional<std::size_t> find(std::string_view name) const {
+    for (std::size_t n = 0; n < names_.size(); ++n) {
+      if (in_lower_case(names_[n]) == name) {
+        return n;
+      }
+    }
+    return std::nullopt;
+  }
+
+  [[nodiscard]] std::string what(std::size_t n) const {
+    return file_ + ": " + formats::in_quotes(names_[n]);
+  }
+
+  [[nodiscard]] std::vector<Column> columns(std::size_t n) const {
+    return read_array(zip_.read(n), what(n));
+  }
+
+  [[nodiscard]] Table read_pair(std::size_t x, std::size_t y) const {
+    Table table = {.columns = columns(x)};
+    if (table.columns.size() == 1 && names_.size() > 2 && in_lower_case(names_[x]) == "x") {
+      return read_vectors();  // Here x and y are coordinates.
+    }
+    if (names_.size() > 2) {
+      table.notes.push_back(what(x) + " and " + formats::in_quotes(names_[y]) + " are read, of " +
+                            std::to_string(names_.size()) + " arrays");
+    }
+    append_labels(table, columns(y), what(y));
+    return table;
+  }
+
+  [[nodiscard]] Table read_vectors() const {
+    Table table;
+    for (std::size_t n = 0; n < names_.size(); ++n) {
+      std::vector<Column> array = columns(n);
+      if (array.size() > 1 || (n > 0 && array.front().cells.size() != table.rows())) {
+        throw invalid_input(what(n) + " makes no table with the other arrays; name features and " +
+                            "labels, as in numpy.savez(file, X=features, y=labels)");
+      }
+      table.columns.push_back(std::move(array.front()));
+    }
+    set_names(table, names_, file_);
+    return table;
+  }
+
+  std::string file_;
+  formats::ZipReader zip_;
+  std::vector<std::string> names_;
+};
+
+bool replace_last(std::string& text, std::string_view from, std::string_view to) {
+  const std::size_t at = text.rfind(from);
+  if (at != std::string::npos) {
+    text.replace(at, from.size(), to);
+  }
+  return at != std::string::npos;
+}
+
+}  // namespace
+
+bool begins_as_arrays(std::string_view start) {
+  return start.starts_with("\x93NUMPY") || begins_as_npz(start) || formats::begins_as_idx(start);
+}
+
+std::optional<std::string> labels_file_of(const std::string& path) {
+  std::filesystem::path file = path;
+  std::string name = file.extension() == ".gz" ? file.stem() : file.filename();
+  const std::string start = in_lower_case(name.substr(0, 2));
+  if (replace_last(name, "images", "labels")) {
+    replace_last(name, "idx3", "idx1");
+  } else if (start == "x." || start == "x_") {
+    name.front() = 'y';
+  } else {
+    return std::nullopt;
+  }
+  for (const char* const ending : {"", ".gz"}) {
+    std::error_code failure;
+    if (std::filesystem::exists(file.replace_filename(name + ending), failure)) {
+      return file;
+    }
+  }
+  return std::nullopt;
+}
+
+Table read_array_table(ByteInput& input, const std::string& path, bool needs_labels) {
+  if (begins_as_npz(input.start())) {
+    return NpzReader(input.read_all(), input.name()).read();
+  }
+  const bool is_idx = formats::begins_as_idx(input.start());
+  Table table = {.columns = read_array(input.read_all(), input.name())};
+  if (const std::optional<std::string> file = labels_file_of(path)) {
+    ByteInput labels(*file);
+    append_labels(table, read_array(labels.read_all(), labels.name()), labels.name());
+  } else if (is_idx && table.columns.size() == 1) {
+    throw invalid_input(input.name() + ": has labels alone; name the file of their images");
+  } else if (is_idx && needs_labels) {
+    throw invalid_input(input.name() + ": has images, and no file of labels lies beside it, as " +
+                        "train-labels-idx1-ubyte does beside train-images-idx3-ubyte");
+  }
+  return table;
+}
+
+}  // namespace gradmill::table

@@ -1,0 +1,87 @@
+#include "table/byte_input.h"
+
+#include <fcntl.h>
+#include <unistd.h>
+#include <zlib.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <system_error>
+#include <utility>
+
+#include <sys/stat.h>
+
+#include "base/error.h"
+#include "base/plain_text.h"
+
+namespace gradmill::table {
+namespace {
+
+constexpr unsigned kPieceBytes = 256U << 10U;  // It stays in the cache while it is parsed.
+
+Error unreadable(const std::string& name, int fault) {
+  return invalid_input(name + ": cannot be read: " + std::generic_category().message(fault));
+}
+
+}  // namespace
+
+void ByteInput::Close::operator()(gzFile_s* file) const noexcept { ::gzclose(file); }
+
+ByteInput::ByteInput(const std::string& path) : name_(path == "-" ? "stdin" : plain_line(path)) {
+  const int descriptor =
+      path == "-" ? ::dup(STDIN_FILENO) : ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
+  if (descriptor < 0) {
+    throw unreadable(name_, errno);
+  }
+  file_.reset(::gzdopen(descriptor, "rb"));
+  if (file_ == nullptr) {
+    ::close(descriptor);
+    throw unreadable(name_, ENOMEM);
+  }
+  struct stat status {};
+  file_bytes_ = ::fstat(descriptor, &status) == 0 ? status.st_size : 0;
+  ::gzbuffer(file_.get(), kPieceBytes / 4);
+  read(start_);
+}
+
+ByteInput::ByteInput(std::string_view bytes, const std::string& name)
+    : name_(plain_line(name)), start_(bytes) {}
+
+bool ByteInput::read(std::string& bytes) {
+  if (!start_.empty()) {
+    bytes += std::exchange(start_, {});
+    return true;
+  }
+  if (file_ == nullptr) {
+    return false;
+  }
+  const std::size_t before = bytes.size();
+  bytes.resize(before + kPieceBytes);
+  const int count = ::gzread(file_.get(), bytes.data() + before, kPieceBytes);
+  const int system_fault = errno;
+  int fault = Z_OK;
+  static_cast<void>(::gzerror(file_.get(), &fault));
+  bytes.resize(before + static_cast<std::size_t>(std::max(count, 0)));
+  if (fault == Z_ERRNO) {
+    throw unreadable(name_, system_fault);
+  }
+  if (fault != Z_OK && fault != Z_STREAM_END) {
+    throw invalid_input(name_ + ": is damaged or cut off: gzip cannot unpack it to its end");
+  }
+  return count > 0;
+}
+
+std::string ByteInput::read_all() {
+  std::string bytes;
+  while (read(bytes)) {
+  }
+  return bytes;
+}
+
+double ByteInput::progress() const {
+  return file_bytes_ > 0
+             ? static_cast<double>(::gzoffset(file_.get())) / static_cast<double>(file_bytes_)
+             : 0;
+}
+
+}  // namespace gradmill::table

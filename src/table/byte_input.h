@@ -1,0 +1,45 @@
+// The bytes of tables, from wherever people keep them.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <string_view>
+
+struct gzFile_s;
+
+namespace gradmill::table {
+
+/// The bytes of a file, a piece at a time, and unpacked if it is gzip. All that reads throws
+/// Error(kInvalidInput) if the file cannot be read or ends amid its packed data. Not thread-safe.
+class ByteInput {
+ public:
+  /// Opens the file, or standard input for "-".
+  explicit ByteInput(const std::string& path);
+  /// Takes the bytes as they are.
+  ByteInput(std::string_view bytes, const std::string& name);
+
+  /// The first piece, which tells what kind of file this is, until read() has handed it out.
+  [[nodiscard]] std::string_view start() const { return start_; }
+  /// Appends the next piece. Returns whether there was one.
+  bool read(std::string& bytes);
+  /// All pieces that are left.
+  [[nodiscard]] std::string read_all();
+
+  /// The share of the file that has been read; 0 if nobody knows, as of a pipe.
+  [[nodiscard]] double progress() const;
+  /// What messages call the file.
+  [[nodiscard]] const std::string& name() const noexcept { return name_; }
+
+ private:
+  struct Close {
+    void operator()(gzFile_s* file) const noexcept;
+  };
+
+  std::string name_;
+  std::unique_ptr<gzFile_s, Close> file_;  // zlib passes on what is not packed.
+  std::int64_t file_bytes_ = 0;
+  std::string start_;
+};
+
+}  // namespace gradmill::table

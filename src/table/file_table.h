@@ -1,0 +1,25 @@
+// What one file says of a table, before the others are known.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "table/dialect.h"
+#include "table/table.h"
+
+namespace gradmill::table {
+
+/// Whether the first row has names, and what 1,234 means, goes by the rows of all files. Until then
+/// that row is one of the table, and such a number is a text.
+struct FileTable {
+  std::string name;  ///< What messages call the file.
+  Table table;
+  Fields first_row;      ///< As it is written; empty if it cannot be a header.
+  Fields comment_names;  ///< They count if there are no others.
+  char delimiter = ',';
+  std::optional<char> decimal;  ///< If a field has shown it.
+  bool has_ambiguous_numbers = false;
+};
+
+}  // namespace gradmill::table

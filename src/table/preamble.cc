@@ -1,0 +1,118 @@
+#include "table/preamble.h"
+
+#include <algorithm>
+#include <optional>
+#include <set>
+
+#include "table/cell_text.h"
+
+namespace gradmill::table {
+namespace {
+
+constexpr std::size_t kTitleRowsMax = 10;
+
+/// Takes the first line off the text, with the empty ones below it.
+std::string_view take_line(std::string_view& text) {
+  const std::string_view line =
+      text.substr(0, text.find_first_not_of("\r\n", text.find_first_of("\r\n")));
+  text.remove_prefix(line.size());
+  return line;
+}
+
+Fields fields_of_line(std::string_view line, const Dialect& dialect) {
+  const std::string whole = std::string(line) + '\n';
+  std::string_view rest = whole;
+  return take_row(rest, dialect);
+}
+
+/// Whether a field is neither a number nor a gap.
+bool is_name(const std::string& field) {
+  TextPool texts;
+  return cell_of(field, ',', texts).is_text();
+}
+
+/// A spreadsheet fills the row of a title with empty fields.
+bool may_be_title(const Fields& row, std::size_t columns) {
+  const auto empty = static_cast<std::size_t>(std::count(row.begin(), row.end(), ""));
+  const std::size_t filled = row.size() - empty;
+  return !row.empty() && (filled == 0 || (is_name(row.front()) && filled + 1 < columns &&
+                                          (filled == 1 || row.size() + 1 < columns)));
+}
+
+/// scikit-learn's files begin with the numbers of rows and features, and the names of the classes.
+bool gives_shape(const Fields& row, std::size_t columns) {
+  return row.size() > 3 && spells_number(row[0]) && row[1] == std::to_string(columns - 1) &&
+         std::none_of(row.begin() + 2, row.end(), spells_number);
+}
+
+/// Takes a title off the text. It takes names above numbers to tell one from rows that lack fields.
+std::string take_title(std::string_view& text, const Dialect& dialect, std::size_t columns) {
+  std::string_view rest = text;
+  Fields row = take_row(rest, dialect);
+  if (gives_shape(row, columns)) {
+    // Empty fields may be the gaps of a row, unless names follow.
+    const Fields next = take_row(rest, dialect);
+    const bool has_classes = std::all_of(row.begin() + 2, row.end(), is_name);
+    const bool fits = has_classes ? std::all_of(next.begin(), next.end(), spells_number)
+                                  : std::all_of(next.begin(), next.end(), is_name);
+    return fits && !next.empty() ? take_row(text, dialect).front() : "";
+  }
+  std::string title;
+  std::string_view below = text;
+  for (std::size_t n = 0; n < kTitleRowsMax && may_be_title(row, columns); ++n) {
+    title = title.empty() ? row.front() : title;
+    below = rest;
+    row = take_row(rest, dialect);
+  }
+  const Fields next = take_row(rest, dialect);
+  if (row.size() != columns || !std::all_of(row.begin() + 1, row.end(), is_name) ||
+      std::none_of(next.begin(), next.end(), spells_number)) {
+    return "";
+  }
+  text = below;
+  return title;
+}
+
+}  // namespace
+
+Preamble preamble_of(std::string_view sample) {
+  // Blank lines go, but not the tab that stands for an unnamed first column.
+  const std::size_t blank = sample.find_last_of("\r\n", sample.find_first_not_of(" \t\r\n"));
+  std::string_view text = sample.substr(blank == std::string_view::npos ? 0 : blank + 1);
+  std::optional<char> delimiter;
+  constexpr std::string_view kHint = "sep=";
+  if (text.starts_with(kHint) && text.find_first_of("\r\n") == kHint.size() + 1) {
+    delimiter = take_line(text)[kHint.size()];
+  }
+  std::string_view rows = text;
+  while (rows.starts_with('#')) {
+    take_line(rows);
+  }
+  if (rows.find_first_of("\r\n") == std::string_view::npos) {
+    rows = text;
+  }
+  Preamble preamble;
+  preamble.dialect = dialect_of(rows, delimiter);
+  const std::size_t columns = usual_width(rows, preamble.dialect);
+  while (text.starts_with('#')) {
+    std::string_view below = text;
+    const std::string_view line = take_line(below);
+    // Rows may begin with #ff0000, and a column may be called #.
+    if (!line.starts_with("# ") && fields_of_line(line, preamble.dialect).size() == columns) {
+      break;
+    }
+    preamble.has_comments = true;
+    preamble.names = fields_of_line(line.substr(1), preamble.dialect);
+    text = below;
+  }
+  const Fields& names = preamble.names;
+  if (names.size() != columns || std::set(names.begin(), names.end()).size() != columns ||
+      !std::all_of(names.begin(), names.end(), is_name)) {
+    preamble.names.clear();
+  }
+  preamble.title = take_title(text, preamble.dialect, columns);
+  preamble.bytes = sample.size() - text.size();
+  return preamble;
+}
+
+}  // namespace gradmill::table

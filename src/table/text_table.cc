@@ -1,0 +1,360 @@
+#include "table/text_table.h"
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <utility>
+
+#include "base/error.h"
+#include "formats/text.h"
+#include "table/cell_text.h"
+#include "table/names.h"
+#include "table/plain_number.h"
+#include "table/preamble.h"
+#include "table/text_input.h"
+
+namespace gradmill::table {
+namespace {
+
+constexpr std::size_t kRowBytesMax = std::size_t{16} << 20U;
+constexpr std::size_t kTileCells = 16'384;
+constexpr std::size_t kTileRowsMin = 32;
+
+/// LF, CRLF and CR count once each.
+std::uint64_t line_ends_in(std::string_view text) {
+  std::uint64_t count = 0;
+  char last = 0;
+  for (const char byte : text) {
+    count += byte == '\r' || (byte == '\n' && last != '\r') ? 1 : 0;
+    last = byte;
+  }
+  return count;
+}
+
+/// Rows that have not as many fields as others, for one message about all of them.
+class RaggedRows {
+ public:
+  void add(std::uint64_t line, std::size_t fields) {
+    constexpr std::uint64_t kNamed = 3;
+    if (count_ < kNamed) {
+      named_ += (count_ == 0 ? "line " : ", line ") + std::to_string(line) + " has " +
+                std::to_string(fields);
+    }
+    ++count_;
+  }
+
+  /// `which` says what rows have so many columns.
+  void check(const std::string& file, std::size_t columns, const char* which) const {
+    if (count_ > 0) {
+      throw invalid_input(file + ": rows that do not have " + columns_text(columns) + ", as " +
+                          which + ": " + std::to_string(count_) + "; " + named_);
+    }
+  }
+
+ private:
+  std::uint64_t count_ = 0;
+  std::string named_;
+};
+
+/// Reads one file. Cells go into a tile of some rows that fits the cache, and from there to their
+/// columns in runs: to append each by itself would touch a page for every column in every row.
+class TextReader {
+ public:
+  explicit TextReader(ByteInput& bytes) : bytes_(bytes), input_(bytes) {
+    file_.name = bytes.name();
+  }
+
+  FileTable read() {
+    read_sample();
+    skip_preamble();
+    add_columns();
+    do {
+      read_rows();
+    } while (text_.size() <= kRowBytesMax && read_more());
+    if (!text_.empty()) {
+      throw unfinished_row();
+    }
+    const bool as_first = file_.first_row.size() == width_;
+    ragged_.check(file_.name, width_, as_first ? "the first one has" : "most have");
+    if (!as_first) {
+      file_.first_row.clear();  // It was blank or a comment, and is not in the table.
+    }
+    flush_tile();
+    return std::move(file_);
+  }
+
+ private:
+  /// Doubles the text at least, so that a long row is not parsed once for each of its pieces.
+  bool read_more() {
+    const std::size_t before = text_.size();
+    while (input_.read(text_) && text_.size() <= std::min(2 * before, kRowBytesMax)) {
+    }
+    return text_.size() > before;
+  }
+
+  void read_sample() {
+    constexpr std::uint64_t kLines = 32;
+    while (line_ends_in(text_) < kLines && text_.size() <= kRowBytesMax && read_more()) {
+    }
+    if (!text_.empty() && line_ends_in(text_) == 0) {
+      throw unfinished_row();
+    }
+  }
+
+  void skip(std::size_t bytes) {
+    line_ += line_ends_in(std::string_view(text_).substr(0, bytes));
+    text_.erase(0, bytes);
+  }
+
+  void skip_preamble() {
+    Preamble preamble = preamble_of(text_);
+    skip(preamble.bytes);
+    if (preamble.bytes > 0) {
+      read_sample();
+    }
+    dialect_ = preamble.dialect;
+    has_comments_ = preamble.has_comments;
+    file_.delimiter = dialect_.delimiter;
+    file_.decimal = decimal_of(text_, dialect_.delimiter);
+    file_.comment_names = std::move(preamble.names);
+    if (!preamble.title.empty()) {
+      file_.table.notes.push_back(file_.name + ": the table begins in line " +
+                                  std::to_string(line_) + ", below a title that begins with " +
+                                  formats::in_quotes(preamble.title));
+    }
+  }
+
+  void add_columns() {
+    std::string_view below = text_;
+    Fields first = take_row(below, dialect_);
+    if (first.empty()) {
+      throw text_.find('"') == std::string::npos && text_.size() <= kRowBytesMax
+          ? invalid_input(file_.name + (has_comments_ ? ": has comments alone" : ": is empty"))
+          : unfinished_row();
+    }
+    const std::vector<Fields> rows = first_rows(below, dialect_, kTileRowsMin);
+    const bool is_odd =
+        !rows.empty() && std::none_of(rows.begin(), rows.end(), [&](const auto& row) {
+          return row.size() == first.size();
+        });
+    width_ = is_odd ? usual_width(below, dialect_) : first.size();
+    file_.table.columns = numbered_columns(width_, file_.name);
+    // With an odd number of rows the columns do not compete for the same sets of the cache.
+    tile_rows_ = std::max(kTileCells / width_, kTileRowsMin) | 1U;
+    tile_.resize(tile_rows_ * width_);
+    // R puts names in quotes, even if they are numbers.
+    const bool is_of_r = dialect_.delimiter == ' ' && text_.starts_with('"');
+    if (first.size() + 1 != width_ ||
+        (!is_of_r && std::any_of(first.begin(), first.end(), spells_number))) {
+      file_.first_row = std::move(first);
+      return;
+    }
+    // The header is a field short: each row ends with a delimiter, or begins with its name, as in
+    // R.
+    const bool ends_empty =
+        std::all_of(rows.begin(), rows.end(), [](const auto& row) { return row.back().empty(); });
+    first.emplace(ends_empty ? first.end() : first.begin());
+    set_names(file_.table, first, file_.name);
+    skip(text_.size() - below.size());
+  }
+
+  /// Reads all whole rows of the text, and leaves what is left of it.
+  void read_rows() {
+    const char* at = text_.data();
+    const char* const end = at + text_.size();
+    while (at != end) {
+      const char* const begin = at;
+      quoted_lines_ = 0;
+      const std::size_t fields = read_row(at, end);
+      if (fields == 0) {
+        at = begin;
+        break;
+      }
+      if (!is_no_row({begin, static_cast<std::size_t>(at - begin)}, fields)) {
+        if (fields != width_) {
+          ragged_.add(line_, fields);
+        } else if (++tile_row_ == tile_rows_) {
+          flush_tile();
+        }
+      }
+      line_ += 1 + quoted_lines_;
+    }
+    text_.erase(0, static_cast<std::size_t>(at - text_.data()));
+  }
+
+  /// Whether a line is a comment, blank, or the Ctrl-Z with which DOS ends a file.
+  [[nodiscard]] bool is_no_row(std::string_view line, std::size_t fields) const {
+    if (line.front() == '#') {
+      return fields == width_ ? has_comments_ && line[1] == ' '
+                              : has_comments_ || fields == 1 || line[1] == ' ';
+    }
+    return (fields == 1 || fields != width_) &&
+           line.find_first_not_of(" \t\r\n\x1A") == std::string_view::npos;
+  }
+
+  /// Reads a row into the tile. Returns its number of fields, or 0 if the text ends amid it.
+  std::size_t read_row(const char*& at, const char* end) {
+    std::size_t fields = dialect_.delimiter == ' ' ? 0 : read_counts(at);
+    while (!read_numbers(at, end, fields)) {
+      std::string_view field;
+      const FieldEnd how = read_field(at, end, dialect_, unquoted_, field);
+      if (how == FieldEnd::kText) {
+        return 0;
+      }
+      quoted_lines_ += line_ends_in(field);
+      if (fields < width_) {
+        tile_[fields * tile_rows_ + tile_row_] = cell_in(field, file_.table.columns[fields].texts);
+      }
+      ++fields;
+      if (how == FieldEnd::kRow) {
+        break;
+      }
+    }
+    return fields;
+  }
+
+  /// Reads the fields of digits alone with which a row begins, and returns how many. Pixels and
+  /// flags have so few bytes that all else which read_numbers() looks for would halve their speed.
+  std::size_t read_counts(const char*& from) {
+    constexpr std::ptrdiff_t kDigitsMax = 9;
+    const char delimiter = dialect_.delimiter;
+    const std::size_t width = width_;
+    const std::size_t stride = tile_rows_;
+    Cell* const row = tile_.data() + tile_row_;
+    const char* at = from;
+    std::size_t n = 0;
+    for (; n < width && is_digit(*at); ++n) {
+      const char* scan = at;
+      auto count = static_cast<std::uint32_t>(*scan - '0');
+      while (is_digit(*++scan)) {
+        count = count * 10 + static_cast<std::uint32_t>(*scan - '0');
+      }
+      if (*scan != delimiter || scan - at > kDigitsMax) {
+        break;
+      }
+      row[n * stride] = Cell::of_number(count);
+      at = scan + 1;
+    }
+    from = at;
+    return n;
+  }
+
+  /// Reads fields as long as they are plain numbers, and counts them. True if that ends the row.
+  bool read_numbers(const char*& from, const char* end, std::size_t& fields) {
+    const char delimiter = dialect_.delimiter;
+    // Until the decimal sign is known, cell_in() has to see fractions. No UTF-8 has this byte.
+    const char unknown = delimiter == ',' || delimiter == ' ' ? '.' : '\xFF';
+    const char decimal = file_.decimal.value_or(unknown);
+    if (decimal == delimiter) {
+      return false;
+    }
+    const std::size_t width = width_;
+    const std::size_t stride = tile_rows_;
+    Cell* const row = tile_.data() + tile_row_;
+    const char* at = from;
+    std::size_t n = fields;
+    bool ends_row = false;
+    while (n < width && !ends_row) {
+      PlainNumber number = read_plain_number(at, end, decimal);
+      if (number.end == nullptr) {
+        number = read_padded_number(at, end, decimal);
+      }
+      const char* behind = number.end;
+      if (behind == nullptr) {
+        break;
+      }
+      // Blanks at the end of a line begin no field.
+      if (*behind != delimiter || (delimiter == ' ' && !has_field_behind_blanks(behind))) {
+        behind += *behind == '\r' ? 1 : 0;
+        ends_row = *behind == '\n';
+        if (!ends_row) {
+          break;
+        }
+      }
+      row[n++ * stride] = Cell::of_number(number.value);
+      at = behind + 1;
+    }
+    from = at;
+    fields = n;
+    return ends_row;
+  }
+
+  static bool has_field_behind_blanks(const char* at) {
+    while (*at == ' ') {
+      ++at;
+    }
+    return *at > ' ';
+  }
+
+  /// Reads a plain number behind blanks, or in quotes.
+  static PlainNumber read_padded_number(const char* at, const char* end, char decimal) {
+    while (*at == ' ') {
+      ++at;
+    }
+    const bool is_quoted = *at == '"';
+    PlainNumber number = read_plain_number(is_quoted ? at + 1 : at, end, decimal);
+    if (is_quoted && number.end != nullptr) {
+      number.end = *number.end == '"' ? number.end + 1 : nullptr;
+    }
+    return number;
+  }
+
+  Cell cell_in(std::string_view field, TextPool& texts) {
+    if (!file_.decimal) {
+      if (is_ambiguous_number(field)) {
+        file_.has_ambiguous_numbers = true;
+        return Cell::of_text(texts.place_of(field));
+      }
+      file_.decimal = decimal_in(field);
+    }
+    return cell_of(field, file_.decimal.value_or('.'), texts);
+  }
+
+  void flush_tile() {
+    std::vector<Column>& columns = file_.table.columns;
+    const std::size_t rows = file_.table.rows() + tile_row_;
+    const std::size_t room = rows > columns.front().cells.capacity() ? room_for(rows) : rows;
+    for (std::size_t n = 0; n < width_; ++n) {
+      const Cell* const run = tile_.data() + n * tile_rows_;
+      columns[n].cells.reserve(room);
+      columns[n].cells.insert(columns[n].cells.end(), run, run + tile_row_);
+    }
+    tile_row_ = 0;
+  }
+
+  /// The rows that the file may have in the end, so that large columns are not copied to grow.
+  [[nodiscard]] std::size_t room_for(std::size_t rows) const {
+    const double progress = bytes_.progress();
+    const double growth = progress > 0 ? std::clamp(1.2 / progress, 1.5, 32.0) : 2;
+    return static_cast<std::size_t>(static_cast<double>(rows) * growth);
+  }
+
+  /// The text is a row without an end.
+  [[nodiscard]] Error unfinished_row() const {
+    const bool is_quoted = line_ends_in(text_) > 0 && text_.find('"') != std::string::npos;
+    return invalid_input(file_.name + ": line " + std::to_string(line_) +
+                         (is_quoted ? " opens a quote that nothing closes"
+                                    : " is longer than 16 MiB; a table has a line for each row"));
+  }
+
+  const ByteInput& bytes_;
+  TextInput input_;
+  FileTable file_;
+  Dialect dialect_;
+  bool has_comments_ = false;
+  std::size_t width_ = 0;           // fields of a row
+  std::string text_;                // that is not read yet
+  std::uint64_t line_ = 1;          // of the next row
+  std::uint64_t quoted_lines_ = 0;  // that end within the fields of this row
+  std::vector<Cell> tile_;          // width_ x tile_rows_
+  std::size_t tile_rows_ = 0;
+  std::size_t tile_row_ = 0;  // the next one
+  RaggedRows ragged_;
+  std::string unquoted_;
+};
+
+}  // namespace
+
+FileTable read_text_table(ByteInput& bytes) { return TextReader(bytes).read(); }
+
+}  // namespace gradmill::table

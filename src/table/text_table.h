@@ -1,0 +1,13 @@
+// Tables from CSV and its kin.
+#pragma once
+
+#include "table/byte_input.h"
+#include "table/file_table.h"
+
+namespace gradmill::table {
+
+/// Reads all rows, with no more memory than their cells and a piece of the text take. Throws
+/// Error(kInvalidInput) with one line that names the file and what is wrong with it.
+[[nodiscard]] FileTable read_text_table(ByteInput& bytes);
+
+}  // namespace gradmill::table
