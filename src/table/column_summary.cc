@@ -5,23 +5,38 @@
 #include <cstddef>
 
 #include "table/date_text.h"
+#include "table/text_input.h"
 
 namespace gradmill::table {
 namespace {
 
 constexpr std::uint64_t kFewRows = 20;  // Of which nothing follows for others.
 
-/// Whether the values count the rows: whole numbers, one after the other, each once.
-bool counts_rows(const ValueCounts& counts, std::uint64_t rows) {
-  if (rows < kFewRows || counts.numbers != rows) {
+/// Whether whole numbers name the rows. Of a sample of a table, only the column's name tells.
+bool identifies_rows(const Column& column, const ValueCounts& counts) {
+  const std::uint64_t rows = column.cells.size();
+  if (10 * counts.numbers < 9 * rows || !has_whole_numbers(counts)) {
     return false;
   }
   const double first = counts.values.front().value.number();
   const double last = counts.values.back().value.number();
-  return last - first == static_cast<double>(rows - 1) &&
-         std::all_of(counts.values.begin(), counts.values.end(), [](const ValueCount& one) {
-           return one.value.number() == std::floor(one.value.number());
-         });
+  const bool are_years = first >= 1500 && last <= 2100;
+  return is_identifier_name(column.name) ||
+         (rows >= kFewRows && counts.numbers == rows && !are_years &&
+          last - first == static_cast<double>(rows - 1));
+}
+
+/// What people write for a number that they do not have. Among words it may mean something.
+bool is_placeholder(std::string_view text) {
+  const std::string word = in_lower_case(std::string(text));
+  return word.find_first_not_of("-.*?:_") == std::string::npos || text == "None" || word == "na" ||
+         word == "n.a." || word == "n.d." || word == "missing" || word == "unknown" ||
+         word == "\u2013" || word == "\u2014";
+}
+
+/// Whether most rows have a value that hardly another one has.
+bool is_mostly_unique(const ValueCounts& counts, std::uint64_t rows) {
+  return counts.values.size() > kFewRows && 2 * counts.values.size() > rows - counts.gaps;
 }
 
 std::vector<std::string_view> texts_in(const Column& column, const ValueCounts& counts) {
@@ -56,15 +71,38 @@ std::vector<ValueRows> commonest_of(const Column& column, const ValueCounts& cou
 /// The first and the last date.
 void add_range(const std::vector<std::string_view>& texts, ColumnSummary& summary) {
   const std::string_view format = date_format_of(texts).value_or("");
-  const auto [least, largest] =
-      std::minmax_element(texts.begin(), texts.end(), [&](auto one, auto other) {
-        return seconds_of(one, format) < seconds_of(other, format);
-      });
-  summary.least = *least;
-  summary.largest = *largest;
+  std::vector<double> seconds(texts.size());
+  std::transform(texts.begin(), texts.end(), seconds.begin(), [&](std::string_view text) {
+    return seconds_of(text, format).value_or(0);
+  });
+  const auto [least, largest] = std::minmax_element(seconds.begin(), seconds.end());
+  summary.least = texts.begin()[least - seconds.begin()];
+  summary.largest = texts.begin()[largest - seconds.begin()];
 }
 
 }  // namespace
+
+bool is_identifier_name(const std::string& name) {
+  const std::string word = in_lower_case(name);
+  const bool is_camel_case = name.size() > 2 && name[name.size() - 3] >= 'a' &&
+                             (name.ends_with("Id") || name.ends_with("ID"));
+  return is_camel_case || word.substr(word.find_last_of("_ .-") + 1) == "id" || word == "row" ||
+         word == "index" || word == "rowid" || word == "rownames" || word == "#" ||
+         word == "unnamed: 0";
+}
+
+bool has_whole_numbers(const ValueCounts& counts) {
+  const auto end = counts.values.begin() + static_cast<std::ptrdiff_t>(counts.numbers);
+  return counts.numbers > 0 && std::all_of(counts.values.begin(), end, [](const ValueCount& one) {
+           return one.value.number() == std::floor(one.value.number());
+         });
+}
+
+bool has_measurements(const ValueCounts& counts) {
+  constexpr std::uint64_t kCodesMost = 30;  // Chromosomes are 1 to 22, X and Y.
+  return counts.numbers >= 10 * (counts.values.size() - counts.numbers) &&
+         (counts.numbers > kCodesMost || (counts.numbers > 0 && !has_whole_numbers(counts)));
+}
 
 ColumnType type_of(const Column& column, const ValueCounts& counts) {
   const std::uint64_t rows = column.cells.size();
@@ -72,13 +110,18 @@ ColumnType type_of(const Column& column, const ValueCounts& counts) {
     return ColumnType::kConstant;
   }
   if (counts.numbers == counts.values.size()) {
-    return counts_rows(counts, rows) ? ColumnType::kIdentifier : ColumnType::kNumber;
+    return identifies_rows(column, counts) ? ColumnType::kIdentifier : ColumnType::kNumber;
   }
   const std::vector<std::string_view> texts = texts_in(column, counts);
   if (counts.numbers == 0 && date_format_of(texts)) {
     return ColumnType::kDate;
   }
-  if (texts.size() > kFewRows && 2 * texts.size() > rows - counts.gaps) {
+  if (has_measurements(counts) ||
+      (counts.numbers > 2 && std::all_of(texts.begin(), texts.end(), is_placeholder))) {
+    return ColumnType::kNumber;
+  }
+  if (is_mostly_unique(counts, rows) ||
+      (is_identifier_name(column.name) && counts.values.size() == rows)) {
     return has_words(texts) ? ColumnType::kText : ColumnType::kIdentifier;
   }
   return ColumnType::kCategory;
@@ -92,9 +135,14 @@ ColumnSummary summary_of(const Column& column, const ValueCounts& counts, Column
                            .least = {},
                            .largest = {},
                            .commonest = {}};
-  if (counts.numbers > 0 && counts.numbers == counts.values.size()) {
+  if (counts.numbers > 0 &&
+      (counts.numbers == counts.values.size() || type == ColumnType::kNumber)) {
     summary.least = column.in_words(counts.values.front().value);
-    summary.largest = column.in_words(counts.values.back().value);
+    summary.largest = column.in_words(counts.values[counts.numbers - 1].value);
+    summary.values = counts.numbers;
+    for (std::size_t n = counts.numbers; n < counts.values.size(); ++n) {
+      summary.gaps += counts.values[n].rows;
+    }
   } else if (type == ColumnType::kDate) {
     add_range(texts_in(column, counts), summary);
   }

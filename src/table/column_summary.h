@@ -13,7 +13,7 @@
 namespace gradmill::table {
 
 enum class ColumnType {
-  kNumber,
+  kNumber,      ///< Stray words among the numbers count as gaps.
   kCategory,    ///< One of a few words, or numbers and words.
   kDate,        ///< Dates, times, or both.
   kText,        ///< Sentences and names: hardly a row has that of another.
@@ -44,6 +44,15 @@ struct ColumnSummary {
   std::vector<ValueRows> commonest;  ///< Of all others: the first, most rows first.
   bool is_used = false;              ///< As a feature, or as what is to be learnt.
 };
+
+/// Whether keys are called so: id, user_id, PassengerId, index, and the like.
+[[nodiscard]] bool is_identifier_name(const std::string& name);
+
+/// Whether there are numbers, and none of them has a fraction.
+[[nodiscard]] bool has_whole_numbers(const ValueCounts& counts);
+
+/// Whether there are so many numbers that they measure something, and hardly any words.
+[[nodiscard]] bool has_measurements(const ValueCounts& counts);
 
 /// The type that the column seems to have.
 [[nodiscard]] ColumnType type_of(const Column& column, const ValueCounts& counts);

@@ -20,13 +20,27 @@ constexpr auto kDates = std::to_array<std::string_view>({"%Y-%m-%d",
                                                          "%d-%m-%Y",
                                                          "%d-%b-%Y",
                                                          "%d %b %Y",
-                                                         "%b %d, %Y"});
-constexpr auto kTimes = std::to_array<std::string_view>(
-    {"", " %H:%M:%S", " %H:%M", "T%H:%M:%S", "T%H:%M", " %H:%M:%S%z", "T%H:%M:%S%z", "T%H:%M%z"});
+                                                         "%b %d, %Y",
+                                                         "%b %d %Y",
+                                                         "%m-%d-%Y",
+                                                         "%m/%d/%y",
+                                                         "%d/%m/%y",
+                                                         "%d-%b-%y"});
+constexpr auto kTimes = std::to_array<std::string_view>({"",
+                                                         " %H:%M:%S",
+                                                         " %H:%M",
+                                                         "T%H:%M:%S",
+                                                         "T%H:%M",
+                                                         " %H:%M:%S%z",
+                                                         "T%H:%M:%S%z",
+                                                         "T%H:%M%z",
+                                                         " %I:%M:%S %p",
+                                                         " %I:%M %p",
+                                                         " %H:%M:%S UTC"});
 
 const std::vector<std::string>& formats() {
   static const std::vector<std::string> all = [] {
-    std::vector<std::string> made = {"%H:%M:%S", "%H:%M"};
+    std::vector<std::string> made = {"%H:%M:%S", "%H:%M", "%I:%M %p", "%Y-%m", "%b %Y"};
     for (const std::string_view date : kDates) {
       for (const std::string_view time : kTimes) {
         made.emplace_back(date).append(time);

@@ -1,8 +1,6 @@
 #include "table/schema.h"
 
 #include <algorithm>
-#include <cctype>
-#include <cmath>
 #include <string>
 #include <utility>
 
@@ -10,16 +8,10 @@
 #include "base/number.h"
 #include "formats/text.h"
 #include "table/suspicions.h"
+#include "table/text_input.h"
 
 namespace gradmill::table {
 namespace {
-
-std::string lower(std::string text) {
-  std::transform(text.begin(), text.end(), text.begin(), [](unsigned char byte) {
-    return static_cast<char>(std::tolower(byte));
-  });
-  return text;
-}
 
 std::string names_in_words(const Table& table) {
   constexpr std::size_t kNamed = 12;
@@ -63,6 +55,7 @@ class SchemaFinder {
 
   Schema find() {
     schema_.rows = table_.rows();
+    schema_.notes = table_.notes;
     for (const Column& column : table_.columns) {
       counts_.push_back(count_values(column));
     }
@@ -70,6 +63,7 @@ class SchemaFinder {
     find_targets();
     find_task();
     choose_features();
+    check_categories(schema_);
     add_suspicions(table_, counts_, schema_);
     return std::move(schema_);
   }
@@ -82,7 +76,7 @@ class SchemaFinder {
     }
     for (const auto& [name, type] : wishes_.types) {
       const std::size_t n = find_column(table_, name, "--as");
-      if (type == ColumnType::kNumber && counts_[n].numbers < counts_[n].values.size()) {
+      if (type == ColumnType::kNumber && 2 * counts_[n].numbers < counts_[n].values.size()) {
         const Cell text = counts_[n].values.back().value;
         throw invalid_input("--as: column " + formats::in_quotes(name) + " has " +
                             formats::in_quotes(table_.columns[n].in_words(text)) +
@@ -121,7 +115,7 @@ class SchemaFinder {
   std::size_t usual_target() {
     for (const std::string_view usual : {"label", "class", "target", "y"}) {
       for (std::size_t n = 0; n < table_.columns.size(); ++n) {
-        if (lower(table_.columns[n].name) == usual) {
+        if (in_lower_case(table_.columns[n].name) == usual) {
           schema_.notes.push_back("the label is column " +
                                   formats::in_quotes(table_.columns[n].name) +
                                   ", by its name; --label NAME takes another one");
@@ -141,13 +135,11 @@ class SchemaFinder {
     constexpr std::uint64_t kClassesMost = 100;
     const ValueCounts& counts = counts_[n];
     if (counts.numbers == 0 || counts.numbers < counts.values.size()) {
-      return false;
+      // Stray words make no classes of amounts: check_amounts() names them.
+      return has_measurements(counts) &&
+             (!has_whole_numbers(counts) || counts.numbers > kClassesMost);
     }
-    const bool has_fraction =
-        std::any_of(counts.values.begin(), counts.values.end(), [](const ValueCount& one) {
-          return one.value.number() != std::floor(one.value.number());
-        });
-    return has_fraction || counts.numbers > kClassesMost ||
+    return !has_whole_numbers(counts) || counts.numbers > kClassesMost ||
            2 * counts.numbers > schema_.rows - counts.gaps;
   }
 
@@ -195,7 +187,8 @@ class SchemaFinder {
       }
     }
     if (!has_features) {
-      throw invalid_input("no column is left to learn from, beside the label");
+      throw invalid_input("no column is left to learn from, beside the label" +
+                          (last_left_out_.empty() ? "" : "; " + last_left_out_));
     }
   }
 
@@ -203,20 +196,30 @@ class SchemaFinder {
     const char* const why = column.type == ColumnType::kConstant ? "it is the same in all rows"
                             : column.type == ColumnType::kText
                                 ? "hardly two rows have the same text"
-                            : column.least.empty() ? "hardly two rows have the same code"
-                                                   : "it counts the rows";
+                            : column.least.empty()          ? "hardly two rows have the same code"
+                            : column.values == schema_.rows ? "it counts the rows"
+                                                            : "it names the rows";
     const bool has_way = column.type != ColumnType::kConstant;
-    schema_.notes.push_back("column " + formats::in_quotes(column.name) + " is left out: " + why +
-                            (has_way
-                                 ? "; --as " + column.name + "=" +
-                                       (column.least.empty() ? "category" : "number") + " keeps it"
-                                 : ""));
+    last_left_out_ = "column " + formats::in_quotes(column.name) + " is left out: " + why;
+    if (has_way) {
+      last_left_out_ += "; --as " + as_argument(column.name) +
+                        (column.least.empty() ? "=category" : "=number") + " keeps it";
+    }
+    // The margins of images are constant by the dozen.
+    constexpr std::size_t kConstantsNamed = 3;
+    if (has_way || ++constants_ <= kConstantsNamed) {
+      schema_.notes.push_back(last_left_out_);
+    } else if (constants_ == kConstantsNamed + 1) {
+      schema_.notes.emplace_back("more columns are the same in all rows, and are left out, too");
+    }
   }
 
   const Table& table_;
   const SchemaWishes& wishes_;
   std::vector<ValueCounts> counts_;
   Schema schema_;
+  std::string last_left_out_;  // the note of it
+  std::size_t constants_ = 0;  // that are left out
 };
 
 }  // namespace

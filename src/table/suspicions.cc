@@ -8,6 +8,8 @@
 #include <string>
 #include <unordered_map>
 
+#include "base/error.h"
+#include "base/plain_text.h"
 #include "formats/text.h"
 
 namespace gradmill::table {
@@ -41,10 +43,11 @@ void look_at_classes(const Column& label, const ValueCounts& counts, Schema& sch
     }
   }
   if (rare > 0) {
-    schema.warnings.push_back("classes with fewer than " + std::to_string(kFewOfAClass) +
-                              " rows: " + std::to_string(rare) + ", as " +
-                              formats::in_quotes(first->value) + " with " +
-                              std::to_string(first->rows) + "; hardly a model will ever name them");
+    schema.warnings.push_back(
+        "classes with fewer than " + std::to_string(kFewOfAClass) +
+        " rows: " + std::to_string(rare) + ", as " + formats::in_quotes(first->value) + " with " +
+        std::to_string(first->rows) +
+        "; hardly a model will ever name them: add rows, or merge them with others");
   }
 }
 
@@ -52,18 +55,58 @@ void look_at_classes(const Column& label, const ValueCounts& counts, Schema& sch
 bool tells_label(const Column& column, const ValueCounts& counts, const Column& label) {
   constexpr std::uint64_t kRowsOfAValue = 5;
   const std::size_t rows = column.cells.size();
+  std::size_t labelled = 0;
   if (counts.values.size() < 2 || counts.values.size() * kRowsOfAValue > rows) {
     return false;
   }
   std::unordered_map<std::uint64_t, Cell> labels;
   for (std::size_t row = 0; row < rows; ++row) {
+    if (label.cells[row].is_gap()) {
+      continue;
+    }
+    ++labelled;
     const auto [known, is_new] =
-        labels.emplace(std::bit_cast<std::uint64_t>(column.cells[row]), label.cells[row]);
+        labels.try_emplace(std::bit_cast<std::uint64_t>(column.cells[row]), label.cells[row]);
     if (!is_new && known->second != label.cells[row]) {
       return false;
     }
   }
-  return true;
+  return labels.size() * kRowsOfAValue <= labelled;
+}
+
+/// Whether the classes are ranges of the column, as "passed" is of a score.
+bool separates_classes(const Column& column, const Column& label, const Schema& schema) {
+  constexpr std::size_t kClassesMost = 20;
+  constexpr std::uint64_t kRowsOfARange = 20;
+  struct Range {
+    Cell label;
+    double least = 0;
+    double largest = 0;
+    std::uint64_t rows = 0;
+  };
+  if (schema.classes.size() > kClassesMost) {
+    return false;
+  }
+  std::vector<Range> ranges;
+  for (std::size_t row = 0; row < column.cells.size(); ++row) {
+    const Cell kind = label.cells[row];
+    if (kind.is_gap() || !column.cells[row].is_number()) {
+      continue;
+    }
+    const double x = column.cells[row].number();
+    const auto known = std::find_if(
+        ranges.begin(), ranges.end(), [&](const Range& one) { return one.label == kind; });
+    Range& range = known == ranges.end() ? ranges.emplace_back(Range{kind, x, x}) : *known;
+    range = {kind, std::min(range.least, x), std::max(range.largest, x), range.rows + 1};
+    for (const Range& other : ranges) {
+      if (other.label != kind && other.least <= range.largest && range.least <= other.largest) {
+        return false;
+      }
+    }
+  }
+  return std::count_if(ranges.begin(), ranges.end(), [](const Range& one) {
+           return one.rows >= kRowsOfARange;
+         }) > 1;
 }
 
 /// Whether two columns of numbers are one, but for scale and offset.
@@ -92,7 +135,77 @@ bool is_same_amount(const Column& column, const Column& target) {
   return rows > kFewest && xy * xy > kAlmostOne * xx * yy && xx > 0 && yy > 0;
 }
 
+/// Whether numbers may be those of rows, of which some have been taken out.
+bool may_count_rows(const ValueCounts& counts, std::uint64_t rows) {
+  constexpr std::uint64_t kFewest = 50;
+  if (rows < kFewest || counts.numbers != rows || !has_whole_numbers(counts)) {
+    return false;
+  }
+  const double span = counts.values.back().value.number() - counts.values.front().value.number();
+  return span >= static_cast<double>(rows) && span < 3 * static_cast<double>(rows);
+}
+
+void look_at_numbers(const Column& column,
+                     const ValueCounts& counts,
+                     const ColumnSummary& summary,
+                     Schema& schema) {
+  constexpr std::uint64_t kFewKeys = 20;
+  const std::string what = "column " + formats::in_quotes(column.name);
+  if (summary.gaps > counts.gaps) {
+    schema.warnings.push_back(what + " has words among its numbers, as " +
+                              formats::in_quotes(column.in_words(counts.values.back().value)) +
+                              ", in " + std::to_string(summary.gaps - counts.gaps) +
+                              " of its rows; they count as gaps, unless --as " +
+                              as_argument(column.name) + "=category");
+  }
+  if (may_count_rows(counts, schema.rows) ||
+      (is_identifier_name(column.name) && counts.numbers > kFewKeys && has_whole_numbers(counts))) {
+    schema.warnings.push_back(what +
+                              " looks like an identifier, and is learnt as an amount; --ignore " +
+                              as_argument(column.name) + " leaves it out");
+  }
+}
+
+void look_at_amounts(const ColumnSummary& label, Schema& schema) {
+  if (label.values <= 1 || label.type == ColumnType::kIdentifier) {
+    schema.warnings.push_back(
+        "the label " + formats::in_quotes(label.name) +
+        (label.values <= 1 ? " is the same in all rows" : " counts the rows") +
+        "; is it another column? --label NAME says so");
+  }
+}
+
 }  // namespace
+
+std::string as_argument(const std::string& name) {
+  std::string plain = plain_line(name);
+  if (plain.find_first_of(" !\"#$&'()*;<>?[\\]`{|}~") == std::string::npos) {
+    return plain;
+  }
+  std::string quoted = "'";
+  for (const char byte : plain) {
+    quoted += byte == '\'' ? "'\\''" : std::string(1, byte);
+  }
+  return quoted + "'";
+}
+
+void check_categories(const Schema& schema) {
+  constexpr std::uint64_t kTooMany = 100'000;
+  if (schema.classes.size() >= kTooMany) {
+    throw invalid_input("the label " +
+                        formats::in_quotes(schema.columns[schema.targets.front()].name) + " has " +
+                        std::to_string(schema.classes.size()) +
+                        " classes, too many to learn; is it another column? --label NAME says so");
+  }
+  for (const ColumnSummary& column : schema.columns) {
+    if (column.is_used && column.type == ColumnType::kCategory && column.values >= kTooMany) {
+      throw invalid_input("column " + formats::in_quotes(column.name) + " has " +
+                          std::to_string(column.values) +
+                          " categories, too many to learn from; --ignore " +
+                          as_argument(column.name) + " leaves it out");
+    }
+  }
+}
 
 void add_suspicions(const Table& table, std::span<const ValueCounts> counts, Schema& schema) {
   const std::size_t target = schema.targets.front();
@@ -100,10 +213,17 @@ void add_suspicions(const Table& table, std::span<const ValueCounts> counts, Sch
   const bool has_classes = schema.task == Task::kClassification;
   if (has_classes) {
     look_at_classes(label, counts[target], schema);
+  } else {
+    look_at_amounts(schema.columns[target], schema);
   }
-  if (counts[target].gaps > 0) {
-    schema.warnings.push_back("rows without a label: " + std::to_string(counts[target].gaps) +
-                              " of " + std::to_string(schema.rows) + "; they are left out");
+  std::uint64_t unlabelled = 0;
+  for (std::size_t row = 0; row < schema.rows; ++row) {
+    const auto is_gap = [&](std::size_t n) { return table.columns[n].cells[row].is_gap(); };
+    unlabelled += std::any_of(schema.targets.begin(), schema.targets.end(), is_gap) ? 1 : 0;
+  }
+  if (unlabelled > 0) {
+    schema.warnings.push_back("rows without a label: " + std::to_string(unlabelled) + " of " +
+                              std::to_string(schema.rows) + "; they are left out");
   }
   if (has_classes && schema.classes.size() < 2) {
     return;
@@ -114,11 +234,16 @@ void add_suspicions(const Table& table, std::span<const ValueCounts> counts, Sch
     if (is_target || !schema.columns[n].is_used) {
       continue;
     }
-    if (has_classes ? tells_label(column, counts[n], label) : is_same_amount(column, label)) {
+    if (schema.columns[n].type == ColumnType::kNumber) {
+      look_at_numbers(column, counts[n], schema.columns[n], schema);
+    }
+    if (has_classes
+            ? tells_label(column, counts[n], label) || separates_classes(column, label, schema)
+            : is_same_amount(column, label)) {
       schema.warnings.push_back("column " + formats::in_quotes(column.name) +
                                 " gives the label away; if it is not known beforehand, leave it "
                                 "out: --ignore " +
-                                column.name);
+                                as_argument(column.name));
     }
   }
 }

@@ -9,6 +9,12 @@
 
 namespace gradmill::table {
 
+/// The name of a column as advice has it: on one line, and in quotes where a shell needs them.
+[[nodiscard]] std::string as_argument(const std::string& name);
+
+/// Throws Error(kInvalidInput) if the label or a feature has too many categories to learn.
+void check_categories(const Schema& schema);
+
 /// Adds a line to schema.warnings for each thing that makes models useless without an error, and
 /// says what to do about it. `counts` are those of the columns.
 void add_suspicions(const Table& table, std::span<const ValueCounts> counts, Schema& schema);

@@ -1,30 +1,95 @@
 #include "table/value_counts.h"
 
 #include <algorithm>
+#include <bit>
 #include <cstddef>
+#include <numeric>
+#include <optional>
 
 namespace gradmill::table {
+namespace {
+
+/// The bits of a number, changed so that they ascend as the numbers do.
+std::uint64_t sort_key_of(Cell cell) {
+  const auto bits = std::bit_cast<std::int64_t>(cell);
+  return static_cast<std::uint64_t>(bits ^ (bits >> 63U | INT64_MIN));
+}
+
+/// A radix sort, several times as fast as comparisons on a million numbers.
+void sort_numbers(std::vector<Cell>& numbers) {
+  constexpr unsigned kBits = 11;
+  constexpr std::size_t kDigits = std::size_t{1} << kBits;
+  std::vector<Cell> sorted(numbers.size());
+  for (unsigned shift = 0; shift < 64; shift += kBits) {
+    std::vector<std::size_t> places(kDigits);
+    for (const Cell cell : numbers) {
+      ++places[(sort_key_of(cell) >> shift) % kDigits];
+    }
+    std::exclusive_scan(places.begin(), places.end(), places.begin(), std::size_t{0});
+    for (const Cell cell : numbers) {
+      sorted[places[(sort_key_of(cell) >> shift) % kDigits]++] = cell;
+    }
+    numbers.swap(sorted);
+  }
+}
+
+std::vector<ValueCount> count_by_sorting(std::vector<Cell> cells) {
+  std::erase_if(cells, [](Cell cell) { return !cell.is_number(); });
+  sort_numbers(cells);
+  std::vector<ValueCount> counts;
+  counts.reserve(cells.size());
+  for (const Cell cell : cells) {
+    if (counts.empty() || counts.back().value != cell) {
+      counts.push_back({cell, 0});
+    }
+    ++counts.back().rows;
+  }
+  return counts;
+}
+
+/// Most columns have few different numbers. Nothing if their hash table would not fit the cache.
+std::optional<std::vector<ValueCount>> count_by_hashing(const std::vector<Cell>& cells) {
+  constexpr std::uint64_t kGoldenRatio = 0x9E37'79B9'7F4A'7C15;
+  std::vector<ValueCount> slots(std::bit_ceil(std::min<std::size_t>(2 * cells.size() + 2, 32'768)));
+  const std::size_t mask = slots.size() - 1;
+  const int shift = std::countl_zero(mask);
+  std::size_t used = 0;
+  for (const Cell cell : cells) {
+    if (!cell.is_number()) {
+      continue;
+    }
+    std::size_t at = std::bit_cast<std::uint64_t>(cell) * kGoldenRatio >> shift;
+    while (slots[at].value != cell && slots[at].rows > 0) {
+      at = (at + 1) & mask;
+    }
+    slots[at].value = cell;
+    if (slots[at].rows++ == 0 && 2 * ++used > slots.size()) {
+      return std::nullopt;
+    }
+  }
+  std::erase_if(slots, [](const ValueCount& slot) { return slot.rows == 0; });
+  slots.shrink_to_fit();
+  std::sort(slots.begin(), slots.end(), [](const ValueCount& a, const ValueCount& b) {
+    return a.value.number() < b.value.number();
+  });
+  return slots;
+}
+
+}  // namespace
 
 ValueCounts count_values(const Column& column) {
   ValueCounts counts;
-  std::vector<double> numbers;
+  auto few = count_by_hashing(column.cells);
+  counts.values = few ? std::move(*few) : count_by_sorting(column.cells);
+  counts.numbers = counts.values.size();
   std::vector<std::uint64_t> rows_of_text(column.texts.size());
   for (const Cell cell : column.cells) {
-    if (cell.is_number()) {
-      numbers.push_back(cell.number());
-    } else if (cell.is_text()) {
+    if (cell.is_text()) {
       ++rows_of_text[cell.text()];
-    } else {
+    } else if (cell.is_gap()) {
       ++counts.gaps;
     }
   }
-  std::sort(numbers.begin(), numbers.end());
-  for (auto at = numbers.begin(); at != numbers.end();) {
-    const auto next = std::upper_bound(at, numbers.end(), *at);
-    counts.values.push_back({Cell::of_number(*at), static_cast<std::uint64_t>(next - at)});
-    at = next;
-  }
-  counts.numbers = counts.values.size();
   for (std::uint32_t text = 0; text < rows_of_text.size(); ++text) {
     if (rows_of_text[text] > 0) {
       counts.values.push_back({Cell::of_text(text), rows_of_text[text]});

@@ -145,5 +145,36 @@ TEST(Schema, SaysWhatItLeavesOutAndHowToKeepIt) {
               HasSubstr("no column is left to learn from"));
 }
 
+TEST(Schema, KnowsRowNumbersInAnyOrderAndFromYears) {
+  const Schema schema =
+      schema_of(table_by("n,UserId,year,sample,label",
+                         60,
+                         [](int n) {
+                           const int row = n * 7 % 60;
+                           return std::to_string(row) + "," + std::to_string(row * 99) + "," +
+                                  std::to_string(1950 + row) + "," + std::to_string(row * 3 / 2) +
+                                  "," + std::to_string(n % 2);
+                         }),
+                {});
+  EXPECT_EQ(schema.columns[0].type, ColumnType::kIdentifier);
+  EXPECT_EQ(schema.columns[1].type, ColumnType::kIdentifier);
+  EXPECT_EQ(schema.columns[2].type, ColumnType::kNumber);
+  EXPECT_THAT(schema.warnings, ElementsAre(HasSubstr("'sample' looks like an identifier")));
+}
+
+TEST(Schema, SeesStrayWordsAndALabelThatIsAThreshold) {
+  const Schema schema = schema_of(table_by("test score,label",
+                                           60,
+                                           [](int n) {
+                                             return (n == 9 ? "ill" : std::to_string(n * 1.5)) +
+                                                    (n < 30 ? ",failed" : ",passed");
+                                           }),
+                                  {});
+  EXPECT_EQ(schema.columns[0].type, ColumnType::kNumber);
+  EXPECT_EQ(schema.columns[0].gaps, 1U);
+  EXPECT_THAT(schema.warnings,
+              ElementsAre(HasSubstr("as 'ill'"), HasSubstr("--ignore 'test score'")));
+}
+
 }  // namespace
 }  // namespace gradmill::table
