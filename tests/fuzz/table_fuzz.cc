@@ -33,6 +33,9 @@ class MemoryFile {
 };
 
 table::Table table_of(std::string_view content) {
+  if (!content.starts_with("\x1F\x8B")) {  // Files alone are unpacked.
+    return table::table_of_text(content, "input");
+  }
   const MemoryFile file(content);
   const std::array<std::string, 1> path = {file.path()};
   return table::read_table(path);
@@ -48,7 +51,7 @@ std::string in_quotes(const std::string& text) {
 
 /// With a first row of names that no other row can have.
 std::string csv_of(const table::Table& table) {
-  std::string text;
+  std::string text = "sep=,\n";
   for (std::size_t n = 0; n < table.columns.size(); ++n) {
     text += (n == 0 ? "" : ",") + std::string("name of column ") + std::to_string(n);
   }
@@ -71,7 +74,8 @@ void check(const table::Table& table) {
   if (table.columns.size() < 2) {
     return;  // A row that is a gap alone is a blank line.
   }
-  const table::Table again = table_of(csv_of(table));
+  const table::Table again =
+      table::table_of_text(csv_of(table), "again", std::array{std::string("name of column 0")});
   GRADMILL_CHECK(again.rows() == table.rows());
   GRADMILL_CHECK(again.columns.size() == table.columns.size());
 }

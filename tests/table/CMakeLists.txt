@@ -1,3 +1,10 @@
 gradmill_test(table_test unit
-  SOURCES dialect_test.cc encoder_test.cc read_table_test.cc schema_test.cc
+  SOURCES dialect_test.cc encoder_test.cc large_table_test.cc read_table_test.cc schema_test.cc
   LINK gradmill_table)
+
+add_executable(print_table print_table.cc)
+target_link_libraries(print_table PRIVATE gradmill_table gradmill_warnings)
+add_test(NAME ${configuration}.table_other_readers
+         COMMAND /usr/bin/python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/other_readers_test.py
+                 $<TARGET_FILE:print_table>)
+set_tests_properties(${configuration}.table_other_readers PROPERTIES LABELS system TIMEOUT 120)

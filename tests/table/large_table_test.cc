@@ -1,0 +1,108 @@
+#include <algorithm>
+#include <fstream>
+#include <map>
+#include <random>
+#include <string>
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include "formats/error_of.h"
+#include "table/schema.h"
+#include "table/table_file.h"
+
+namespace gradmill::table {
+namespace {
+
+#ifdef __SANITIZE_ADDRESS__
+constexpr std::size_t kManyRows = 100'000;
+#else
+constexpr std::size_t kManyRows = 10'000'000;
+#endif
+
+/// A figure of /proc/self/status, in bytes.
+std::size_t memory_figure(const std::string& name) {
+  std::ifstream status("/proc/self/status");
+  for (std::string word; status >> word && word != name;) {
+  }
+  std::size_t kibibytes = 0;
+  status >> kibibytes;
+  return kibibytes << 10U;
+}
+
+TEST(LargeTable, OfTenMillionRowsTakesTheMemoryOfItsCells) {
+  std::string block;
+  for (int n = 0; n < 1000; ++n) {
+    block += std::to_string(n / 2) + ".25," + std::to_string(n % 2) + "\r\n";
+  }
+  const TableFile file("x,label\r\n");
+  std::ofstream to(file.path(), std::ios::app);
+  for (std::size_t rows = 0; rows < kManyRows; rows += 1000) {
+    to << block;
+  }
+  to.close();
+  const std::size_t before = memory_figure("VmHWM:");
+  const Table table = read_table(std::vector{file.path()});
+  EXPECT_LT(memory_figure("VmHWM:"), before + 2 * kManyRows * sizeof(Cell) + (64U << 20U));
+  const Schema schema = schema_of(table, {});
+  EXPECT_EQ(schema.rows, kManyRows);
+  EXPECT_EQ(schema.columns[0].values, 500U);
+  EXPECT_EQ(schema.classes.at(1).rows, kManyRows / 2);
+}
+
+TEST(LargeTable, MayHaveTheEndOfAPieceAtAnyByteOfARow) {
+  const std::string row = "-1.5e1,\"a\"\"\n\",\"7\"\r\n";
+  const std::string long_row = "1," + std::string(1000, 'x') + ",2\n";
+  std::string text;
+  for (int n = 0; n < 360; ++n) {
+    text += n < 260 ? long_row : row;  // A piece has 256 KiB.
+  }
+  for (std::size_t shift = 0; shift < row.size(); ++shift) {
+    const Table table = table_of(std::string(shift, '\n') + text);
+    ASSERT_EQ(table.rows(), 360U);
+    for (const Column& column : table.columns) {
+      EXPECT_EQ(std::count(column.cells.begin(), column.cells.end(), column.cells.back()), 100);
+    }
+  }
+}
+
+TEST(LargeTable, IsRefusedForALineOfGigabytesWithoutReadingIt) {
+  const TableFile file("a,b\n1,2\n" + std::string(18U << 20U, '7'));
+  std::filesystem::resize_file(file.path(), std::size_t{2} << 30U);
+  EXPECT_THAT(formats::error_of([&] { return read_table(std::vector{file.path()}); }),
+              testing::HasSubstr("line 3 is longer than 16 MiB"));
+}
+
+TEST(LargeTable, IsRefusedForAHundredThousandCategories) {
+  std::string text = "user,x,label\n";
+  for (int n = 0; n < 200'000; ++n) {
+    text += "u" + std::to_string(n / 2) + (n % 2 == 0 ? ",1,0\n" : ",2,1\n");
+  }
+  const Table table = table_of(text);
+  SchemaWishes wishes;
+  const auto describe = [&] { return schema_of(table, wishes); };
+  EXPECT_THAT(formats::error_of(describe), testing::HasSubstr("'user' has 100000 categories"));
+  wishes.label = "user";
+  EXPECT_THAT(formats::error_of(describe), testing::HasSubstr("'user' has 100000 classes"));
+}
+
+TEST(ValueCounts, AreThoseOfAMapForFewValuesAndForMany) {
+  std::mt19937 random(1);
+  for (const int largest : {9, 30'000}) {
+    Column column;
+    std::map<double, std::uint64_t> expected;
+    for (int n = 0; n < 30'000; ++n) {
+      const double number = std::uniform_int_distribution(-largest, largest)(random) / 7.0;
+      ++expected[number];
+      column.cells.insert(column.cells.end(), {Cell::of_number(number), Cell()});
+    }
+    const std::vector<ValueCount> found = count_values(column).values;
+    EXPECT_TRUE(std::equal(
+        found.begin(), found.end(), expected.begin(), expected.end(), [](auto one, auto other) {
+          return one.value.number() == other.first && one.rows == other.second;
+        }));
+  }
+}
+
+}  // namespace
+}  // namespace gradmill::table
