@@ -34,3 +34,9 @@ target_link_libraries(predict_bench PRIVATE gradmill_system gradmill_formats gra
 add_test(NAME "${configuration}.predict_bench_smoke" COMMAND predict_bench predict_p50_us_at_2000)
 set_tests_properties("${configuration}.predict_bench_smoke" PROPERTIES LABELS bench TIMEOUT 120
                      PROCESSORS 2)
+
+# Prints how fast tables are read and described.
+add_executable(table_bench table_bench.cc)
+target_link_libraries(table_bench PRIVATE gradmill_table gradmill_warnings)
+add_test(NAME "${configuration}.table_bench_smoke" COMMAND table_bench 100)
+set_tests_properties("${configuration}.table_bench_smoke" PROPERTIES LABELS bench TIMEOUT 60)
