@@ -1,3 +1,5 @@
+include_directories("${PROJECT_SOURCE_DIR}/tests")  # For ml/letters.h.
+
 # Programs that measure; scripts/bench runs them. The ctest only sees that they still work.
 add_executable(kernel_bench kernel_bench.cc fma_peak.cc)
 target_link_libraries(kernel_bench PRIVATE gradmill_formats gradmill_ml gradmill_warnings)

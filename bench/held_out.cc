@@ -11,8 +11,6 @@
 #include <cstdint>
 #include <cstdio>
 #include <cstdlib>
-#include <fstream>
-#include <iterator>
 #include <sstream>
 #include <string>
 #include <string_view>
@@ -20,9 +18,9 @@
 #include <vector>
 
 #include "client/request/preset.h"
-#include "formats/csv.h"
 #include "ml/evaluator.h"
 #include "ml/hyperparameters.h"
+#include "ml/letters.h"
 #include "ml/server_optimizer.h"
 #include "ml/train_shard.h"
 #include "ml/trainer.h"
@@ -34,9 +32,8 @@ constexpr std::size_t kShards = 11;
 
 ml::Shard letters(std::size_t number) {
   const std::string name = "train_letters" + std::to_string(number) + ".txt";
-  std::ifstream file(GRADMILL_SOURCE_DIR "/data/letters/" + name, std::ios::binary);
-  const std::string text((std::istreambuf_iterator<char>(file)), {});
-  return formats::parse_csv(text, name, {});
+
+  return ml::read_letters(GRADMILL_SOURCE_DIR "/data/letters/" + name);
 }
 
 std::vector<std::uint32_t> units_of(const std::string& list) {

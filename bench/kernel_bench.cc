@@ -10,8 +10,6 @@
 #include <cstdint>
 #include <cstdio>
 #include <cstdlib>
-#include <fstream>
-#include <iterator>
 #include <random>
 #include <sstream>
 #include <string>
@@ -20,9 +18,9 @@
 #include <vector>
 
 #include "fma_peak.h"
-#include "formats/csv.h"
 #include "ml/evaluator.h"
 #include "ml/kernel/kernels.h"
+#include "ml/letters.h"
 #include "ml/server_optimizer.h"
 #include "ml/train_shard.h"
 
@@ -36,9 +34,7 @@ double seconds_since(Clock::time_point start) {
 }
 
 ml::Shard letters(const std::string& name) {
-  std::ifstream file(std::string(GRADMILL_SOURCE_DIR "/data/letters/") + name, std::ios::binary);
-  const std::string text((std::istreambuf_iterator<char>(file)), {});
-  return formats::parse_csv(text, name, {});
+  return ml::read_letters(GRADMILL_SOURCE_DIR "/data/letters/" + name);
 }
 
 /// Pixels of MNIST's shape: 784 features in 0..255, most of them dark, and 10 classes.

@@ -20,8 +20,8 @@
 #include <wire/common_constants.h>
 
 #include "base/durable_file.h"
-#include "formats/csv.h"
 #include "load_generator.h"
+#include "ml/letters.h"
 #include "program/process.h"
 #include "rpc/connection.h"
 #include "rpc/server.h"
@@ -66,7 +66,7 @@ std::string hello_frame() {
 /// The first rows of the letters, again and again.
 Call prediction(std::size_t rows) {
   const std::string path = std::string(GRADMILL_LETTERS) + "/validate_letters.txt";
-  const ml::Shard shard = formats::parse_csv(read_file(path, std::size_t{64} << 20U), path, {});
+  const ml::Shard shard = ml::read_letters(path);
   const auto& bytes = std::get<std::vector<std::uint8_t>>(shard.values);
   wire::PredictRequest request;
   request.model = "letters";

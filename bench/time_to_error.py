@@ -74,10 +74,14 @@ def chosen(torch: Torch, say: Callable[[str], None]) -> dict[tuple[str, str], Co
     return {(target, engine): best(target, engine) for target in TARGETS for engine in ENGINES}
 
 
+# With rounds a preset trains one network, which is what the peers are compared with.
+ROUNDS_OF = {"fast": "62", "accurate": "160"}
+
+
 def client(preset: str, seed: int) -> Training:
     """On fresh servers, which know no shard yet."""
     with Cluster() as cluster:
-        return cluster.train("--preset", preset, "--seed", str(seed))
+        return cluster.train("--preset", preset, "--rounds", ROUNDS_OF[preset], "--seed", str(seed))
 
 
 def finite(figures: dict[str, float]) -> dict[str, float]:

@@ -16,6 +16,9 @@ target_compile_definitions(gradmill_options INTERFACE GRADMILL_VERSION="${PROJEC
 # clang's precompiled headers hold the time when they were made, unless told otherwise; ccache compares them.
 target_compile_options(gradmill_options INTERFACE
                        "$<$<CXX_COMPILER_ID:Clang>:SHELL:-Xclang -fno-pch-timestamp>")
+# g++ collects its garbage from 128 MB on, which a batch has after its headers; this lets it have 512.
+target_compile_options(gradmill_options INTERFACE
+                       $<$<CXX_COMPILER_ID:GNU>:--param=ggc-min-heapsize=524288>)
 if(GRADMILL_MARCH)
   target_compile_options(gradmill_options INTERFACE -march=${GRADMILL_MARCH})
 endif()
@@ -96,6 +99,13 @@ function(gradmill_library name)
   target_link_libraries(${name} PUBLIC gradmill_options ${ARG_LINK} PRIVATE gradmill_warnings)
 endfunction()
 
+# gradmill_optimise_lightly(TARGET …): for code that runs once a command, and not once a row or a task.
+function(gradmill_optimise_lightly)
+  foreach(target IN LISTS ARGN)
+    target_compile_options(${target} PRIVATE $<$<CXX_COMPILER_ID:GNU>:-Og>)
+  endforeach()
+endfunction()
+
 # Of the man pages; SOURCE_DATE_EPOCH sets it.
 string(TIMESTAMP GRADMILL_DATE "%Y-%m-%d" UTC)
 
@@ -103,6 +113,8 @@ string(TIMESTAMP GRADMILL_DATE "%Y-%m-%d" UTC)
 function(gradmill_program name)
   cmake_parse_arguments(ARG "" "" "LINK" ${ARGN})
   add_executable(${name} main.cc)
+  target_precompile_headers(${name} REUSE_FROM gradmill_headers)
+  gradmill_optimise_lightly(${name})
   target_link_libraries(${name} PRIVATE ${ARG_LINK} gradmill_warnings)
   set_target_properties(${name} PROPERTIES RUNTIME_OUTPUT_DIRECTORY "${PROJECT_BINARY_DIR}/bin")
   install(TARGETS ${name} DESTINATION ${CMAKE_INSTALL_BINDIR})

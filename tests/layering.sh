@@ -9,7 +9,9 @@ declare -A may=(
   [ml]="base"
   [formats]="base ml"
   [table]="base formats"
-  [engine]="base formats ml table"
+  [exchange]="base formats ml table"
+  [evaluation]="base formats ml protocol"
+  [engine]="base evaluation exchange formats ml protocol table"
   [protocol]="base ml"
   [faults]="base protocol"
   [rpc]="base"
@@ -17,7 +19,7 @@ declare -A may=(
   [program]="base"
   [coordinator/core]="base ml protocol"
   [coordinator/ports]="base protocol coordinator/core"
-  [coordinator/service]="base ml faults formats protocol wire coordinator/core coordinator/ports"
+  [coordinator/service]="base ml evaluation faults formats protocol wire coordinator/core coordinator/ports"
   [coordinator/store]="base ml formats protocol coordinator/core coordinator/ports"
   [coordinator/adapter]="base ml protocol rpc wire coordinator/core coordinator/ports coordinator/service"
   [coordinator/command_line]="base ml program coordinator/core coordinator/service"
@@ -30,8 +32,8 @@ declare -A may=(
   [compute_node]="base faults ml program protocol rpc compute_node/worker compute_node/membership compute_node/prediction compute_node/adapter compute_node/command_line"
   [client/request]="base ml formats program protocol table engine"
   [client/link]="base protocol rpc wire"
-  [client/report]="base ml formats program protocol table engine wire client/request"
-  [client/commands]="base ml formats program protocol table engine client/request client/report client/link wire"
+  [client/report]="base evaluation ml formats program protocol table exchange engine wire client/request"
+  [client/commands]="base evaluation ml formats program protocol table exchange engine client/request client/report client/link wire"
   [client/adapter]="base protocol rpc wire client/link"
   [client]="base program protocol client/request client/report client/commands client/link client/adapter"
 )
@@ -71,7 +73,10 @@ while IFS=: read -r file include; do
       [ "$from" = coordinator/store ] ||
         { echo "src/$file includes $include: SQL stays in coordinator/store"; failures=1; }
       ;;
-    "<onnx/"* | "<google/protobuf/"* | "<zip.h>")
+    "<onnx/"* | "<google/protobuf/"*)
+      [ "$from" = exchange ] || { echo "src/$file includes $include: ONNX stays in exchange"; failures=1; }
+      ;;
+    "<zip.h>")
       [ "$from" = formats ] || { echo "src/$file includes $include: files stay in formats"; failures=1; }
       ;;
     "<boost/program_options"*)

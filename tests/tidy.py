@@ -62,7 +62,7 @@ def as_compilation(entry):
     at = words.index("-o")
     output = os.path.join("tidy", words[at + 1])
     options = [word for word in words[1:at] + words[at + 2:]
-               if word not in ("-c", "-Winvalid-pch", entry["file"])]
+               if word not in ("-c", "-Winvalid-pch", entry["file"]) and not word.startswith("--param=")]
     return [*options, "-MD", "-MF", output + ".d", "-o", output,
             "-c", os.path.relpath(entry["file"], entry["directory"])]
 

@@ -24,10 +24,12 @@ struct PredictionPlan {
   6: i32 batch_rows,        // rows of a task, 1 to 1000000; setBatchRows changes it
   7: bool labelled,         // the rows' labels are true: indices of `labels`, or their number for
                             // one that the model does not know; else all of them are 0
-  8: i32 amounts            // as in ServedModelResponse
+  8: i32 amounts,           // as in ServedModelResponse
+  9: i32 probabilities      // as in ServedModelResponse
 }
 
-/** What a training job is to do with its shards. */
+/** What a training job is to do with its shards. With `members` among the numbers of its rule it
+    makes an ensemble: then it has a round for each member and each trial of a search, and one shard as often. */
 struct TrainingPlan {
   1: common.TrainingRule rule,
   2: ServerRule server,
@@ -37,7 +39,12 @@ struct TrainingPlan {
   6: i32 early_stop,                           // end after so many rounds without a lower error; 0: never
   7: i32 validate_every,                       // rounds from one validation to the next
   8: i32 quorum,                               // shards that a round must have once it is late; 0: all
-  9: i64 round_deadline_ms                     // when a round is late; 0: never
+  9: i64 round_deadline_ms,                    // when a round is late; 0: never
+  10: bool keep_best,                          // the result is the best validated round, not the last
+  11: string metric,                           // that says what is best, such as auc; empty: the error
+  12: string encoder,                          // JSON: how a table became the shards; empty: as it was
+  13: list<string> labels,                     // of the classes; empty: their numbers
+  14: optional common.Digest validation_rows   // equal for the same rows, however they are encoded
 }
 
 /** A job has the plan of one kind. Its digest, not its id, keys every random draw. */
@@ -123,7 +130,7 @@ struct PredictionStatus {
 /** How a job stands. */
 struct JobStatus {
   1: string job_id,
-  2: string kind,                                // training or prediction
+  2: string kind,                                // training, ensemble, search or prediction
   3: i64 revision,                               // rises with every change
   4: JobState state,
   5: string asked,                               // cancel, pause or resume, while that is under way
@@ -136,12 +143,14 @@ struct JobStatus {
   12: i32 rounds,                                // of the whole job
   13: i32 shards,                                // tasks a round
   14: i32 shards_done,                           // of the current round
-  15: optional i32 best_round,                   // jobs with early_stop: the round of lowest error so far
+  15: optional i32 best_round,                   // jobs with keep_best or early_stop: the best so far
   16: bool exact,                                // no round went without a shard
   17: optional common.Digest parameters_sha256,  // the weights of the last finished round, or of best_round
   18: i64 parameters_bytes,                      // size of the weights
   19: optional string registered,                // succeeded: its result in the registry, NAME@VERSION
-  20: i64 champion,                              // `registered`: the version that the model's name alone stands for
+  20: i64 champion,                              // `registered`: the version that is the model's champion; 0: none is
+  27: map<string, double> metrics,               // `registered`: as in ModelDetails
+  28: string doubt,                              // `registered`: as in ModelDetails
   21: i64 submitted (format = "time"),
   22: i64 ended (format = "time"),
   23: optional double seconds,                   // from `submitted` to `ended`
@@ -240,7 +249,7 @@ struct ExplainJobResponse {
   3: SchedulingMode scheduling,
   4: i32 waiting,                  // tasks, cut already, that no node was picked for
   5: list<NodeExplanation> nodes,  // in order of arrival; those that an answer holds
-  6: string kind                   // training or prediction
+  6: string kind                   // training, ensemble, search or prediction
 }
 
 /** Returns once the mode is durable. */
@@ -345,7 +354,7 @@ struct JobStatisticsRequest {
 struct JobStatisticsResponse {
   1: string job_id,                   // echo
   2: JobState state,
-  3: string kind,                     // training or prediction
+  3: string kind,                     // training, ensemble, search or prediction
   4: optional QueryStatistics tasks   // since the coordinator's start or, of a job that has ended,
                                       // since the start before its end; absent: not kept
 }
@@ -435,6 +444,12 @@ struct ModelDetails {
   19: list<NamedValue> rule,                  // of the training
   20: list<RoundError> errors,                // of validated rounds, ascending
   21: optional Confusion confusion,           // of `round`
+  24: i32 members,                            // networks, whose answers are averaged
+  25: bool has_encoder,                       // in its file: it takes tables
+  26: map<string, double> metrics,            // of `round`: accuracy, log_loss, auc, ...; rmse, mae, r2
+  27: string metric,                          // the one that decides
+  28: optional common.Digest validation_rows, // as in TrainingPlan
+  29: string doubt,                           // why it did not become champion by itself, for people
   22: list<AliasMove> history                 // oldest first
 }
 
@@ -493,12 +508,20 @@ struct ImportModelResponse {
   2: i64 version
 }
 
+/** Two versions measured on the same rows, by the metric of the one that is to be promoted. */
+struct Remeasurement {
+  1: i64 against,   // the version that the alias stands for
+  2: double ours,   // of the version that is to be promoted
+  3: double theirs  // of `against`
+}
+
 /** Points an alias at a version. */
 struct PromoteModelRequest {
   1: string reference,  // NAME@VERSION or NAME@ALIAS
   2: string alias_name,      // champion, or any other
   3: bool force,        // even if its validation error is not lower than the present one's
-  4: common.CallId call_id
+  4: common.CallId call_id,
+  5: optional Remeasurement measured  // needed unless both were validated on the same rows
 }
 
 struct PromoteModelResponse {
@@ -538,7 +561,7 @@ enum NodeSource { UNKNOWN = 0, LISTED = 1, JOINED = 2, ADDED = 3 }
 /** A task that a node has. */
 struct NodeTask {
   1: string job_id,
-  2: string kind,     // of the job: training or prediction
+  2: string kind,     // of the job: training, ensemble, search or prediction
   3: i32 round,       // from 1
   4: i32 shard,       // of the round, from 1; of a prediction job the batch
   5: bool begun,      // the node has said so; else it was offered the task
@@ -675,7 +698,10 @@ struct ServedModelResponse {
   3: i32 features,         // of a row
   4: list<string> labels,  // the original label of each class
   5: common.BlobRef file,  // the model file (safetensors)
-  6: i32 amounts           // that it tells of each row instead of a class; 0: it tells classes
+  6: i32 amounts,          // that it tells of each row instead of a class; 0: it tells classes
+  7: i32 probabilities,    // that it tells of each row: one for each class; 0: that of its class alone
+  8: bool has_encoder,     // features are what the encoder in its file makes of a table
+  9: bool stand_in         // a name alone was asked for, which has no champion: this is its newest version
 }
 
 /** Asks for the classes of rows. May be sent again: it changes nothing. */

@@ -67,6 +67,7 @@ struct TaskResponse {
   4: common.Digest weights,         // DONE: what the delta starts from, echo of the offer
   5: common.BlobRef delta,          // DONE: new weights minus old, layout of the weights; no digest if inline;
                                     // of a prediction task: classes, then values, as in PredictRowsResponse
+                                    // of a member of an ensemble: its parameters themselves
   6: optional binary delta_data,    // DONE: the delta itself, up to 1 MiB
   7: double loss,                   // DONE: summed over the rows of the last pass, or of a pass by the mean of all steps
   8: i32 epochs,                    // DONE: whole passes over the shard
@@ -74,7 +75,8 @@ struct TaskResponse {
   10: double delay_seconds,         // DONE: simulated load
   11: string message,               // FAILED: why, one line
   12: i64 delta_checksum,           // DONE, with delta_data: its XXH3 of 64 bits
-  13: bool works_for_others         // BUSY: its slots or room are for other coordinators
+  13: bool works_for_others,        // BUSY: its slots or room are for other coordinators
+  14: bool too_large                // FAILED: the node is sound, and keeps no model of this size
 }
 
 struct CancelTaskRequest {
@@ -128,7 +130,8 @@ struct PredictRowsResponse {
   1: bool missing,    // the node lacks the model: put it and ask again
   2: binary classes,  // 16 bits a row, little endian: indices from 0; none if the model tells amounts
   3: binary values,   // little endian: the probabilities of these classes as 32-bit floats, or the amounts of each
-                      // row as 64-bit ones; a quiet NaN: the row's features are too large for the model
+                      // row as 64-bit ones; a quiet NaN: the row's features are too large for the model.
+                      // A model with members or an encoder tells the probabilities of all classes of each row
   4: i64 compute_ns,  // in the kernel
   5: optional bool not_kept  // set: the model was sent for this call alone, and another one needs it again
 }

@@ -83,12 +83,14 @@ int run_request(const Request& request) {
   CoordinatorClient link(*channel, *timer, {common.reconnect_timeout, tell});
   // The first signal lets go of the job; process.h lets the second end the process at once.
   static std::atomic<bool> interrupted = false;
-  std::thread([&link] {
+  const std::stop_source stop;
+  std::thread([&link, stop] {
     program::wait_for_stop_signal();
     interrupted = true;
+    stop.request_stop();
     link.interrupt();
   }).detach();
-  const Console console{std::cout, std::cerr, terminal_columns(), interrupted};
+  const Console console{std::cout, std::cerr, terminal_columns(), interrupted, stop.get_token()};
   try {
     return run(request, link, console);
   } catch (const Error& error) {

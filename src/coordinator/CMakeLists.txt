@@ -1,5 +1,5 @@
 gradmill_library(gradmill_coordinator_core
-  SOURCES core/kinds/batches.cc core/kinds/prediction.cc core/kinds/training.cc
+  SOURCES core/kinds/batches.cc core/kinds/ensemble.cc core/kinds/prediction.cc core/kinds/training.cc
           core/kinds/workload.cc core/models/model_registry.cc core/nodes/node_names.cc
           core/nodes/node_registry.cc core/nodes/node_views.cc core/policy/load_balancing_policy.cc
           core/policy/policy.cc core/policy/random_policy.cc core/policy/round_robin_policy.cc
@@ -27,8 +27,7 @@ gradmill_library(gradmill_coordinator_service
           service/statistics/job_recorders.cc service/statistics/model_recorders.cc
           service/statistics/query_recorder.cc service/statistics/rate_window.cc
           service/statistics_report.cc service/status_report.cc service/task_run.cc
-          service/validation_rows.cc
-  LINK gradmill_coordinator_core gradmill_faults gradmill_formats gradmill_wire spdlog::spdlog Threads::Threads)
+  LINK gradmill_coordinator_core gradmill_evaluation gradmill_faults gradmill_wire spdlog::spdlog Threads::Threads)
 gradmill_library(gradmill_coordinator_store
   SOURCES store/commit/cleanup.cc store/commit/commit_plan.cc store/commit/model_plan.cc
           store/files/ahead_files.cc store/files/file_batch.cc store/files/file_identity.cc

@@ -1,3 +1,4 @@
 gradmill_library(gradmill_engine
-  SOURCES learn.cc member.cc model.cc model_file.cc recipe.cc
-  LINK gradmill_table gradmill_ml nlohmann_json::nlohmann_json)
+  SOURCES budget.cc data_set.cc local_prediction.cc local_training.cc recipe.cc row_split.cc signature.cc
+          split_warnings.cc training_job.cc warm_start.cc
+  LINK gradmill_evaluation gradmill_exchange gradmill_table)

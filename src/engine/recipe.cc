@@ -2,37 +2,164 @@
 
 #include <algorithm>
 #include <cmath>
+#include <vector>
+
+#include "engine/row_split.h"
+#include "ml/ensemble.h"
+#include "ml/hyperparameters.h"
 
 namespace gradmill::engine {
+namespace {
 
-table::EncoderOptions encoder_options(std::size_t columns) {
-  constexpr std::size_t kWide = 200;
-  return {.bins = columns > kWide ? std::size_t{0} : std::size_t{16}};
+ml::Topology topology_for(const DataShape& data, const std::vector<std::uint32_t>& hidden) {
+  ml::Topology topology = {{data.features, data.outputs}};
+  topology.units.insert(topology.units.begin() + 1, hidden.begin(), hidden.end());
+  return topology;
 }
 
-ml::TrainingRule rule_for(std::uint32_t features,
-                          std::uint32_t outputs,
-                          std::size_t rows,
-                          ml::Objective objective,
-                          std::uint64_t seed) {
-  constexpr std::size_t kFewRows = 500;
-  constexpr std::size_t kManyRows = 4000;
-  constexpr double kSteps = 3000;
-  const std::uint32_t width = rows < kFewRows ? 128 : 256;
-  ml::TrainingRule rule;
-  rule.topology.units = {features, width, width, outputs};
-  rule.objective = objective;
-  rule.optimizer = ml::Optimizer::kAdam;
-  rule.schedule = ml::Schedule::kCosine;
-  rule.batch_size = rows < kManyRows ? 32 : 128;
+void take_given(const TrainingWishes& wishes, ml::TrainingRule& rule) {
+  for (const ml::Hyperparameter& one : ml::hyperparameters()) {
+    if (wishes.given.contains(one.name)) {
+      one.set(rule, one.in(wishes.rule));
+    }
+  }
+}
+
+std::vector<std::uint32_t> hidden_for(std::size_t rows, Effort effort) {
+  if (effort == Effort::kFast || rows < 500) {
+    return {128, 128};
+  }
+  return {effort == Effort::kAccurate && rows >= 10'000 ? 512U : 256U, 256};
+}
+
+/// Enough for 3000 steps and 60 at least; fewer where rows are so many that they make up for it.
+double epochs_for(std::size_t rows, std::uint32_t batch_size) {
+  const auto count = static_cast<double>(rows);
+  return std::clamp(3000.0 * batch_size / count, std::clamp(1.5e6 / count, 10.0, 60.0), 300.0);
+}
+
+/// Half of the members, and fewer, longer steps. Each class needs its share of them.
+void hurry(ml::TrainingRule& rule) {
+  rule.members /= 2;
+  rule.batch_size = std::min(2 * rule.batch_size, 128U);
+  rule.eta = 0.006;
+  rule.epochs = static_cast<std::uint32_t>(rule.epochs *
+                                           std::clamp(rule.topology.outputs() / 32.0, 0.25, 1.0));
+}
+
+/// That of a member.
+ml::TrainingRule recipe_rule(const DataShape& data, const TrainingWishes& wishes) {
+  ml::TrainingRule rule = wishes.rule;
+  rule.topology = topology_for(
+      data, wishes.given.contains("hidden") ? wishes.hidden : hidden_for(data.rows, wishes.effort));
+  rule.objective = data.objective;
+  rule.batch_size =
+      wishes.given.contains("batch-size")
+          ? static_cast<std::uint32_t>(std::min<std::size_t>(rule.batch_size, data.rows))
+      : data.rows < 4000 ? 32
+                         : 128;
   rule.eta = 0.001 * std::sqrt(rule.batch_size / 32.0);
-  const double epochs = kSteps * rule.batch_size / static_cast<double>(rows);
-  rule.epochs = static_cast<std::uint32_t>(std::clamp(epochs, 60.0, 300.0));
-  rule.label_smoothing = ml::has_classes(objective) ? 0.1 : 0;
+  rule.epochs = static_cast<std::uint32_t>(epochs_for(data.rows, rule.batch_size) *
+                                           (wishes.effort == Effort::kAccurate ? 2 : 1));
+  rule.label_smoothing = ml::has_classes(data.objective) ? 0.1 : 0;
   rule.dropout = 0.15;
-  rule.min_loss_change = 0;
-  rule.seed = seed;
+  rule.dropout_fade = 0.5;
+  rule.eta_inputs = 100;
+  rule.members = 8;
+  if (wishes.effort == Effort::kFast) {
+    hurry(rule);
+  }
+  take_given(wishes, rule);
+  rule.members = static_cast<std::uint32_t>(std::min<std::size_t>(rule.members, data.rows));
   return rule;
+}
+
+/// Each member has all rows in memory, and makes all passes by itself.
+bool is_too_large_for_members(const DataShape& data, const ml::TrainingRule& rule) {
+  constexpr double kOperations = 2.5e12;  // Of one member.
+  constexpr std::size_t kBytes = std::size_t{256} << 20U;
+  constexpr std::size_t kRowsToSpare = 100'000;
+  const double operations =
+      6.0 * static_cast<double>(ml::parameter_count(rule.topology) * data.rows) * rule.epochs;
+  return data.rows * data.features * sizeof(float) > kBytes ||
+         (data.rows > kRowsToSpare && operations > kOperations);
+}
+
+/// One network for a large table: as many passes, in short rounds. Momentum at the server makes up
+/// for the steps that averaging takes side by side (Wang et al., SlowMo, 2020).
+TrainingPlan recipe_of_rounds(const DataShape& data,
+                              const TrainingWishes& wishes,
+                              const ml::TrainingRule& of_member) {
+  TrainingPlan plan;
+  ml::TrainingRule& rule = plan.rule = of_member;
+  rule.members = 0;
+  rule.epochs = 0;
+  rule.steps_per_round = 32;
+  rule.dropout = 0;
+  take_given(wishes, rule);
+  const std::size_t rows_of_round =
+      shard_count(data.rows, data.features) * rule.steps_per_round * rule.batch_size;
+  plan.rounds = static_cast<std::uint32_t>(1 + data.rows * of_member.epochs / rows_of_round);
+  plan.validate_every = 1 + plan.rounds / 20;
+  plan.server = {ml::ServerOptimizer::kMomentum, 1, 0.8};
+  plan.keep_best = true;
+  return plan;
+}
+
+TrainingPlan asked_rounds(const DataShape& data, const TrainingWishes& wishes) {
+  TrainingPlan plan;
+  plan.rule = wishes.rule;
+  plan.rule.topology = topology_for(data, wishes.hidden);
+  plan.rule.objective = data.objective;
+  plan.server = wishes.server;
+  plan.rounds = wishes.rounds;
+  plan.validate_every = wishes.validate_every;
+  plan.early_stop = wishes.early_stop;
+  plan.keep_best = !wishes.keeps_files();
+  const bool has_classes = ml::has_classes(data.objective);
+  if (!has_classes && !wishes.given.contains("label-smoothing")) {
+    plan.rule.label_smoothing = 0;
+  }
+  if (wishes.eta_is_of_preset) {
+    // The step of a preset is for the mean of eleven deltas, whose noise cancels. The gradient of a
+    // squared error grows with the error, where that of softmax stays below 1.
+    const auto shards = static_cast<double>(shard_count(data.rows, data.features));
+    plan.rule.eta *= std::min(1.0, shards / 11) * (has_classes ? 1 : 0.1);
+  }
+  return plan;
+}
+
+}  // namespace
+
+table::EncoderOptions encoder_options(const table::Schema& schema, const TrainingWishes& wishes) {
+  constexpr std::size_t kWide = 200;
+  constexpr std::size_t kBytesOfBins = std::size_t{384} << 20U;
+  if (!wishes.follows_recipe()) {
+    return {.scales = false};
+  }
+  std::size_t binned = 0;
+  for (std::size_t n = 0; n < schema.columns.size(); ++n) {
+    const table::ColumnSummary& column = schema.columns[n];
+    binned +=
+        schema.is_feature(n) && column.type != table::ColumnType::kCategory && column.values > 3
+            ? 1U
+            : 0U;
+  }
+  const std::size_t room =
+      kBytesOfBins / std::max<std::size_t>(1, binned * schema.rows * sizeof(float));
+  return {.bins = binned > kWide ? 0 : std::min<std::size_t>(16, room)};
+}
+
+TrainingPlan plan_for(const DataShape& data, const TrainingWishes& wishes) {
+  if (!wishes.follows_recipe()) {
+    return asked_rounds(data, wishes);
+  }
+  TrainingPlan plan;
+  plan.rule = recipe_rule(data, wishes);
+  plan.rounds = ml::fit_count(plan.rule);
+  const bool takes_rounds = !wishes.given.contains("members") && plan.rule.search == 0 &&
+                            is_too_large_for_members(data, plan.rule);
+  return takes_rounds ? recipe_of_rounds(data, wishes, plan.rule) : plan;
 }
 
 }  // namespace gradmill::engine

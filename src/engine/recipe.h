@@ -1,25 +1,31 @@
-// What a training without hyper-parameters does: every constant follows from the data.
+// What a training without hyper-parameters does. Every constant follows from counts of the data,
+// never from a clock or the number of nodes.
 #pragma once
 
 #include <cstddef>
 #include <cstdint>
 
-#include "ml/training_rule.h"
+#include "engine/wishes.h"
+#include "protocol/job_specification.h"
 #include "table/encoder.h"
 
 namespace gradmill::engine {
 
-/// Networks of a model, each of which is trained without its share of the rows.
-inline constexpr std::size_t kMembers = 8;
+/// What a network is to learn from.
+struct DataShape {
+  std::size_t rows = 0;
+  std::uint32_t features = 0;
+  std::uint32_t outputs = 0;
+  ml::Objective objective = ml::Objective::kCrossEntropy;
+};
 
-/// For rows of numbers and words; fewer bins where there are many columns.
-[[nodiscard]] table::EncoderOptions encoder_options(std::size_t columns);
+/// Fewer bins where the columns are many, or the features would fill the memory.
+[[nodiscard]] table::EncoderOptions encoder_options(const table::Schema& schema,
+                                                    const TrainingWishes& wishes);
 
-/// For so many rows. The seed is that of the first member.
-[[nodiscard]] ml::TrainingRule rule_for(std::uint32_t features,
-                                        std::uint32_t outputs,
-                                        std::size_t rows,
-                                        ml::Objective objective,
-                                        std::uint64_t seed);
+/// The plan without its data and standardization: the rounds that the user asked for; else an
+/// ensemble, or rounds if that would take too many operations. What the user chose wins over the
+/// recipe.
+[[nodiscard]] TrainingPlan plan_for(const DataShape& data, const TrainingWishes& wishes);
 
 }  // namespace gradmill::engine

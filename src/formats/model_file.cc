@@ -14,6 +14,7 @@
 
 #include "base/check.h"
 #include "base/error.h"
+#include "base/plain_text.h"
 #include "formats/model_tensors.h"
 #include "formats/strict_json.h"
 #include "formats/text.h"
@@ -149,6 +150,29 @@ ml::Standardization take_standardization(std::map<std::string, std::string>& met
   return result;
 }
 
+/// The labels that the metadata have: any texts as a list in JSON, or plain ones between commas.
+std::vector<std::string> said_labels(const ModelFile& model) {
+  if (const std::string list = model.said("labels"); !list.empty()) {
+    try {
+      return parse_strict_json("{\"all\":" + list + '}', "the model file's list of labels")
+          .at("all");
+    } catch (const json::exception&) {
+      throw invalid_input("the labels of the model file are no list of texts");
+    }
+  }
+  std::vector<std::string> labels;
+  const std::string text = model.said("class_labels");
+  for (std::size_t begin = 0; !text.empty() && begin <= text.size();
+       begin += labels.back().size() + 1) {
+    labels.push_back(text.substr(begin, text.find(',', begin) - begin));
+    if (labels.back().empty() || !is_plain_text(labels.back())) {
+      throw invalid_input("the model file has the class label " + in_quotes(labels.back()) +
+                          ", which is empty or not plain text");
+    }
+  }
+  return labels;
+}
+
 /// Checks that `tensors` tile the `data_bytes` of the data section, in file order.
 void check_layout(std::vector<Tensor> tensors, std::uint64_t data_bytes, const std::string& name) {
   for (const Tensor& tensor : tensors) {
@@ -188,19 +212,13 @@ void check_layout(std::vector<Tensor> tensors, std::uint64_t data_bytes, const s
 
 std::string encode_model_header(const ModelFile& model) {
   GRADMILL_CHECK(ml::parameter_count(model.topology) != 0);
-  const std::uint64_t element = ml::element_bytes(model.precision);
   json header = json::object();
-  const auto add =
-      [&](const std::string& key, const json& shape, std::size_t begin, std::size_t end) {
-        header[key] = {{"dtype", dtype_of(model.precision)},
-                       {"shape", shape},
-                       {"data_offsets", json::array({begin * element, end * element})}};
-      };
-  const auto views = ml::layer_views(model.topology);
-  for (std::size_t n = 0; n < views.size(); ++n) {
-    const ml::LayerView& view = views[n];
-    add(tensor_name(n, false), json::array({view.out, view.in}), view.weight, view.bias);
-    add(tensor_name(n, true), json::array({view.out}), view.bias, view.bias + view.out);
+  std::uint64_t begin = 0;
+  for (const TensorInfo& tensor : tensors_of(model.topology, model.precision, model.members)) {
+    header[tensor.name()] = {{"dtype", dtype_of(model.precision)},
+                             {"shape", tensor.shape},
+                             {"data_offsets", json::array({begin, begin + tensor.bytes()})}};
+    begin += tensor.bytes();
   }
   std::map<std::string, std::string> metadata = model.metadata;
   if (!model.standardization.empty()) {
@@ -239,6 +257,50 @@ std::optional<ml::Activation> activation_of(const ModelFile& model, const std::s
   return static_cast<ml::Activation>(found - names.begin());
 }
 
+std::vector<std::string> numbered_labels(std::uint32_t classes) {
+  std::vector<std::string> labels;
+  for (std::uint32_t label = 0; label < classes; ++label) {
+    labels.push_back(std::to_string(label));
+  }
+  return labels;
+}
+
+std::vector<std::string> labels_of(const ModelFile& model) {
+  if (!ml::has_classes(objective_of(model.metadata, "the model file"))) {
+    return {};
+  }
+  const std::uint32_t classes = model.topology.classes();
+  std::vector<std::string> labels = said_labels(model);
+  if (labels.empty()) {
+    return numbered_labels(classes);
+  }
+  if (labels.size() != classes) {
+    throw invalid_input("the model file has " + std::to_string(labels.size()) +
+                        " class labels, but its tensors make " + std::to_string(classes) +
+                        " classes");
+  }
+  std::vector<std::string> sorted = labels;
+  std::sort(sorted.begin(), sorted.end());
+  if (const auto twice = std::adjacent_find(sorted.begin(), sorted.end()); twice != sorted.end()) {
+    throw invalid_input("the model file has the class label " + in_quotes(*twice) + " twice");
+  }
+  return labels;
+}
+
+ml::Network network_of(ModelFile model) {
+  const std::optional<ml::Activation> activation = activation_of(model, "the model");
+  if (!activation) {
+    throw invalid_input("the model does not say in its metadata which activation it has");
+  }
+  return {.topology = std::move(model.topology),
+          .objective = objective_of(model.metadata, "the model"),
+          .activation = *activation,
+          .precision = model.precision,
+          .standardization = std::move(model.standardization),
+          .parameters = std::move(model.parameters),
+          .tells_all = model.members > 1 || model.metadata.contains("encoder")};
+}
+
 ModelFile decode_model(std::string_view bytes, const std::string& name) {
   std::uint64_t length = 0;
   if (bytes.size() < kLengthBytes) {
@@ -269,6 +331,7 @@ ModelFile decode_model(std::string_view bytes, const std::string& name) {
   model.topology = topology_of(infos, name);
   check_layout(tensors, data.size(), name);
   model.precision = infos.front().precision;
+  model.members = infos.back().member.value_or(0) + 1;
   if (const auto wrong = first_not_finite(data, model.precision)) {
     throw not_a_model(name, "parameter " + std::to_string(*wrong) + " is not finite");
   }

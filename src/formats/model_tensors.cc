@@ -2,16 +2,17 @@
 
 #include <algorithm>
 #include <cstring>
+#include <tuple>
 #include <utility>
 
 #include "base/number.h"
+#include "formats/model_file.h"
 #include "formats/text.h"
 
 namespace gradmill::formats {
 namespace {
 
 constexpr std::string_view kOurs = "gradmill ";
-constexpr std::string_view kFormat = "gradmill 1";
 
 /// Whether the number at `bytes` is finite, by its exponent bits: these must not all be one.
 template <typename Bits>
@@ -23,7 +24,9 @@ bool is_finite(const char* bytes, Bits exponent) {
 
 }  // namespace
 
-std::string TensorInfo::name() const { return tensor_name(layer, bias); }
+std::string TensorInfo::name() const {
+  return (member ? "members." + std::to_string(*member) + '.' : "") + tensor_name(layer, bias);
+}
 
 std::uint64_t TensorInfo::bytes() const {
   std::uint64_t bytes = ml::element_bytes(precision);
@@ -41,21 +44,44 @@ std::string tensor_name(std::size_t layer, bool bias) {
   return "layers." + std::to_string(layer) + (bias ? ".bias" : ".weight");
 }
 
+std::vector<TensorInfo> tensors_of(const ml::Topology& topology,
+                                   ml::Precision precision,
+                                   std::uint32_t members) {
+  std::vector<TensorInfo> all;
+  for (std::uint32_t n = 0; n < members; ++n) {
+    const std::optional<std::uint32_t> member = members > 1 ? std::optional(n) : std::nullopt;
+    for (std::size_t layer = 0; layer < topology.layers(); ++layer) {
+      const std::uint32_t out = topology.units[layer + 1];
+      all.push_back({layer, false, precision, {out, topology.units[layer]}, member});
+      all.push_back({layer, true, precision, {out}, member});
+    }
+  }
+  return all;
+}
+
 TensorInfo tensor_named(std::string_view key, const std::string& name) {
+  constexpr std::string_view kOfMember = "members.";
   constexpr std::string_view kPrefix = "layers.";
+  const std::string_view whole = key;
   TensorInfo tensor;
+  if (key.starts_with(kOfMember)) {
+    key.remove_prefix(kOfMember.size());
+    tensor.member = parse_integer<std::uint32_t>(key.substr(0, key.find('.')));
+    key.remove_prefix(key.find('.') + 1);
+  }
   const std::size_t dot = key.rfind('.');
   if (key.starts_with(kPrefix) && dot >= kPrefix.size()) {
     const auto layer =
         parse_integer<std::uint32_t>(key.substr(kPrefix.size(), dot - kPrefix.size()));
     tensor.layer = layer.value_or(0);
     tensor.bias = key.ends_with(".bias");
-    if (layer && *layer < ml::kLayersMax && key == tensor.name()) {
+    if (layer && *layer < ml::kLayersMax && tensor.member < ml::kMembersMax &&
+        whole == tensor.name()) {
       return tensor;
     }
   }
   throw not_a_model(
-      name, in_quotes(key) + " is no tensor of a model; layers.N.weight and layers.N.bias are");
+      name, in_quotes(whole) + " is no tensor of a model; layers.N.weight and layers.N.bias are");
 }
 
 void set_shape(TensorInfo& tensor, std::span<const std::uint64_t> shape, const std::string& name) {
@@ -74,10 +100,12 @@ void set_shape(TensorInfo& tensor, std::span<const std::uint64_t> shape, const s
 }
 
 bool in_file_order(const TensorInfo& a, const TensorInfo& b) {
-  return std::pair(a.layer, a.bias) < std::pair(b.layer, b.bias);
+  return std::tie(a.member, a.layer, a.bias) < std::tie(b.member, b.layer, b.bias);
 }
 
-ml::Topology topology_of(std::span<const TensorInfo> tensors, const std::string& name) {
+namespace {
+
+ml::Topology topology_of_network(std::span<const TensorInfo> tensors, const std::string& name) {
   ml::Topology topology;
   for (std::size_t i = 0; i < tensors.size() || i % 2 != 0; ++i) {
     const std::size_t layer = i / 2;
@@ -108,13 +136,29 @@ ml::Topology topology_of(std::span<const TensorInfo> tensors, const std::string&
   return topology;
 }
 
+}  // namespace
+
+ml::Topology topology_of(std::span<const TensorInfo> tensors, const std::string& name) {
+  const auto second = std::find_if(tensors.begin(), tensors.end(), [&](const TensorInfo& one) {
+    return one.member != tensors.front().member;
+  });
+  ml::Topology topology = topology_of_network({tensors.begin(), second}, name);
+  const std::vector<TensorInfo> due =
+      tensors_of(topology, tensors.front().precision, tensors.back().member.value_or(0) + 1);
+  if (!std::equal(due.begin(), due.end(), tensors.begin(), tensors.end())) {
+    throw not_a_model(name, "its members are not two or more of one shape, numbered from 0");
+  }
+  return topology;
+}
+
 void check_model_format(const std::map<std::string, std::string>& metadata,
                         const std::string& name) {
   const auto format = metadata.find("format");
-  if (format != metadata.end() && format->second.starts_with(kOurs) && format->second != kFormat) {
+  if (format != metadata.end() && format->second.starts_with(kOurs) &&
+      format->second != kFormatOfNetwork && format->second != kFormatOfTableModel) {
     throw not_a_model(name,
                       "its format is " + in_quotes(format->second) + ", and this release reads " +
-                          in_quotes(kFormat));
+                          in_quotes(kFormatOfNetwork) + " and " + in_quotes(kFormatOfTableModel));
   }
 }
 

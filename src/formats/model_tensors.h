@@ -22,11 +22,14 @@ struct TensorInfo {
   std::size_t layer = 0;
   bool bias = false;
   ml::Precision precision = ml::Precision::kFloat;
-  std::vector<std::uint32_t> shape;  ///< weight [out, in], bias [out].
+  std::vector<std::uint32_t> shape;       ///< weight [out, in], bias [out].
+  std::optional<std::uint32_t> member{};  ///< Of a model of several networks.
 
   [[nodiscard]] std::string name() const;
   /// Below 2^36, since units are capped.
   [[nodiscard]] std::uint64_t bytes() const;
+
+  friend bool operator==(const TensorInfo&, const TensorInfo&) = default;
 };
 
 /// What all refusals of the model file `name` begin with.
@@ -34,13 +37,18 @@ struct TensorInfo {
 
 [[nodiscard]] std::string tensor_name(std::size_t layer, bool bias);
 
+/// The tensors of so many networks of one topology, in file order.
+[[nodiscard]] std::vector<TensorInfo> tensors_of(const ml::Topology& topology,
+                                                 ml::Precision precision,
+                                                 std::uint32_t members);
+
 /// The tensor whose one spelling is `key`, without precision and shape. Throws not_a_model().
 [[nodiscard]] TensorInfo tensor_named(std::string_view key, const std::string& name);
 
 /// Sets the shape of `tensor`. Throws not_a_model() if it has the wrong rank or breaks a cap.
 void set_shape(TensorInfo& tensor, std::span<const std::uint64_t> shape, const std::string& name);
 
-/// Ascending layers, weight before bias.
+/// Ascending members and layers, weight before bias.
 [[nodiscard]] bool in_file_order(const TensorInfo& a, const TensorInfo& b);
 
 /// Puts `tensors`, each with its `info`, in file order; returns what they are.
@@ -59,7 +67,7 @@ template <class Tensor>
 
 /// The topology of `tensors`, which are in file order. Throws not_a_model() unless each layer is
 /// there once and whole, its inputs the outputs of the layer before, all of one precision and
-/// within the caps.
+/// within the caps, and all members are alike.
 [[nodiscard]] ml::Topology topology_of(std::span<const TensorInfo> tensors,
                                        const std::string& name);
 

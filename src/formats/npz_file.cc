@@ -27,7 +27,7 @@ constexpr std::string_view kEnding = ".npy";
 constexpr const char* kMean = "mean";
 constexpr const char* kDeviation = "std";
 constexpr const char* kMetadata = "metadata";
-constexpr std::size_t kArraysMax = 2 * ml::kLayersMax + 3;
+constexpr std::size_t kArraysMax = 2 * ml::kLayersMax * ml::kMembersMax + 3;
 constexpr std::size_t kCharacterBytes = 4;  // Of NumPy's text.
 
 std::string dtype_of(ml::Precision precision) {
@@ -177,18 +177,15 @@ std::string encode_npz(const ModelFile& model) {
   GRADMILL_CHECK(ml::parameter_count(model.topology) != 0);
   const std::string dtype = dtype_of(model.precision);
   const std::size_t element = ml::element_bytes(model.precision);
-  const std::string_view data = model.parameters;
-  GRADMILL_CHECK(data.size() == ml::parameter_count(model.topology) * element);
+  std::string_view data = model.parameters;
+  GRADMILL_CHECK(data.size() == ml::parameter_count(model.topology) * element * model.members);
   std::vector<ZipContent> contents;
-  const auto views = ml::layer_views(model.topology);
-  for (std::size_t n = 0; n < views.size(); ++n) {
-    const ml::LayerView& view = views[n];
-    const std::size_t weight = view.weight * element;
-    const std::size_t bias = view.bias * element;
-    contents.push_back(content(
-        tensor_name(n, false), dtype, {view.out, view.in}, data.substr(weight, bias - weight)));
-    contents.push_back(
-        content(tensor_name(n, true), dtype, {view.out}, data.substr(bias, view.out * element)));
+  for (const TensorInfo& tensor : tensors_of(model.topology, model.precision, model.members)) {
+    contents.push_back(content(tensor.name(),
+                               dtype,
+                               {tensor.shape.begin(), tensor.shape.end()},
+                               data.substr(0, tensor.bytes())));
+    data.remove_prefix(tensor.bytes());
   }
   if (!model.standardization.empty()) {
     const auto& [mean, deviation] = model.standardization;
@@ -233,6 +230,7 @@ ModelFile decode_npz(std::string_view bytes, const std::string& name) {
   const std::vector<TensorInfo> infos = put_in_file_order(tensors);
   model.topology = topology_of(infos, name);
   model.precision = infos.front().precision;
+  model.members = infos.back().member.value_or(0) + 1;
   check_standardization(model.standardization,
                         ml::columns_of(objective_of(model.metadata, name), model.topology),
                         name);

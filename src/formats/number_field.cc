@@ -7,7 +7,6 @@
 #include <system_error>
 
 #include "base/number.h"
-#include "formats/text.h"
 
 namespace gradmill::formats {
 namespace {
@@ -61,24 +60,6 @@ NumberFault parse(std::string_view text, Number& value) {
 
 }  // namespace
 
-NumberFault parse_number(std::string_view text, float& value) { return parse(text, value); }
-
 NumberFault parse_number(std::string_view text, double& value) { return parse(text, value); }
-
-std::string fault_text(NumberFault fault, std::string_view field, std::size_t column) {
-  const std::string where = "column " + std::to_string(column + 1);
-  if (field.empty()) {
-    return where + " is empty";
-  }
-  const std::string what = in_quotes(field) + " in " + where;
-  switch (fault) {
-    case NumberFault::kNotFinite:
-      return what + " is not a finite number";
-    case NumberFault::kOutOfRange:
-      return what + " is out of range; features are 32-bit floats, at most 3.4e38";
-    default:
-      return what + " is not a number";
-  }
-}
 
 }  // namespace gradmill::formats

@@ -22,8 +22,8 @@ static_assert(std::endian::native == std::endian::little, "numbers are copied as
 
 constexpr std::uint32_t kVersion = 1;
 constexpr std::uint32_t kVersionOfAmounts = 2;
-constexpr std::uint32_t kElementByte = 0;
-constexpr std::uint32_t kElementFloat = 1;
+constexpr std::uint16_t kElementByte = 0;
+constexpr std::uint16_t kElementFloat = 1;
 
 /// The numbers after the magic, in file order.
 struct Header {
@@ -31,7 +31,8 @@ struct Header {
   std::uint32_t rows = 0;
   std::uint32_t features = 0;
   std::uint32_t classes = 0;
-  std::uint32_t element = 0;
+  std::uint16_t element = 0;
+  std::uint16_t weighted = 0;
   std::uint32_t amounts = 0;
 
   /// Of the labels or targets of a row.
@@ -72,6 +73,21 @@ std::vector<T> take(std::string_view& bytes, std::size_t count) {
   return values;
 }
 
+/// `count` rows of `width` values, from row `first` on and `apart` from one to the next.
+template <typename T>
+std::vector<T> gather(std::string_view bytes,
+                      std::size_t width,
+                      std::size_t first,
+                      std::size_t count,
+                      std::size_t apart) {
+  std::vector<T> values(count * width);
+  for (std::size_t n = 0; n < count; ++n) {
+    std::memcpy(
+        &values[n * width], &bytes[(first + n * apart) * width * sizeof(T)], width * sizeof(T));
+  }
+  return values;
+}
+
 /// The header of `bytes`, once it and the size of `bytes` agree.
 Header checked_header(std::string_view bytes) {
   if (bytes.size() < kHeaderBytes) {
@@ -102,13 +118,13 @@ Header checked_header(std::string_view bytes) {
     throw bad("has " + std::to_string(header.classes) + " classes; 1 to " +
               std::to_string(kClassesMax) + " are allowed, and none beside amounts");
   }
-  if (header.element > kElementFloat) {
+  if (header.element > kElementFloat || header.weighted > 1) {
     throw bad("has an unknown element type");
   }
   // Rows fit in 32 bits and a row in 20, so this cannot overflow.
   const std::uint64_t row_bytes =
       std::uint64_t{header.features} * (header.element == kElementByte ? 1 : sizeof(float)) +
-      header.truth_bytes();
+      header.truth_bytes() + header.weighted * sizeof(float);
   const std::uint64_t expected = kHeaderBytes + header.rows * row_bytes;
   if (bytes.size() != expected) {
     throw bad("has " + std::to_string(bytes.size()) + " bytes; its header asks for " +
@@ -128,6 +144,7 @@ std::string encode_shard(const ml::Shard& shard) {
   GRADMILL_CHECK(shard.features >= 1 && shard.features <= ml::kUnitsMax);
   GRADMILL_CHECK(count == std::size_t{shard.rows} * shard.features);
   GRADMILL_CHECK(shard.classes == classes_of(shard.labels));
+  GRADMILL_CHECK(shard.weights.empty() || shard.weights.size() == shard.rows);
 
   Header header;
   header.version = shard.amounts == 0 ? kVersion : kVersionOfAmounts;
@@ -136,9 +153,10 @@ std::string encode_shard(const ml::Shard& shard) {
   header.classes = shard.classes;
   header.element = floats != nullptr ? kElementFloat : kElementByte;
   header.amounts = shard.amounts;
+  header.weighted = shard.weights.empty() ? 0 : 1;
   std::string bytes;
   bytes.reserve(kHeaderBytes + count * (floats != nullptr ? sizeof(float) : 1) +
-                shard.rows * header.truth_bytes());
+                shard.rows * header.truth_bytes() + shard.weights.size() * sizeof(float));
   bytes += kShardMagic;
   std::array<char, sizeof header> numbers{};
   std::memcpy(numbers.data(), &header, sizeof header);
@@ -146,11 +164,13 @@ std::string encode_shard(const ml::Shard& shard) {
   std::visit([&](const auto& values) { append(bytes, values); }, shard.values);
   append(bytes, shard.labels);
   append(bytes, shard.targets);
+  append(bytes, shard.weights);
   return bytes;
 }
 
 ShardView view_shard(std::string_view bytes) {
   const Header header = checked_header(bytes);
+  bytes.remove_suffix(sizeof(float) * header.weighted * header.rows);
   const std::size_t end = bytes.size() - header.rows * header.truth_bytes();
   const std::string_view truth = bytes.substr(end);
   return {.rows = header.rows,
@@ -163,29 +183,25 @@ ShardView view_shard(std::string_view bytes) {
           .targets = header.amounts == 0 ? std::string_view{} : truth};
 }
 
-ml::Shard decode_rows(const ShardView& shard, std::uint32_t first, std::uint32_t count) {
-  GRADMILL_CHECK(first <= shard.rows && count <= shard.rows - first);
+ml::Shard decode_rows(const ShardView& shard,
+                      std::uint32_t first,
+                      std::uint32_t count,
+                      std::uint32_t apart) {
+  GRADMILL_CHECK(count == 0 || first + std::uint64_t{count - 1} * apart < shard.rows);
   ml::Shard rows;
   rows.rows = count;
   rows.features = shard.features;
   rows.classes = shard.classes;
   rows.amounts = shard.amounts;
-  const std::size_t before = std::size_t{first} * shard.features;
-  const std::size_t values = std::size_t{count} * shard.features;
-  std::string_view rest = shard.values;
   if (shard.has_floats) {
-    rest.remove_prefix(before * sizeof(float));
-    rows.values = take<float>(rest, values);
+    rows.values = gather<float>(shard.values, shard.features, first, count, apart);
   } else {
-    rest.remove_prefix(before);
-    rows.values = take<std::uint8_t>(rest, values);
+    rows.values = gather<std::uint8_t>(shard.values, shard.features, first, count, apart);
   }
   if (shard.amounts == 0) {
-    rest = shard.labels.substr(first * sizeof(std::uint16_t));
-    rows.labels = take<std::uint16_t>(rest, count);
+    rows.labels = gather<std::uint16_t>(shard.labels, 1, first, count, apart);
   } else {
-    rest = shard.targets.substr(std::size_t{first} * shard.amounts * sizeof(double));
-    rows.targets = take<double>(rest, std::size_t{count} * shard.amounts);
+    rows.targets = gather<double>(shard.targets, shard.amounts, first, count, apart);
   }
   return rows;
 }
@@ -198,6 +214,14 @@ ml::Shard decode_shard(std::string_view bytes) {
   shard.features = header.features;
   shard.classes = header.classes;
   shard.amounts = header.amounts;
+  if (header.weighted != 0) {
+    std::string_view last = bytes.substr(bytes.size() - shard.rows * sizeof(float));
+    shard.weights = take<float>(last, shard.rows);
+    if (!all_finite(shard.weights) ||
+        *std::min_element(shard.weights.begin(), shard.weights.end()) <= 0) {
+      throw bad("has a weight that is not finite and above 0");
+    }
+  }
   const std::size_t count = std::size_t{shard.rows} * shard.features;
   if (header.element == kElementByte) {
     shard.values = take<std::uint8_t>(bytes, count);

@@ -1,8 +1,9 @@
 // The shard blob: the binary form of a shard that travels and is named by its SHA-256.
 //
 // Little endian: "GMSHARD1" (8 bytes), u32 version (1; 2 with amounts), u32 rows, u32 features,
-// u32 classes, u32 element type (0: u8, 1: f32), u32 amounts; then the features [rows, features]
-// row-major, then one u16 label a row, or f64 targets [rows, amounts]. Nothing follows.
+// u32 classes, u16 element type (0: u8, 1: f32), u16 weighted (0 or 1), u32 amounts; then the
+// features [rows, features] row-major, then one u16 label a row, or f64 targets [rows, amounts]. A
+// weighted one ends with an f32 a row.
 #pragma once
 
 #include <cstdint>
@@ -38,10 +39,12 @@ struct ShardView {
 /// looks at no value.
 [[nodiscard]] ShardView view_shard(std::string_view bytes);
 
-/// Some rows of a shard whose blob decode_shard() accepts; it must have them.
+/// Some rows of a shard whose blob decode_shard() accepts, without their weights: `count` of them
+/// from `first` on, `apart` from one to the next. It must have them.
 [[nodiscard]] ml::Shard decode_rows(const ShardView& shard,
                                     std::uint32_t first,
-                                    std::uint32_t count);
+                                    std::uint32_t count,
+                                    std::uint32_t apart = 1);
 
 /// The shard in `bytes`. Throws Error(kInvalidInput) unless every byte is as encode_shard writes
 /// it: sizes within caps and equal to the file's, classes exactly the largest label + 1, finite

@@ -26,6 +26,14 @@ if(CMAKE_SYSTEM_PROCESSOR MATCHES "^(x86_64|AMD64|amd64)$")
   gradmill_kernel_set(baseline x86-64)
   gradmill_kernel_set(avx2 x86-64-v3)
   gradmill_kernel_set(avx512 x86-64-v4)
+  # Programs that need AVX2 anyway never choose the plainest set, which takes longest to optimise.
+  if(GRADMILL_MARCH)
+    execute_process(COMMAND "${CMAKE_CXX_COMPILER}" -march=${GRADMILL_MARCH} -dM -E -x c++ /dev/null
+                    OUTPUT_VARIABLE macros)
+    if(macros MATCHES __AVX2__ AND macros MATCHES __FMA__)
+      target_compile_options(gradmill_kernels_baseline PRIVATE -O1)
+    endif()
+  endif()
 else()
   set(kernel_sets native)
   gradmill_kernel_set(native "")
@@ -47,8 +55,8 @@ target_compile_options(gradmill_eigen PRIVATE
 
 gradmill_library(gradmill_ml
   SOURCES batch_kernel.cc batch_trainer.cc block_kernel.cc evaluator.cc exact_math.cc dropout.cc eigen_kernel.cc gradient_kernel.cc
-          gradient_naive.cc hyperparameters.cc initial_parameters.cc kernel/kernels.cc optimizer.cc parallel.cc predictor.cc
-          row_order.cc sample_blocks.cc sample_rows.cc samples.cc schedule.cc
+          gradient_naive.cc hyperparameters.cc initial_parameters.cc kernel/kernels.cc ensemble.cc member.cc optimizer.cc parallel.cc predictor.cc
+          row_order.cc sample_blocks.cc sample_rows.cc samples.cc schedule.cc search.cc
           team.cc topology.cc train_shard.cc trainer.cc ${kernel_objects}
           $<TARGET_OBJECTS:gradmill_eigen>
   LINK gradmill_base Threads::Threads)

@@ -94,7 +94,8 @@ void BatchKernel<T>::plan_work(std::size_t n) {
     for (std::size_t input = 0; input < layer.in; input += kPieceInputs<T>) {
       const std::size_t inputs = std::min(kPieceInputs<T>, layer.in - input);
       const std::size_t offset = layer.weight + unit * layer.in + input * width;
-      work.push_back({{offset, inputs * width, true}, unit, width, input, inputs});
+      work.push_back(
+          {{offset, inputs * width, true, nullptr, layer.in}, unit, width, input, inputs});
     }
   }
   work.push_back({{layer.bias, units, false}});

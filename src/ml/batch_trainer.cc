@@ -33,7 +33,8 @@ T* BatchTrainer<T>::whole_descent() {
 template <class T>
 bool BatchTrainer<T>::suits(const TrainingRule& rule) const {
   return rule.topology == rule_.topology && rule.activation == rule_.activation &&
-         rule.label_smoothing == rule_.label_smoothing && rule.optimizer == rule_.optimizer;
+         rule.objective == rule_.objective && rule.label_smoothing == rule_.label_smoothing &&
+         rule.optimizer == rule_.optimizer;
 }
 
 template <class T>
@@ -42,13 +43,13 @@ TrainingResult BatchTrainer<T>::train(const TrainingRule& rule,
                                       std::string_view parameters,
                                       const TaskPosition& position,
                                       const std::stop_token& stop,
-                                      const AfterEpoch& after_epoch) {
+                                      const Watch& watch) {
   const std::vector<T> start = parameters_from<T>(parameters);
   kernel_->import_parameters(start, block_.data());
   kernel_->obey(stop);
   TrainingResult result = rule.optimizer == Optimizer::kGd
                               ? descend(rule, samples, stop)
-                              : step_by_batch(rule, samples, position, stop, after_epoch);
+                              : step_by_batch(rule, samples, position, stop, watch);
   result.cancelled = stop.stop_requested();  // The last step may have been cut short.
   std::vector<T> end(start.size());
   kernel_->export_parameters(block_.data(), end);
@@ -63,7 +64,7 @@ TrainingResult BatchTrainer<T>::descend(const TrainingRule& rule,
   std::vector<std::uint32_t> all(samples.rows());
   std::iota(all.begin(), all.end(), 0U);
   whole_descent();
-  return descend_full_batches<T>(rule, block_.span(), descent_.span(), stop, [&] {
+  return descend_full_batches<T>(rule, samples.rows(), block_.span(), descent_.span(), stop, [&] {
     return kernel_->batch(samples, all, block_.data(), descent_.data(), [](const auto&) {});
   });
 }
@@ -73,24 +74,25 @@ TrainingResult BatchTrainer<T>::step_by_batch(const TrainingRule& rule,
                                               const SampleRows<T>& samples,
                                               const TaskPosition& position,
                                               const std::stop_token& stop,
-                                              const AfterEpoch& after_epoch) {
-  const auto rows = static_cast<std::uint32_t>(samples.rows());
+                                              const Watch& watch) {
+  const auto rows =
+      static_cast<std::uint32_t>(watch.rows.empty() ? samples.rows() : watch.rows.size());
   const std::uint32_t batch_size = std::min(rows, rule.batch_size);
   const std::uint64_t steps_per_epoch = RowOrder::steps_per_epoch(rows, batch_size);
   const std::uint64_t steps =
       rule.steps_per_round > 0 ? rule.steps_per_round : rule.epochs * steps_per_epoch;
   const std::uint64_t steps_before = (position.round - 1) * steps;
-  RowOrder order(rule.seed, position.shard, rows, batch_size, steps_before);
+  RowOrder order(
+      rule.seed, position.shard, rows, batch_size, steps_before, {watch.rows, samples.weights()});
   optimizer_.start(rule);
   const typename GradientKernel<T>::Step step =
       [&](const typename GradientKernel<T>::Piece& piece) {
-        optimizer_.step_piece(
-            block_.data(), piece.descent, piece.offset, piece.size, piece.is_weight);
+        optimizer_.step_piece(block_.data(), piece.descent, piece.offset, piece.size, piece.inputs);
       };
   T* const descent = batch_size > GradientKernel<T>::kRowsAtOnce ? whole_descent() : nullptr;
   TrainingResult result;
   std::uint64_t seen = 0;
-  std::vector<T> now(after_epoch ? parameter_count(rule.topology) : 0);
+  std::vector<T> now(watch.after_epoch ? parameter_count(rule.topology) : 0);
   bool goes_on = true;
   for (; result.steps < steps && goes_on; ++result.steps) {
     if (stop.stop_requested()) {
@@ -98,19 +100,20 @@ TrainingResult BatchTrainer<T>::step_by_batch(const TrainingRule& rule,
       return result;
     }
     const std::span<const std::uint32_t> batch = order.next();
-    optimizer_.begin_step(
-        schedule_factor(rule.schedule, schedule_position(position, result.steps, steps)),
-        batch.size());
-    const Dropout dropout(rule.dropout, rule.seed, position.shard, steps_before + result.steps);
+    const double done = schedule_position(position, result.steps, steps);
+    optimizer_.begin_step(schedule_factor(rule.schedule, done), batch.size());
+    const Dropout dropout(
+        dropout_share(rule, done), rule.seed, position.shard, steps_before + result.steps);
     result.loss += kernel_->batch(samples, batch, block_.data(), descent, step, dropout);
     seen += batch.size();
     if (!std::isfinite(result.loss)) {
       result.diverged = true;
       return result;
     }
-    if (after_epoch && (result.steps + 1) % steps_per_epoch == 0 && !stop.stop_requested()) {
+    if (watch.after_epoch && (result.steps + 1) % steps_per_epoch == 0 && !stop.stop_requested()) {
       kernel_->export_parameters(block_.data(), now);
-      goes_on = after_epoch(static_cast<std::uint32_t>((result.steps + 1) / steps_per_epoch), now);
+      goes_on =
+          watch.after_epoch(static_cast<std::uint32_t>((result.steps + 1) / steps_per_epoch), now);
     }
   }
   result.loss *= static_cast<double>(rows) / static_cast<double>(seen);

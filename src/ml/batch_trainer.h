@@ -28,17 +28,20 @@ class BatchTrainer {
   /// Whether tasks of `rule` can be done here.
   [[nodiscard]] bool suits(const TrainingRule& rule) const;
 
-  /// Looks at the parameters after a pass over the rows, the first, second, ...; false ends the
-  /// training there.
-  using AfterEpoch = std::function<bool(std::uint32_t epoch, std::span<const T> parameters)>;
+  /// For one who holds rows out, and watches how the training does on them.
+  struct Watch {
+    std::span<const std::uint32_t> rows;  ///< To learn from; empty: all.
+    /// Looks at the parameters after the first pass, the second, ...; false ends the training.
+    std::function<bool(std::uint32_t epoch, std::span<const T> parameters)> after_epoch;
+  };
 
-  /// See train_shard(). Training in full batches calls no `after_epoch`.
+  /// See train_shard(). Training in full batches cannot be watched.
   [[nodiscard]] TrainingResult train(const TrainingRule& rule,
                                      const SampleRows<T>& samples,
                                      std::string_view parameters,
                                      const TaskPosition& position,
                                      const std::stop_token& stop,
-                                     const AfterEpoch& after_epoch = {});
+                                     const Watch& watch = {});
 
  private:
   TrainingResult descend(const TrainingRule& rule,
@@ -48,7 +51,7 @@ class BatchTrainer {
                                const SampleRows<T>& samples,
                                const TaskPosition& position,
                                const std::stop_token& stop,
-                               const AfterEpoch& after_epoch);
+                               const Watch& watch);
   T* whole_descent();
 
   TrainingRule rule_;  // of the network and the optimiser; what differs between jobs is not read

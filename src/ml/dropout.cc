@@ -1,5 +1,8 @@
 #include "ml/dropout.h"
 
+#include <bit>
+#include <type_traits>
+
 #include "ml/split_mix.h"
 
 namespace gradmill::ml {
@@ -8,10 +11,18 @@ namespace {
 // No epoch is that large: the order of rows, whose keys begin with seed and epoch, shares no draw.
 constexpr std::uint64_t kPurpose = 0x64726F706F7574;  // "dropout"
 
+/// Draw number n of a key, by the finaliser of MurmurHash3. Vectors multiply 32 bits, and not 64.
+std::uint32_t draw_at(std::uint32_t key, std::uint32_t n) {
+  std::uint32_t z = key + n * 0x9E3779B9U;
+  z = (z ^ (z >> 16U)) * 0x85EBCA6BU;
+  z = (z ^ (z >> 13U)) * 0xC2B2AE35U;
+  return z ^ (z >> 16U);
+}
+
 }  // namespace
 
 Dropout::Dropout(double share, std::uint64_t seed, std::uint32_t shard, std::uint64_t step)
-    : bound_(static_cast<std::uint64_t>(share * 0x1p64)), scale_(1 / (1 - share)) {
+    : bound_(static_cast<std::uint32_t>(share * 0x1p32)), scale_(1 / (1 - share)) {
   key_ = SplitMix64(seed).next();
   key_ = SplitMix64(key_ ^ kPurpose).next();
   key_ = SplitMix64(key_ ^ shard).next();
@@ -30,10 +41,14 @@ void Dropout::apply(std::span<T> units,
                     std::size_t layer,
                     std::size_t row) const {
   const std::uint64_t of_row = SplitMix64(key_ ^ (rows_before_ + row)).next();
-  const SplitMix64 draws(SplitMix64(of_row ^ layer).next());
+  const auto key = static_cast<std::uint32_t>(SplitMix64(of_row ^ layer).next());
+  auto unit = static_cast<std::uint32_t>(first);
   const auto scale = static_cast<T>(scale_);
-  for (std::size_t k = 0; k < units.size(); ++k) {
-    units[k] *= draws.at(first + k) < bound_ ? T(0) : scale;
+  for (T& value : units) {
+    // Without a branch, which would keep the compiler from vectors.
+    using Bits = std::conditional_t<sizeof(T) == 4, std::uint32_t, std::uint64_t>;
+    value *= std::bit_cast<T>(std::bit_cast<Bits>(scale) &
+                              -static_cast<Bits>(draw_at(key, unit++) >= bound_));
   }
 }
 

@@ -30,7 +30,7 @@ class Dropout {
 
  private:
   std::uint64_t key_ = 0;
-  std::uint64_t bound_ = 0;  // A unit whose draw is below is left out.
+  std::uint32_t bound_ = 0;  // A unit whose draw is below is left out.
   double scale_ = 1;
   std::size_t rows_before_ = 0;
 };

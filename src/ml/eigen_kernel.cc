@@ -62,7 +62,7 @@ double EigenKernel<T>::batch(const SampleRows<T>& samples,
   const double loss = sum_blocks({samples, rows, dropout}, parameters, descent);
   for (const LayerView& layer : net_.layers) {
     const std::size_t biases = rounded_up(layer.out, kLanes<T>);
-    step({layer.weight, layer.bias - layer.weight, true, descent + layer.weight});
+    step({layer.weight, layer.bias - layer.weight, true, descent + layer.weight, layer.in});
     step({layer.bias, biases, false, descent + layer.bias});
   }
   return loss;

@@ -52,4 +52,20 @@ double exact_log(double y) {
   return std::fma(exponent, kLn2, 2 * s * series);
 }
 
+bool exact_softmax(std::span<double> logits) {
+  if (!std::all_of(logits.begin(), logits.end(), [](double one) { return std::isfinite(one); })) {
+    return false;
+  }
+  const double largest = *std::max_element(logits.begin(), logits.end());
+  double sum = 0;
+  for (double& one : logits) {
+    one = exact_exp(one - largest);
+    sum += one;
+  }
+  for (double& one : logits) {
+    one /= sum;
+  }
+  return true;
+}
+
 }  // namespace gradmill::ml

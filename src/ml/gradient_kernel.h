@@ -38,6 +38,7 @@ class GradientKernel {
     std::size_t size = 0;
     bool is_weight = false;      ///< A part of a weight matrix, not of biases.
     const T* descent = nullptr;  ///< [size], while `step` runs.
+    std::size_t inputs = 0;      ///< Of the layer, if it is a part of weights.
   };
   /// Called once for each piece, possibly by several threads at a time: the descent of the piece is
   /// ready, and its parameters may change.

@@ -27,6 +27,7 @@ BatchOptimizer<T>::BatchOptimizer(Optimizer optimizer, std::size_t size, const K
 template <class T>
 void BatchOptimizer<T>::start(const TrainingRule& rule) {
   eta_ = rule.eta;
+  eta_inputs_ = rule.eta_inputs;
   weight_decay_ = rule.weight_decay;
   momentum_ = static_cast<T>(rule.momentum);
   std::fill_n(first_.data(), first_.size(), T(0));
@@ -56,18 +57,22 @@ void BatchOptimizer<T>::begin_step(double factor, std::size_t rows) {
 
 template <class T>
 void BatchOptimizer<T>::step_piece(
-    T* parameters, const T* descent, std::size_t offset, std::size_t size, bool decays) {
+    T* parameters, const T* descent, std::size_t offset, std::size_t size, std::size_t inputs) {
   T* const p = parameters + offset;
-  const T keep = decays ? keep_ : T(1);
+  const T keep = inputs > 0 ? keep_ : T(1);
+  const T of_layer = inputs > 0 && eta_inputs_ > 0
+                         ? static_cast<T>(std::sqrt(eta_inputs_ / static_cast<double>(inputs)))
+                         : T(1);
   if (optimizer_ == Optimizer::kAdam) {
     AdamStep<T> adam = adam_;
     adam.keep = keep;
+    adam.rate *= of_layer;
     table_.adam_step(p, first_.data() + offset, second_.data() + offset, descent, size, adam);
   } else if (optimizer_ == Optimizer::kMomentum) {
     table_.momentum_step(
-        p, first_.data() + offset, descent, size, scale_, step_eta_, keep, momentum_);
+        p, first_.data() + offset, descent, size, scale_, step_eta_ * of_layer, keep, momentum_);
   } else {
-    table_.sgd_step(p, descent, size, step_eta_ * scale_, keep);
+    table_.sgd_step(p, descent, size, step_eta_ * of_layer * scale_, keep);
   }
 }
 

@@ -24,15 +24,16 @@ class BatchOptimizer {
   /// Starts a step with eta times `factor`, on descents that are sums over `rows` rows.
   void begin_step(double factor, std::size_t rows);
   /// Moves parameters [offset, offset + size) of a whole block by minus their gradient, which
-  /// `descent` [size] has. Weight decay applies if `decays`.
+  /// `descent` [size] has. They are weights of a layer of `inputs` inputs, or biases if that is 0.
   void step_piece(
-      T* parameters, const T* descent, std::size_t offset, std::size_t size, bool decays);
+      T* parameters, const T* descent, std::size_t offset, std::size_t size, std::size_t inputs);
 
  private:
   const KernelTable<T>& table_;
   Optimizer optimizer_;
   double eta_ = 0;
   double weight_decay_ = 0;
+  double eta_inputs_ = 0;
   T momentum_ = 0;
   AlignedArray<T> first_;   // velocity, or first moment
   AlignedArray<T> second_;  // second moment

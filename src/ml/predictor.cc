@@ -10,6 +10,7 @@
 #include "base/check.h"
 #include "ml/aligned.h"
 #include "ml/block_kernel.h"
+#include "ml/exact_math.h"
 #include "ml/gradient_kernel.h"
 #include "ml/parameter_bytes.h"
 #include "ml/samples.h"
@@ -64,25 +65,26 @@ class Predictor::Work {
   Work& operator=(const Work&) = delete;
   virtual ~Work() = default;
   virtual void predict(const RowsView& rows, std::uint16_t* classes, float* probabilities) = 0;
-  virtual void tell_amounts(const RowsView& rows, double* amounts) = 0;
+  virtual void tell(const RowsView& rows, double* outputs) = 0;
 };
 
-/// The parameters for one precision: in the layout of layer_views() for BlockKernel, else as a
-/// block of GradientKernel.
+/// The parameters for one precision.
 template <class T>
 struct PreparedNetwork::LayoutOf final : Layout {
   explicit LayoutOf(Network of) : Layout(std::move(of)) {
     const std::vector<T> flat = parameters_from<T>(network.parameters);
     network.parameters = {};
-    GRADMILL_CHECK(flat.size() == parameter_count(network.topology));
-    is_small = uses_blocks(rule_of(network));
+    const std::size_t count = parameter_count(network.topology);
+    GRADMILL_CHECK(!flat.empty() && flat.size() % count == 0);
+    is_small = flat.size() == count && uses_blocks(rule_of(network));
     if (is_small) {
       parameters = AlignedArray<T>::unset(flat.size());
       std::copy(flat.begin(), flat.end(), parameters.data());
-    } else {
-      const auto kernel = make_gradient_kernel<T>(rule_of(network), 1);
-      parameters = AlignedArray<T>::unset(kernel->size());
-      kernel->import_parameters(flat, parameters.data());
+    }
+    const auto kernel = make_gradient_kernel<T>(rule_of(network), 1);
+    for (std::size_t first = 0; first < flat.size(); first += count) {
+      members.push_back(AlignedArray<T>::unset(kernel->size()));
+      kernel->import_parameters({&flat[first], count}, members.back().data());
     }
     if (network.topology.features() <= kFeaturesOfTable) {
       of_byte = standardized_bytes<T>(network.standardization, network.topology.features());
@@ -90,7 +92,8 @@ struct PreparedNetwork::LayoutOf final : Layout {
   }
   [[nodiscard]] std::unique_ptr<Predictor::Work> work() const override;
   [[nodiscard]] std::size_t bytes() const override {
-    return (parameters.size() + of_byte.size()) * sizeof(T);
+    return (parameters.size() + members.size() * members.front().size() + of_byte.size()) *
+           sizeof(T);
   }
   /// Writes row `row` as the kernels see it.
   void write(const RowsView& rows, std::size_t row, T* target) const {
@@ -105,7 +108,8 @@ struct PreparedNetwork::LayoutOf final : Layout {
   }
 
   bool is_small = false;
-  AlignedArray<T> parameters;
+  AlignedArray<T> parameters;            ///< Of a small network, as BlockKernel takes them.
+  std::vector<AlignedArray<T>> members;  ///< As GradientKernel takes them.
   std::vector<T> of_byte;
 };
 
@@ -132,8 +136,11 @@ class Predictor::InBlocks final : public Work {
     }
   }
 
-  void tell_amounts(const RowsView& /*rows*/, double* /*amounts*/) override {
-    GRADMILL_CHECK(false);  // See uses_blocks().
+  void tell(const RowsView& rows, double* outputs) override {
+    if (in_rows_ == nullptr) {
+      in_rows_ = std::make_unique<InRows<T>>(layout_);
+    }
+    in_rows_->tell(rows, outputs);
   }
 
  private:
@@ -160,6 +167,7 @@ class Predictor::InBlocks final : public Work {
 
   const PreparedNetwork::LayoutOf<T>& layout_;
   BlockKernel<T> kernel_;
+  std::unique_ptr<Work> in_rows_;  // for all outputs: BlockKernel tells the largest alone
   std::size_t padded_;
   AlignedArray<T> features_;  // [features][kBlockRows]
   AlignedArray<T> strip_;     // a vector of rows
@@ -177,21 +185,28 @@ class Predictor::InRows final : public Work {
   void predict(const RowsView& rows, std::uint16_t* classes, float* probabilities) override {
     for (std::size_t first = 0; first < rows.rows; first += GradientKernel<T>::kRowsAtOnce) {
       const std::size_t count = take(rows, first);
-      kernel_->predict(
-          features_.data(), count, layout_.parameters.data(), best_.data(), probability_.data());
+      kernel_->predict(features_.data(),
+                       count,
+                       layout_.members.front().data(),
+                       best_.data(),
+                       probability_.data());
       write_predictions(
           best_.data(), probability_.data(), count, classes + first, probabilities + first);
     }
   }
 
-  void tell_amounts(const RowsView& rows, double* amounts) override {
-    const std::size_t outputs = layout_.network.topology.outputs();
+  void tell(const RowsView& rows, double* outputs) override {
+    const std::size_t width = layout_.network.topology.outputs();
+    std::fill_n(outputs, rows.rows * width, 0.0);
     for (std::size_t first = 0; first < rows.rows; first += GradientKernel<T>::kRowsAtOnce) {
       const std::size_t count = take(rows, first);
-      amounts_.resize(count * outputs);
-      kernel_->amounts(
-          features_.data(), rows.features, count, layout_.parameters.data(), amounts_.data());
-      restore_amounts(count, amounts + first * outputs);
+      amounts_.resize(count * width);
+      for (const AlignedArray<T>& member : layout_.members) {
+        kernel_->amounts(features_.data(), rows.features, count, member.data(), amounts_.data());
+        for (std::size_t row = 0; row < count; ++row) {
+          add_share(&amounts_[row * width], outputs + (first + row) * width);
+        }
+      }
     }
   }
 
@@ -216,18 +231,22 @@ class Predictor::InRows final : public Work {
     return count;
   }
 
-  /// What the kernel said of `rows` rows, in its own unit.
-  void restore_amounts(std::size_t rows, double* amounts) const {
-    const Topology& topology = layout_.network.topology;
-    const std::size_t count = topology.outputs();
-    for (std::size_t row = 0; row < rows; ++row, amounts += count) {
-      for (std::size_t k = 0; k < count; ++k) {
-        amounts[k] = restored(
-            amounts_[row * count + k], layout_.network.standardization, topology.features() + k);
+  /// Adds a member's share to the mean of a row, by what the kernel said in its own unit.
+  void add_share(const T* said, double* mean) {
+    const Network& network = layout_.network;
+    row_.assign(said, said + network.topology.outputs());
+    bool is_finite = true;
+    if (has_classes(network.objective)) {
+      is_finite = exact_softmax(row_);
+    } else {
+      for (std::size_t k = 0; k < row_.size(); ++k) {
+        row_[k] = restored(said[k], network.standardization, network.topology.features() + k);
+        is_finite = is_finite && std::isfinite(row_[k]);
       }
-      if (!std::all_of(amounts, amounts + count, [](double one) { return std::isfinite(one); })) {
-        std::fill_n(amounts, count, std::numeric_limits<double>::quiet_NaN());
-      }
+    }
+    for (std::size_t k = 0; k < row_.size(); ++k) {
+      mean[k] = is_finite ? mean[k] + row_[k] / static_cast<double>(layout_.members.size())
+                          : std::numeric_limits<double>::quiet_NaN();
     }
   }
 
@@ -238,6 +257,7 @@ class Predictor::InRows final : public Work {
   std::vector<std::int32_t> best_;
   AlignedArray<T> probability_;
   std::vector<T> amounts_;
+  std::vector<double> row_;
 };
 
 template <class T>
@@ -274,9 +294,9 @@ void Predictor::predict(const RowsView& rows, std::uint16_t* classes, float* pro
   work_->predict(rows, classes, probabilities);
 }
 
-void Predictor::tell_amounts(const RowsView& rows, double* amounts) {
+void Predictor::tell(const RowsView& rows, double* outputs) {
   GRADMILL_CHECK(rows.features == network_->topology().features());
-  work_->tell_amounts(rows, amounts);
+  work_->tell(rows, outputs);
 }
 
 }  // namespace gradmill::ml

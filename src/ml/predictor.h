@@ -13,14 +13,15 @@
 
 namespace gradmill::ml {
 
-/// A trained network as its model file has it.
+/// A trained network as its model file has it, or several of one shape: an ensemble.
 struct Network {
   Topology topology;
   Objective objective = Objective::kCrossEntropy;
   Activation activation = Activation::kRelu;
   Precision precision = Precision::kFloat;
   Standardization standardization{};
-  std::string parameters;  ///< The flat block, little endian.
+  std::string parameters;  ///< The flat block of each member, little endian.
+  bool tells_all = false;  ///< Its answers have the probability of every class.
 };
 
 /// Raw features of rows that somebody else owns: row-major, bytes or floats.
@@ -63,10 +64,11 @@ class Predictor {
 
   /// Writes the most probable class of each row, the lowest on ties, and its probability; NaN, with
   /// the same bits always, where values are too large for the arithmetic. `rows` has as many
-  /// features as the network, as below.
+  /// features as the network, as below. Not for ensembles.
   void predict(const RowsView& rows, std::uint16_t* classes, float* probabilities);
-  /// Of a network without classes: the amounts [rows, outputs], or as many NaN.
-  void tell_amounts(const RowsView& rows, double* amounts);
+  /// The outputs [rows, outputs]: the probability of each class, or the amounts; of an ensemble
+  /// their mean over the members. All of a row are NaN where its values are too large.
+  void tell(const RowsView& rows, double* outputs);
 
  private:
   friend class PreparedNetwork;

@@ -13,13 +13,15 @@ RowOrder::RowOrder(std::uint64_t seed,
                    std::uint32_t shard,
                    std::uint32_t rows,
                    std::uint32_t batch_size,
-                   std::uint64_t step)
+                   std::uint64_t step,
+                   RowChoice choice)
     : seed_(seed),
       shard_(shard),
       batch_size_(batch_size),
       epoch_(step / steps_per_epoch(rows, batch_size)),
       position_(step % steps_per_epoch(rows, batch_size)),
-      order_(rows) {
+      order_(rows),
+      choice_(choice) {
   shuffle();
 }
 
@@ -43,8 +45,31 @@ void RowOrder::shuffle() {
   key = SplitMix64(key ^ shard_).next();
   SplitMix64 random(key);
   std::iota(order_.begin(), order_.end(), 0U);
+  std::copy(choice_.rows.begin(), choice_.rows.end(), order_.begin());
+  if (!choice_.weights.empty()) {
+    resample(static_cast<double>(random.next() >> 11U) * 0x1p-53);
+  }
   for (auto left = static_cast<std::uint32_t>(order_.size()); left > 1; --left) {
     std::swap(order_[left - 1], order_[random.below(left)]);
+  }
+}
+
+/// Lays the weights end to end, and takes the rows at even distances, the first at `start` in [0,
+/// 1) of one.
+void RowOrder::resample(double start) {
+  const std::vector<std::uint32_t> rows = order_;
+  double all = 0;
+  for (const std::uint32_t row : rows) {
+    all += choice_.weights[row];
+  }
+  const double distance = all / static_cast<double>(rows.size());
+  std::size_t at = 0;
+  double end = choice_.weights[rows.front()];
+  for (std::size_t n = 0; n < rows.size(); ++n) {
+    while (end <= (static_cast<double>(n) + start) * distance && at + 1 < rows.size()) {
+      end += choice_.weights[rows[++at]];
+    }
+    order_[n] = rows[at];
   }
 }
 

@@ -11,7 +11,8 @@ SampleRows<T>::SampleRows(const Shard& shard, const Standardization& standardiza
       amounts_(shard.amounts),
       values_(rows_ * row_stride<T>(features_)),
       labels_(shard.labels.size()),
-      targets_(shard.targets.size()) {
+      targets_(shard.targets.size()),
+      weights_(shard.weights) {
   const StandardizedRows<T> rows(shard, standardization);
   for (std::size_t row = 0; row < rows_; ++row) {
     rows.write(row, values_.data() + row * stride());
@@ -20,6 +21,23 @@ SampleRows<T>::SampleRows(const Shard& shard, const Standardization& standardiza
   for (std::size_t n = 0; n < targets_.size(); ++n) {
     targets_[n] = standardized<T>(shard.targets[n], standardization, features_ + n % amounts_);
   }
+}
+
+template <class T>
+SampleRows<T>::SampleRows(const SampleRows& all, std::span<const std::uint32_t> features)
+    : rows_(all.rows_),
+      features_(features.size()),
+      amounts_(all.amounts_),
+      values_(rows_ * row_stride<T>(features_)),
+      labels_(all.labels_.size()),
+      targets_(all.targets_),
+      weights_(all.weights_) {
+  for (std::size_t n = 0; n < rows_; ++n) {
+    for (std::size_t k = 0; k < features_; ++k) {
+      values_.data()[n * stride() + k] = all.row(n)[features[k]];
+    }
+  }
+  std::copy_n(all.labels_.data(), labels_.size(), labels_.data());
 }
 
 template class SampleRows<float>;

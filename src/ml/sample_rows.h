@@ -3,6 +3,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <span>
 #include <vector>
 
 #include "ml/aligned.h"
@@ -25,6 +26,8 @@ template <class T>
 class SampleRows {
  public:
   SampleRows(const Shard& shard, const Standardization& standardization);
+  /// With these of its features alone.
+  SampleRows(const SampleRows& all, std::span<const std::uint32_t> features);
 
   [[nodiscard]] std::size_t rows() const { return rows_; }
   [[nodiscard]] std::size_t features() const { return features_; }
@@ -35,8 +38,11 @@ class SampleRows {
   [[nodiscard]] std::size_t amounts() const { return amounts_; }
   /// The targets of a row, standardized.
   [[nodiscard]] const T* targets(std::size_t row) const { return targets_.data() + row * amounts_; }
+  /// As Shard::weights.
+  [[nodiscard]] std::span<const float> weights() const { return weights_; }
   [[nodiscard]] std::size_t bytes() const {
-    return (values_.size() + targets_.size()) * sizeof(T) + labels_.size() * sizeof(std::int32_t);
+    return (values_.size() + targets_.size()) * sizeof(T) + labels_.size() * sizeof(std::int32_t) +
+           weights_.size() * sizeof(float);
   }
 
  private:
@@ -46,6 +52,7 @@ class SampleRows {
   AlignedArray<T> values_;
   AlignedArray<std::int32_t> labels_;
   std::vector<T> targets_;
+  std::vector<float> weights_;
 };
 
 extern template class SampleRows<float>;

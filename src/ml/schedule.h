@@ -16,4 +16,7 @@ namespace gradmill::ml {
                                        std::uint64_t step,
                                        std::uint64_t steps);
 
+/// The share of units that dropout leaves out at such a position.
+[[nodiscard]] double dropout_share(const TrainingRule& rule, double position);
+
 }  // namespace gradmill::ml

@@ -18,6 +18,8 @@ struct Shard {
   std::variant<std::vector<std::uint8_t>, std::vector<float>> values;
   std::vector<std::uint16_t> labels{};  ///< [rows], or none.
   std::vector<double> targets{};        ///< [rows, amounts], or none.
+  /// [rows], each above 0: how often training draws a row beside the others. None: all alike.
+  std::vector<float> weights{};
 
   /// Feature `column` of row `row`, whatever the element type.
   [[nodiscard]] float value(std::size_t row, std::size_t column) const {

@@ -19,8 +19,6 @@ class SplitMix64 {
   std::uint32_t below(std::uint32_t bound) {
     return static_cast<std::uint32_t>(((next() >> 32U) * bound) >> 32U);
   }
-  /// What next() gives after `n` others, without them.
-  [[nodiscard]] std::uint64_t at(std::uint64_t n) const { return mixed(state_ + (n + 1) * kStep); }
 
  private:
   static constexpr std::uint64_t kStep = 0x9E3779B97F4A7C15U;

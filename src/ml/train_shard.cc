@@ -1,6 +1,7 @@
 #include "ml/train_shard.h"
 
 #include "ml/initial_parameters.h"
+#include "ml/member.h"
 #include "ml/parameter_bytes.h"
 #include "ml/trainer.h"
 
@@ -16,8 +17,14 @@ TrainingResult train_shard(const TrainingRule& rule,
 }
 
 std::string initial_parameter_bytes(const TrainingRule& rule) {
-  return rule.precision == Precision::kDouble ? bytes_from<double>(initial_parameters<double>(rule))
-                                              : bytes_from<float>(initial_parameters<float>(rule));
+  std::string bytes;
+  for (std::uint32_t member = 0; member < network_count(rule); ++member) {
+    const TrainingRule own = rule_of_member(rule, member);
+    bytes += rule.precision == Precision::kDouble
+                 ? bytes_from<double>(initial_parameters<double>(own))
+                 : bytes_from<float>(initial_parameters<float>(own));
+  }
+  return bytes;
 }
 
 }  // namespace gradmill::ml

@@ -11,11 +11,13 @@
 
 namespace gradmill::ml {
 
-/// Trains by `rule` from `parameters` (little endian, parameter_count elements).
+/// Trains by `rule` from `parameters` (little endian, weight_bytes()); ensemble.h says how a
+/// member of an ensemble is trained.
 ///
 /// kGd, each epoch: take the loss and its gradient over all rows; stop if the loss has changed by
-/// min_loss_change or less since the epoch before; step by eta times the gradient. The others step
-/// by the mean gradient of a batch; the order of rows and the schedule go on over the rounds.
+/// min_loss_change for 1500 rows, or less, since the epoch before; step by eta times the gradient.
+/// The others step by the mean gradient of a batch; the order of rows and the schedule go on over
+/// the rounds.
 ///
 /// The bits depend on the rule, the samples, the parameters and the position alone, not on
 /// `threads`. Looks at `stop` between steps, and within those of large networks.

@@ -6,6 +6,7 @@
 #include "ml/batch_trainer.h"
 #include "ml/block_kernel.h"
 #include "ml/delta.h"
+#include "ml/ensemble.h"
 #include "ml/full_batch.h"
 #include "ml/parameter_bytes.h"
 
@@ -25,8 +26,10 @@ class Trainer::Impl {
     std::vector<T> parameters = start;
     std::vector<T> descent(parameters.size());
     BlockKernel<T> kernel(rule.topology, rule.activation, threads_);
-    TrainingResult result = descend_full_batches<T>(
-        rule, parameters, descent, stop, [&] { return kernel.pass(samples, parameters, descent); });
+    TrainingResult result =
+        descend_full_batches<T>(rule, samples.rows(), parameters, descent, stop, [&] {
+          return kernel.pass(samples, parameters, descent);
+        });
     set_delta<T>(result, start, parameters);
     return result;
   }
@@ -36,6 +39,10 @@ class Trainer::Impl {
                                      std::string_view bytes,
                                      const TaskPosition& position,
                                      const std::stop_token& stop) {
+    if (rule.members > 0) {
+      return train_fit(
+          rule, samples, bytes, fit_at(position.round, position.shard), threads_, stop);
+    }
     return batches<T>(rule).train(rule, samples, bytes, position, stop);
   }
 

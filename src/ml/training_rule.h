@@ -53,9 +53,17 @@ struct TrainingRule {
   double label_smoothing = 0;  ///< s: the target is (1 - s) onehot + s / classes.
   double dropout = 0;  ///< Share of the hidden units that a step leaves out, anew for each row.
   Schedule schedule = Schedule::kConstant;
-  double min_loss_change = 0.2;  ///< kGd: stop when the loss changes by this or less; 0: never.
-  std::uint64_t seed = 1;        ///< Of the initial weights and the order of rows.
+  double min_loss_change = 0.2;       ///< kGd: when a task stops early; see full_batch.h.
+  std::uint64_t seed = 1;             ///< Of the initial weights and the order of rows.
   Standardization standardization{};  ///< Of the columns; none by default.
+  /// Networks of an ensemble, each trained once, without its fold of the rows; 0: one network,
+  /// trained in rounds.
+  std::uint32_t members = 0;
+  /// eta is the step of biases, and of a layer with so many inputs; one with n takes sqrt(this / n)
+  /// of it, so that one eta suits 4 inputs and 500 (Holzmueller et al. 2024). 0: all take eta.
+  std::uint32_t eta_inputs = 0;
+  double dropout_fade = 0;  ///< The last share of the job, in which dropout falls to 0 by a cosine.
+  std::uint32_t search = 0;  ///< Candidates among which an ensemble chooses its members: search.h.
 
   friend bool operator==(const TrainingRule&, const TrainingRule&) = default;
 };
@@ -64,6 +72,11 @@ struct TrainingRule {
 inline constexpr std::uint32_t kEpochsMax = 1'000'000'000;
 inline constexpr std::uint32_t kStepsMax = 1'000'000'000;
 inline constexpr std::uint32_t kBatchMax = 1'000'000'000;
+/// Cap of the networks of a model.
+inline constexpr std::uint32_t kMembersMax = 64;
+inline constexpr std::uint32_t kCandidatesMax = 1024;
+/// Candidates of a search that are trained on all folds.
+inline constexpr std::uint32_t kFinalists = 3;
 
 /// Where in its job a task is. Rounds count from 1.
 struct TaskPosition {
@@ -75,6 +88,20 @@ struct TaskPosition {
 /// Bytes of one parameter.
 [[nodiscard]] constexpr std::uint32_t element_bytes(Precision precision) {
   return precision == Precision::kFloat ? 4 : 8;
+}
+
+/// Bytes of the parameters of one network.
+[[nodiscard]] inline std::uint64_t network_bytes(const TrainingRule& rule) {
+  return parameter_count(rule.topology) * element_bytes(rule.precision);
+}
+
+/// Networks of a job. Its weights are their parameters, one network after the other.
+[[nodiscard]] inline std::uint32_t network_count(const TrainingRule& rule) {
+  return rule.members == 0 ? 1 : rule.members * (rule.search == 0 ? 1 : kFinalists);
+}
+
+[[nodiscard]] inline std::uint64_t weight_bytes(const TrainingRule& rule) {
+  return network_count(rule) * network_bytes(rule);
 }
 
 }  // namespace gradmill::ml

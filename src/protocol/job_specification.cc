@@ -6,6 +6,7 @@
 #include <variant>
 
 #include "base/number_text.h"
+#include "ml/ensemble.h"
 #include "ml/hyperparameters.h"
 #include "protocol/rule_names.h"
 
@@ -78,6 +79,12 @@ std::vector<BlobRef> JobSpecification::blobs() const {
 std::vector<std::pair<std::string, std::string>> hyperparameters(const TrainingPlan& plan) {
   Hyperparameters all;
   add_optimizer(all, plan.rule);
+  if (!plan.metric.empty()) {
+    all.emplace_back("metric", plan.metric);
+  }
+  if (plan.is_ensemble()) {
+    return all;
+  }
   const ml::ServerRule& server = plan.server;
   all.emplace_back("server-optimizer", name_of(server.optimizer));
   for (const ml::ServerHyperparameter& one : ml::kServerHyperparameters) {
@@ -88,6 +95,9 @@ std::vector<std::pair<std::string, std::string>> hyperparameters(const TrainingP
   all.emplace_back("rounds", std::to_string(plan.rounds));
   all.emplace_back("early-stop", std::to_string(plan.early_stop));
   // Named only where they are asked for, so that all other jobs keep their digests.
+  if (plan.keep_best) {
+    all.emplace_back("best-of-every", std::to_string(plan.validate_every));
+  }
   if (plan.quorum > 0) {
     all.emplace_back("quorum", std::to_string(plan.quorum));
     all.emplace_back("round-deadline-ms", std::to_string(plan.round_deadline.count()));
@@ -125,10 +135,19 @@ Digest job_digest(const JobSpecification& specification) {
   if (plan.initial_weights) {
     add(text, "initial-weights", plan.initial_weights->digest.hex());
   }
+  if (!plan.table.encoder.empty()) {
+    add(text, "encoder", plan.table.encoder);
+  }
+  for (const std::string& label : plan.table.labels) {
+    add(text, "label", std::to_string(label.size()) + ' ' + label);
+  }
   return sha256(text);
 }
 
 bool is_validated(const TrainingPlan& plan, std::uint32_t round) {
+  if (plan.is_ensemble()) {
+    return ml::networks_after(plan.rule, round) > 0;
+  }
   return plan.early_stop > 0 || round == plan.rounds || round % plan.validate_every == 0;
 }
 

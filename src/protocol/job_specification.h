@@ -23,7 +23,16 @@ struct PredictionPlan {
   bool labelled = false;         ///< The rows' labels are true; else all of them are 0.
 };
 
-/// What a training job is.
+/// What the shards of a training were made of. It goes into the model, and changes no weight.
+struct TableOrigin {
+  std::string encoder;  ///< As table::Encoder::text(); empty: the rows are numbers as they were.
+  std::vector<std::string> labels;  ///< Of the classes; empty: their numbers.
+  Digest validation_rows;  ///< Equal for the same rows, however they are encoded; zero: unknown.
+};
+
+/// What a training job is. That of an ensemble, whose rule has members, has as many rounds and
+/// shards as fits (ml/ensemble.h): each round adds the result of one, and each shard is the same
+/// one with all rows.
 struct TrainingPlan {
   ml::TrainingRule rule;
   ml::ServerRule server;
@@ -34,8 +43,14 @@ struct TrainingPlan {
   /// every round has all of its shards. A round without some is not exact.
   std::uint32_t quorum = 0;
   std::chrono::milliseconds round_deadline{0};
-  std::vector<BlobRef> validation;         ///< Validation shards.
+  std::vector<BlobRef> validation;  ///< Shards; an ensemble without is measured on its folds.
   std::optional<BlobRef> initial_weights;  ///< Instead of the seed's.
+  bool keep_best = false;  ///< The result is the best validated round, as it is with early_stop.
+  std::string metric{};    ///< Of protocol/metric.h, which says what is best; empty: the error.
+  TableOrigin table{};
+
+  [[nodiscard]] bool is_ensemble() const { return rule.members > 0; }
+  [[nodiscard]] bool takes_best_round() const { return keep_best || early_stop > 0; }
 };
 
 /// A job as submitted. Immutable.
@@ -67,12 +82,14 @@ struct JobSpecification {
 [[nodiscard]] Digest job_digest(const JobSpecification& specification);
 
 /// Whether the error of this round, from 1, is to be known: every validate_every-th and the last
-/// one's, and with early_stop every round's.
+/// one's, with early_stop every round's, and of an ensemble each that adds a member.
 [[nodiscard]] bool is_validated(const TrainingPlan& plan, std::uint32_t round);
 
 /// Caps of a job; submissions beyond them are refused.
 inline constexpr std::uint32_t kRoundsMax = 1'000'000;
 inline constexpr std::size_t kShardsMax = 50'000;
+/// An encoder travels in one call, beside labels and shards.
+inline constexpr std::size_t kEncoderBytesMax = std::size_t{4} << 20U;
 inline constexpr std::uint32_t kBatchRowsMax = 1'000'000;
 /// The rows of a batch travel in one call.
 inline constexpr std::uint64_t kBatchBytesMax = std::uint64_t{4} << 20U;

@@ -1,9 +1,6 @@
-// What a model file says of how its model came to be.
+// How models and reports name the data and the shape of a training.
 #pragma once
 
-#include <cstdint>
-#include <map>
-#include <optional>
 #include <string>
 
 #include "base/digest.h"
@@ -16,12 +13,5 @@ namespace gradmill {
 
 /// 16-24-26
 [[nodiscard]] std::string topology_text(const ml::Topology& topology);
-
-/// The metadata of the weights after a round: whoever writes the file, it has the same bytes.
-[[nodiscard]] std::map<std::string, std::string> model_metadata(
-    const JobSpecification& specification,
-    const std::string& job,
-    std::uint32_t round,
-    const std::optional<double>& validation_error);
 
 }  // namespace gradmill

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <bit>
+#include <chrono>
 #include <cmath>
 #include <cstddef>
 #include <cstring>
@@ -105,7 +106,10 @@ std::optional<RowPrediction> PredictionsView::at(std::size_t row) const {
     return std::nullopt;
   }
   prediction.index = element_at<std::uint16_t>(classes, row);
-  prediction.probability = element_at<float>(own, 0);
+  for (std::size_t k = 0; k < layout.probabilities; ++k) {
+    prediction.probabilities.push_back(element_at<float>(own, k));
+  }
+  prediction.probability = element_at<float>(own, layout.probabilities == 0 ? 0 : prediction.index);
   return prediction;
 }
 
@@ -113,6 +117,36 @@ PredictionsView PredictionsView::part(std::size_t first, std::size_t rows) const
   return {classes.substr(first * layout.class_bytes(), rows * layout.class_bytes()),
           values.substr(first * layout.value_bytes(), rows * layout.value_bytes()),
           layout};
+}
+
+PredictionLayout layout_of(const ml::Network& network) {
+  const std::uint32_t amounts = ml::amounts_of(network.objective, network.topology);
+  return {amounts, network.tells_all && amounts == 0 ? network.topology.classes() : 0};
+}
+
+Predictions predict(ml::Predictor& predictor, const RawRows& rows, const PredictionLayout& layout) {
+  Predictions result;
+  result.classes.resize(rows.rows * layout.class_bytes());
+  result.values.resize(rows.rows * layout.value_bytes());
+  auto* const classes = reinterpret_cast<std::uint16_t*>(result.classes.data());
+  auto* const probabilities = reinterpret_cast<float*>(result.values.data());
+  const auto start = std::chrono::steady_clock::now();
+  if (layout.amounts > 0) {
+    predictor.tell(view_of(rows), reinterpret_cast<double*>(result.values.data()));
+  } else if (layout.probabilities == 0) {
+    predictor.predict(view_of(rows), classes, probabilities);
+  } else {
+    std::vector<double> all(std::size_t{rows.rows} * layout.probabilities);
+    predictor.tell(view_of(rows), all.data());
+    std::copy(all.begin(), all.end(), probabilities);
+    for (std::size_t row = 0; row < rows.rows; ++row) {
+      const double* const first = &all[row * layout.probabilities];
+      classes[row] =
+          static_cast<std::uint16_t>(std::max_element(first, first + layout.probabilities) - first);
+    }
+  }
+  result.compute_ns = std::chrono::nanoseconds(std::chrono::steady_clock::now() - start).count();
+  return result;
 }
 
 Predictions copy_of(const PredictionsView& predictions) {
@@ -132,6 +166,12 @@ void check_classes(const PredictionsView& predictions, std::uint32_t rows, std::
     // Floats from 0 on are in the order of their bits, and all others are above them.
     const auto bits = element_at<std::uint32_t>(predictions.values, row);
     unsound |= bits <= kOneBits || is_mark_of_none(bits) ? 0U : 1U;
+  }
+  const std::size_t width = predictions.layout.probabilities;
+  for (std::size_t n = 0; n < rows * width; ++n) {
+    const bool has_none =
+        is_mark_of_none(element_at<std::uint32_t>(predictions.values, n - n % width));
+    unsound |= has_none || element_at<std::uint32_t>(predictions.values, n) <= kOneBits ? 0U : 1U;
   }
   if (largest >= classes) {
     throw invalid_input("a prediction is no class of the model");
@@ -189,6 +229,9 @@ void check_served_model(const ServedModel& model) {
   const std::uint32_t amounts = model.layout.amounts;
   if (model.features == 0 || model.labels.empty() == (amounts == 0)) {
     throw invalid_input("a model without features, or with neither classes nor amounts");
+  }
+  if (model.layout.probabilities != 0 && model.layout.probabilities != model.labels.size()) {
+    throw invalid_input("a model with other probabilities than classes");
   }
   if (model.features > ml::kUnitsMax || model.labels.size() > ml::kUnitsMax ||
       amounts > ml::kUnitsMax) {

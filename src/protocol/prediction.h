@@ -37,24 +37,32 @@ void check_rows(const RawRows& rows);
 struct PredictionLayout {
   /// That each row has; 0: it has a class, and the probability of that as its value.
   std::uint32_t amounts = 0;
+  /// Values of a row that has a class: the probability of each class; 0: of its own alone.
+  std::uint32_t probabilities = 0;
 
   [[nodiscard]] constexpr std::uint64_t class_bytes() const {
     return amounts == 0 ? sizeof(std::uint16_t) : 0;
   }
   [[nodiscard]] constexpr std::uint64_t value_bytes() const {
-    return amounts == 0 ? sizeof(float) : amounts * sizeof(double);
+    return output_bytes() == 0 ? sizeof(float) : output_bytes();
   }
-  [[nodiscard]] constexpr std::uint64_t amount_bytes() const { return amounts * sizeof(double); }
+  /// Of the values of a row, if these are all outputs of the model; else 0.
+  [[nodiscard]] constexpr std::uint64_t output_bytes() const {
+    return amounts * sizeof(double) + probabilities * sizeof(float);
+  }
   [[nodiscard]] constexpr std::uint64_t row_bytes() const { return class_bytes() + value_bytes(); }
 
   friend bool operator==(const PredictionLayout&, const PredictionLayout&) = default;
 };
 
+[[nodiscard]] PredictionLayout layout_of(const ml::Network& network);
+
 /// What a model says of one row.
 struct RowPrediction {
-  std::uint16_t index = 0;      ///< Of the class, from 0.
-  float probability = 0;        ///< Of this class, from 0 to 1.
-  std::vector<double> amounts;  ///< Instead, if the model tells these.
+  std::uint16_t index = 0;             ///< Of the class, from 0.
+  float probability = 0;               ///< Of this class, from 0 to 1.
+  std::vector<double> amounts;         ///< Instead, if the model tells these.
+  std::vector<float> probabilities{};  ///< Of all classes, if the layout has them.
 };
 
 /// What a model says of rows, in their order; somebody else owns the bytes. A row whose features
@@ -82,6 +90,11 @@ struct Predictions {
     return {classes, values, layout};
   }
 };
+/// What `predictor` says of rows that suit it.
+[[nodiscard]] Predictions predict(ml::Predictor& predictor,
+                                  const RawRows& rows,
+                                  const PredictionLayout& layout);
+
 [[nodiscard]] Predictions copy_of(const PredictionsView& predictions);
 
 /// Predictions as one string, and back.
@@ -121,6 +134,8 @@ struct ServedModel {
   std::uint32_t features = 0;       ///< Of a row.
   std::vector<std::string> labels;  ///< The original one of each class.
   PredictionLayout layout{};        ///< Of what it says of rows.
+  bool has_encoder = false;         ///< Features are what the encoder in its file makes of a table.
+  bool is_stand_in = false;         ///< It was asked for by a name that has no champion.
 };
 
 /// Throws Error(kInvalidInput) unless there is a prediction of the model, or the mark of none, for

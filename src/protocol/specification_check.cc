@@ -3,12 +3,17 @@
 #include <algorithm>
 #include <cmath>
 #include <cstdint>
+#include <set>
 #include <string>
 #include <vector>
 
 #include "base/error.h"
 #include "base/number_range.h"
+#include "base/plain_text.h"
+#include "ml/ensemble.h"
 #include "ml/hyperparameters.h"
+#include "ml/search.h"
+#include "protocol/metric.h"
 #include "protocol/model_name.h"
 #include "protocol/rule_names.h"
 
@@ -53,6 +58,15 @@ void check_numbers(const ml::TrainingRule& rule) {
           "a round has either epochs or steps-per-round");
 }
 
+void check_search(const ml::TrainingRule& rule) {
+  require(rule.members > 0 && ml::network_count(rule) <= ml::kMembersMax,
+          "a search needs members, at most " + std::to_string(ml::kMembersMax / ml::kFinalists));
+  require(rule.activation == ml::Activation::kRelu && rule.topology.layers() > 1,
+          "a search needs hidden layers of relu");
+  require(ml::trial_count(rule) <= ml::parameter_count(rule.topology),
+          "the network is too small for a search among so many candidates");
+}
+
 void check_standardization(const ml::TrainingRule& rule) {
   const auto& [mean, deviation] = rule.standardization;
   const auto fits = [&](const std::vector<double>& list) {
@@ -86,6 +100,29 @@ void check_quorum(const TrainingPlan& plan, std::size_t shards) {
           "quorum must be at most the number of training shards, " + std::to_string(shards));
 }
 
+void check_ensemble(const TrainingPlan& plan, const std::vector<BlobRef>& shards) {
+  require(plan.rule.search == 0 || !plan.initial_weights, "a search does not start from a model");
+  require(
+      plan.rounds == ml::fit_count(plan.rule) && shards == std::vector(plan.rounds, shards.front()),
+      "an ensemble has a round for each fit, and the same shard for each");
+  require(plan.quorum == 0 && !plan.takes_best_round() && plan.validate_every == 1 &&
+              plan.server.optimizer == ml::ServerOptimizer::kAverage,
+          "an ensemble has no quorum, no best round and no optimiser of the server");
+}
+
+void check_table(const TrainingPlan& plan) {
+  const std::vector<std::string>& labels = plan.table.labels;
+  require(labels.empty() || (ml::has_classes(plan.rule.objective) &&
+                             labels.size() == plan.rule.topology.classes() &&
+                             std::set(labels.begin(), labels.end()).size() == labels.size()),
+          "each class needs a label of its own");
+  check_length_of(labels);
+  require(std::all_of(labels.begin(), labels.end(), is_utf8) && is_utf8(plan.table.encoder),
+          "labels and encoder must be UTF-8");
+  require(plan.table.encoder.size() <= kEncoderBytesMax,
+          "the columns are too many to be described in a model; --ignore leaves some out");
+}
+
 bool is_id_character(char c) {
   return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '-' ||
          c == '_' || c == '.';
@@ -96,6 +133,13 @@ bool is_id_character(char c) {
 void check_rule(const ml::TrainingRule& rule) {
   check_topology(rule);
   check_numbers(rule);
+  if (rule.search > 0) {
+    check_search(rule);
+  }
+  require(rule.members == 0 || rule.epochs > 0, "members are trained by epochs");
+  require(
+      ml::network_count(rule) * ml::parameter_count(rule.topology) <= ml::kParametersMax,
+      "the members have more than " + std::to_string(ml::kParametersMax) + " parameters together");
   require(rule.optimizer != ml::Optimizer::kGd || rule.schedule == ml::Schedule::kConstant,
           "schedule " + std::string(name_of(rule.schedule)) + " does not go with optimizer gd");
   check_standardization(rule);
@@ -130,7 +174,7 @@ std::uint32_t batch_rows_max(ElementType elements, const ServedModel& model) {
   const std::uint64_t row_bytes =
       std::uint64_t{model.features} * (elements == ElementType::kByte ? 1 : sizeof(float));
   return static_cast<std::uint32_t>(std::clamp<std::uint64_t>(
-      kBatchBytesMax / std::max<std::uint64_t>(row_bytes, model.layout.amount_bytes()),
+      kBatchBytesMax / std::max<std::uint64_t>(row_bytes, model.layout.output_bytes()),
       1,
       kBatchRowsMax));
 }
@@ -152,11 +196,16 @@ void check_specification(const JobSpecification& specification) {
   require(plan.early_stop <= kRoundsMax,
           "early-stop must be at most " + std::to_string(kRoundsMax));
   check_number_of(specification.shards, "training");
-  check_number_of(plan.validation, "validation");
+  if (!plan.is_ensemble() || !plan.validation.empty()) {
+    check_number_of(plan.validation, "validation");
+  }
+  if (plan.is_ensemble()) {
+    check_ensemble(plan, specification.shards);
+  }
+  check_table(plan);
+  static_cast<void>(metric_called(plan.metric, plan.rule.objective));
   check_quorum(plan, specification.shards.size());
-  require(!plan.initial_weights ||
-              plan.initial_weights->bytes ==
-                  ml::parameter_count(plan.rule.topology) * ml::element_bytes(plan.rule.precision),
+  require(!plan.initial_weights || plan.initial_weights->bytes == ml::weight_bytes(plan.rule),
           "the initial weights do not have the size of the topology");
 }
 

@@ -60,6 +60,7 @@ struct TaskAnswer {
   double delay_seconds = 0;       ///< kDone: simulated load.
   std::string message;            ///< kFailed: why, for people.
   bool works_for_others = false;  ///< kBusy: its slots or room are for other coordinators.
+  bool too_large = false;         ///< kFailed: the node is sound, and keeps no model of this size.
 };
 
 /// Which start of which coordinator sends a request. Nodes refuse lower epochs of the same id.

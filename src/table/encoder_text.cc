@@ -19,10 +19,13 @@ ordered_json in_json(const NumberInput& input) {
   return {{"type", input.date_format.empty() ? "number" : "date"},
           {"mean", input.mean},
           {"deviation", input.deviation},
-          {"median", input.middle},
+          {"median", input.middle.value_or(0)},
           {"gaps", input.has_gaps},
           {"format", input.date_format},
-          {"edges", input.edges}};
+          {"edges", input.edges},
+          {"periods", input.periods},
+          {"bent", input.is_bent},
+          {"words", input.has_words}};
 }
 
 ordered_json in_json(const CategoryInput& input) {
@@ -32,7 +35,9 @@ ordered_json in_json(const CategoryInput& input) {
 bool is_usable(const NumberInput& input) {
   const auto is_finite = [](double value) { return std::isfinite(value); };
   return is_finite(input.mean) && is_finite(input.deviation) && input.deviation > 0 &&
-         is_finite(input.middle) &&
+         is_finite(*input.middle) &&
+         std::all_of(
+             input.periods.begin(), input.periods.end(), [](double one) { return one >= 1; }) &&
          std::all_of(input.edges.begin(), input.edges.end(), is_finite) &&
          input.edges.size() != 1 &&
          std::adjacent_find(input.edges.begin(), input.edges.end(), std::greater_equal<>()) ==
@@ -40,7 +45,8 @@ bool is_usable(const NumberInput& input) {
 }
 
 bool is_usable(const CategoryInput& input) {
-  return std::is_sorted(input.values.begin(), input.values.end());
+  return (input.has_others || !input.values.empty()) &&
+         std::is_sorted(input.values.begin(), input.values.end());
 }
 
 std::variant<NumberInput, CategoryInput> input_from(const ordered_json& json) {
@@ -53,7 +59,10 @@ std::variant<NumberInput, CategoryInput> input_from(const ordered_json& json) {
                      .middle = json.at("median").get<double>(),
                      .has_gaps = json.at("gaps").get<bool>(),
                      .date_format = json.at("format").get<std::string>(),
-                     .edges = json.at("edges").get<std::vector<double>>()};
+                     .edges = json.at("edges").get<std::vector<double>>(),
+                     .periods = json.at("periods").get<std::vector<double>>(),
+                     .is_bent = json.at("bent").get<bool>(),
+                     .has_words = json.at("words").get<bool>()};
 }
 
 }  // namespace
@@ -65,13 +74,27 @@ std::string Encoder::text() const {
     json.update(std::visit([](const auto& input) { return in_json(input); }, column.input));
     list.push_back(std::move(json));
   }
-  return list.dump();
+  return ordered_json{{"columns", header_.names},
+                      {"targets", header_.targets},
+                      {"named", header_.has_names},
+                      {"inputs", std::move(list)}}
+      .dump(-1, ' ', false, ordered_json::error_handler_t::replace);
 }
 
 Encoder Encoder::from_text(std::string_view text) {
   std::vector<EncodedColumn> columns;
+  Header header;
   try {
-    for (const ordered_json& json : ordered_json::parse(text)) {
+    const ordered_json all =
+        ordered_json::parse(text, [](int depth, auto /*event*/, const auto& /*value*/) {
+          constexpr int kDeepest =
+              4;  // An edge of an input. Deeper values could exhaust the stack.
+          return depth <= kDeepest ? true : throw invalid_input("its encoder is damaged");
+        });
+    all.at("columns").get_to(header.names);
+    all.at("targets").get_to(header.targets);
+    all.at("named").get_to(header.has_names);
+    for (const ordered_json& json : all.at("inputs")) {
       columns.push_back({json.at("name").get<std::string>(), input_from(json)});
     }
   } catch (const ordered_json::exception&) {
@@ -82,7 +105,7 @@ Encoder Encoder::from_text(std::string_view text) {
       throw invalid_input("its encoder is damaged");
     }
   }
-  return Encoder(std::move(columns));
+  return {std::move(header), std::move(columns)};
 }
 
 }  // namespace gradmill::table

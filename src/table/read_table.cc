@@ -66,7 +66,7 @@ std::vector<std::string> files_of(const std::string& path) {
     // Who unpacks a file often keeps the packed one, and means its rows once.
     const bool is_copy = entry->path().extension() == ".gz" &&
                          fs::exists(fs::path(entry->path()).replace_extension(), failure);
-    if (!is_copy && entry->is_regular_file(failure)) {
+    if (!is_copy) {
       all.push_back(entry->path());
     }
   }
@@ -81,6 +81,11 @@ std::vector<std::string> files_of(const std::string& path) {
     throw invalid_input(plain_line(path) +
                         ": has no file that ends with .csv, .tsv, .txt, .data, " +
                         ".dat, .npy, .npz or idx3-ubyte");
+  }
+  for (const std::string& file : files) {
+    if (!fs::is_regular_file(file, failure)) {  // To go without its rows would be another model.
+      throw invalid_input(plain_line(file) + ": is no regular file, or a link to none");
+    }
   }
   std::sort(files.begin(), files.end(), formats::natural_less);
   return files;

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <bit>
 #include <cstddef>
+#include <map>
 
 #include "base/checksum.h"
 
@@ -47,18 +48,20 @@ int compared(const Column& column, Cell a, Cell b) {
 std::vector<std::uint32_t> rows_in_order(const Table& table, const Schema& schema) {
   std::vector<std::uint64_t> keys(table.rows());
   for (std::size_t n = 0; n < table.columns.size(); ++n) {
-    if (schema.columns[n].is_used) {
+    if (schema.columns[n].is_used || schema.weight == n) {
       add_to_keys(table.columns[n], keys);
     }
   }
   const auto has_gap = [&](std::uint32_t row) {
     return std::any_of(schema.targets.begin(), schema.targets.end(), [&](std::size_t target) {
-      return table.columns[target].cells[row].is_gap();
+      const Cell cell = table.columns[target].cells[row];
+      return schema.task == Task::kRegression ? !cell.is_number() : cell.is_gap();
     });
   };
   std::vector<std::uint32_t> rows;
   for (std::uint32_t row = 0; row < keys.size(); ++row) {
-    if (!has_gap(row)) {
+    if (!has_gap(row) &&
+        (!schema.weight || table.columns[*schema.weight].cells[row].number() > 0)) {
       rows.push_back(row);
     }
   }
@@ -68,6 +71,20 @@ std::vector<std::uint32_t> rows_in_order(const Table& table, const Schema& schem
     return order != 0 ? order < 0 : keys[a] < keys[b];
   });
   return rows;
+}
+
+std::vector<std::uint64_t> row_keys(const Table& table, const std::vector<std::string>& names) {
+  std::map<std::string_view, const Column*> by_name;
+  for (const Column& column : table.columns) {
+    by_name.emplace(column.name, &column);
+  }
+  std::vector<std::uint64_t> keys(table.rows());
+  for (const std::string& name : names) {
+    if (const auto found = by_name.find(name); found != by_name.end()) {
+      add_to_keys(*found->second, keys);
+    }
+  }
+  return keys;
 }
 
 }  // namespace gradmill::table

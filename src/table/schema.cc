@@ -62,6 +62,7 @@ class SchemaFinder {
     summarize();
     find_targets();
     find_task();
+    find_weight();
     choose_features();
     check_categories(schema_);
     add_suspicions(table_, counts_, schema_);
@@ -135,7 +136,7 @@ class SchemaFinder {
     constexpr std::uint64_t kClassesMost = 100;
     const ValueCounts& counts = counts_[n];
     if (counts.numbers == 0 || counts.numbers < counts.values.size()) {
-      // Stray words make no classes of amounts: check_amounts() names them.
+      // Stray words make no classes of amounts: their rows are left out.
       return has_measurements(counts) &&
              (!has_whole_numbers(counts) || counts.numbers > kClassesMost);
     }
@@ -163,7 +164,7 @@ class SchemaFinder {
 
   void check_amounts(std::size_t n) const {
     const ValueCounts& counts = counts_[n];
-    if (counts.numbers < counts.values.size()) {
+    if (counts.numbers < counts.values.size() && !has_measurements(counts)) {
       throw invalid_input(
           "column " + formats::in_quotes(table_.columns[n].name) + " has " +
           formats::in_quotes(table_.columns[n].in_words(counts.values.back().value)) +
@@ -171,16 +172,46 @@ class SchemaFinder {
     }
   }
 
+  void find_weight() {
+    if (wishes_.weight.empty()) {
+      return;
+    }
+    const std::size_t n = find_column(table_, wishes_.weight, "--weight");
+    const std::vector<Cell>& cells = table_.columns[n].cells;
+    const auto wrong = std::find_if(cells.begin(), cells.end(), [](Cell cell) {
+      return !cell.is_number() || cell.number() < 0;
+    });
+    if (wrong != cells.end()) {
+      throw invalid_input("--weight: column " + formats::in_quotes(wishes_.weight) + " has " +
+                          formats::in_quotes(table_.columns[n].in_words(*wrong)) + " in row " +
+                          std::to_string(wrong - cells.begin() + 1) +
+                          "; a weight is a number from 0 on");
+    }
+    schema_.weight = n;
+    schema_.notes.push_back("rows count as column " + formats::in_quotes(table_.columns[n].name) +
+                            " says");
+  }
+
   void choose_features() {
     std::vector<bool> is_ignored(table_.columns.size());
     for (const std::string& name : wishes_.ignored) {
       is_ignored[find_column(table_, name, "--ignore")] = true;
     }
+    if (schema_.weight) {
+      is_ignored[*schema_.weight] = true;
+    }
     bool has_features = false;
     for (std::size_t n = 0; n < table_.columns.size(); ++n) {
       ColumnSummary& column = schema_.columns[n];
       const bool is_target = std::count(schema_.targets.begin(), schema_.targets.end(), n) > 0;
-      column.is_used = is_target || (!is_ignored[n] && is_feature(column.type));
+      const bool is_kept = wishes_.keeps_numbers && !table_.has_names && counts_[n].gaps == 0 &&
+                           counts_[n].numbers == counts_[n].values.size();
+      column.is_used = is_target || (!is_ignored[n] && (is_feature(column.type) || is_kept));
+      if (column.is_used && !is_target && column.type == ColumnType::kIdentifier) {
+        schema_.warnings.push_back("column " + formats::in_quotes(column.name) +
+                                   " seems to count the rows; --ignore " + column.name +
+                                   " leaves it out");
+      }
       has_features = has_features || (column.is_used && !is_target);
       if (!column.is_used && !is_ignored[n]) {
         note_left_out(column);

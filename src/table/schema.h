@@ -1,6 +1,7 @@
 // What a table is: what its columns hold, and which of them is to be learnt.
 #pragma once
 
+#include <algorithm>
 #include <array>
 #include <cstddef>
 #include <cstdint>
@@ -26,6 +27,10 @@ struct SchemaWishes {
   std::vector<std::string> ignored;         ///< Columns, by name or number.
   std::map<std::string, ColumnType> types;  ///< By the columns' name or number.
   std::optional<Task> task;
+  std::string weight{};  ///< The column that says how much each row counts; empty: all alike.
+  /// Columns of numbers without a name are features even if they are constant or count the rows,
+  /// for whoever describes a network by the columns of the files.
+  bool keeps_numbers = false;
 };
 
 struct Schema {
@@ -33,9 +38,15 @@ struct Schema {
   std::vector<ColumnSummary> columns;  ///< As in the table.
   std::vector<std::size_t> targets;    ///< The columns to be learnt; one in classification.
   Task task = Task::kClassification;
-  std::vector<ValueRows> classes;     ///< In the order of their indices; none in regression.
-  std::vector<std::string> notes;     ///< What was decided, and how to have it otherwise.
-  std::vector<std::string> warnings;  ///< What looks wrong, and what to do about it.
+  std::vector<ValueRows> classes;       ///< In the order of their indices; none in regression.
+  std::vector<std::string> notes;       ///< What was decided, and how to have it otherwise.
+  std::vector<std::string> warnings;    ///< What looks wrong, and what to do about it.
+  std::optional<std::size_t> weight{};  ///< The column of the rows' weights: numbers from 0 on.
+
+  /// Whether the model learns from this column.
+  [[nodiscard]] bool is_feature(std::size_t column) const {
+    return columns[column].is_used && std::count(targets.begin(), targets.end(), column) == 0;
+  }
 };
 
 /// Throws Error(kInvalidInput) if the wishes name a column that is not there, or if no column is

@@ -166,6 +166,24 @@ void look_at_numbers(const Column& column,
   }
 }
 
+/// One amount so far from all others that its squared error is all that counts, as a row of totals.
+void look_for_outlier(const Column& label, const ValueCounts& counts, Schema& schema) {
+  constexpr std::uint64_t kFewest = 20;
+  constexpr double kFar = 10;  // Times the span of the others.
+  if (counts.numbers < kFewest) {
+    return;
+  }
+  const auto number = [&](std::size_t n) { return counts.values[n].value.number(); };
+  const std::size_t last = counts.numbers - 1;
+  const bool is_above = number(last) - number(last - 1) > kFar * (number(last - 1) - number(0));
+  if (is_above || number(1) - number(0) > kFar * (number(last) - number(1))) {
+    schema.warnings.push_back(
+        "the label " + formats::in_quotes(label.name) + " has " +
+        label.in_words(counts.values[is_above ? last : 0].value) +
+        ", far from all its other values; if that is a total or stands for a gap, take it out");
+  }
+}
+
 void look_at_amounts(const ColumnSummary& label, Schema& schema) {
   if (label.values <= 1 || label.type == ColumnType::kIdentifier) {
     schema.warnings.push_back(
@@ -215,15 +233,20 @@ void add_suspicions(const Table& table, std::span<const ValueCounts> counts, Sch
     look_at_classes(label, counts[target], schema);
   } else {
     look_at_amounts(schema.columns[target], schema);
+    look_for_outlier(label, counts[target], schema);
   }
   std::uint64_t unlabelled = 0;
   for (std::size_t row = 0; row < schema.rows; ++row) {
-    const auto is_gap = [&](std::size_t n) { return table.columns[n].cells[row].is_gap(); };
+    const auto is_gap = [&](std::size_t n) {
+      const Cell cell = table.columns[n].cells[row];
+      return has_classes ? cell.is_gap() : !cell.is_number();
+    };
     unlabelled += std::any_of(schema.targets.begin(), schema.targets.end(), is_gap) ? 1 : 0;
   }
   if (unlabelled > 0) {
-    schema.warnings.push_back("rows without a label: " + std::to_string(unlabelled) + " of " +
-                              std::to_string(schema.rows) + "; they are left out");
+    schema.warnings.push_back(
+        (has_classes ? "rows without a label: " : "rows without a label that is a number: ") +
+        std::to_string(unlabelled) + " of " + std::to_string(schema.rows) + "; they are left out");
   }
   if (has_classes && schema.classes.size() < 2) {
     return;

@@ -79,6 +79,11 @@ class TextReader {
     if (!as_first) {
       file_.first_row.clear();  // It was blank or a comment, and is not in the table.
     }
+    if (has_skipped_amid_rows_) {  // Answers pasted beside such a file would stand beside other
+                                   // rows.
+      file_.table.notes.push_back(file_.name + ": blank lines and comments, as line " +
+                                  std::to_string(first_skipped_) + ", are no rows");
+    }
     flush_tile();
     return std::move(file_);
   }
@@ -133,10 +138,12 @@ class TextReader {
           : unfinished_row();
     }
     const std::vector<Fields> rows = first_rows(below, dialect_, kTileRowsMin);
+    // One row against one other is no majority, unless the first one may have names.
     const bool is_odd =
-        !rows.empty() && std::none_of(rows.begin(), rows.end(), [&](const auto& row) {
-          return row.size() == first.size();
-        });
+        (rows.size() > 1 ||
+         (rows.size() == 1 && (text_.starts_with('"') || !spells_number(first.front())))) &&
+        std::none_of(
+            rows.begin(), rows.end(), [&](const auto& row) { return row.size() == first.size(); });
     width_ = is_odd ? usual_width(below, dialect_) : first.size();
     file_.table.columns = numbered_columns(width_, file_.name);
     // With an odd number of rows the columns do not compete for the same sets of the cache.
@@ -170,7 +177,10 @@ class TextReader {
         at = begin;
         break;
       }
-      if (!is_no_row({begin, static_cast<std::size_t>(at - begin)}, fields)) {
+      if (is_no_row({begin, static_cast<std::size_t>(at - begin)}, fields)) {
+        first_skipped_ = first_skipped_ == 0 ? line_ : first_skipped_;
+      } else {
+        has_skipped_amid_rows_ = first_skipped_ > 0;
         if (fields != width_) {
           ragged_.add(line_, fields);
         } else if (++tile_row_ == tile_rows_) {
@@ -342,6 +352,8 @@ class TextReader {
   FileTable file_;
   Dialect dialect_;
   bool has_comments_ = false;
+  std::uint64_t first_skipped_ = 0;  // line; 0: none
+  bool has_skipped_amid_rows_ = false;
   std::size_t width_ = 0;           // fields of a row
   std::string text_;                // that is not read yet
   std::uint64_t line_ = 1;          // of the next row

@@ -58,6 +58,13 @@ TrainingPlan training_to_wire(const gradmill::TrainingPlan& plan) {
   to.quorum = static_cast<std::int32_t>(plan.quorum);
   to.round_deadline_ms = plan.round_deadline.count();
   to.validation = blobs_to_wire(plan.validation);
+  to.keep_best = plan.keep_best;
+  to.metric = plan.metric;
+  to.encoder = plan.table.encoder;
+  to.labels = plan.table.labels;
+  if (plan.table.validation_rows != gradmill::Digest{}) {
+    to.__set_validation_rows(to_wire(plan.table.validation_rows));
+  }
   if (plan.initial_weights) {
     to.__set_initial_weights(to_wire(*plan.initial_weights));
   }
@@ -75,6 +82,13 @@ gradmill::TrainingPlan training_from(const TrainingPlan& plan) {
   to.quorum = unsigned_from<std::uint32_t>(plan.quorum, "the quorum");
   to.round_deadline = milliseconds_from(plan.round_deadline_ms, "the deadline of a round");
   to.validation = blobs_from(plan.validation, "a validation shard");
+  to.keep_best = plan.keep_best;
+  to.metric = plan.metric;
+  to.table.encoder = plan.encoder;
+  to.table.labels = plan.labels;
+  if (plan.__isset.validation_rows) {
+    to.table.validation_rows = digest_from(plan.validation_rows, "the validation rows");
+  }
   if (plan.__isset.initial_weights) {
     to.initial_weights = blob_from(plan.initial_weights, "the initial weights");
   }

@@ -100,6 +100,9 @@ ServedModelResponse to_wire(const ServedModel& model) {
   to.features = static_cast<std::int32_t>(model.features);
   to.labels = model.labels;
   to.amounts = static_cast<std::int32_t>(model.layout.amounts);
+  to.probabilities = static_cast<std::int32_t>(model.layout.probabilities);
+  to.has_encoder = model.has_encoder;
+  to.stand_in = model.is_stand_in;
   to.file = to_wire(model.file);
   return to;
 }
@@ -110,7 +113,10 @@ ServedModel served_model_from(ServedModelResponse&& response) {
   to.version = unsigned_from<std::uint32_t>(response.version, "the version");
   to.features = unsigned_from<std::uint32_t>(response.features, "the number of features");
   to.labels = std::move(response.labels);
-  to.layout = {unsigned_from<std::uint32_t>(response.amounts, "the number of amounts")};
+  to.layout = {unsigned_from<std::uint32_t>(response.amounts, "the number of amounts"),
+               unsigned_from<std::uint32_t>(response.probabilities, "the number of probabilities")};
+  to.has_encoder = response.has_encoder;
+  to.is_stand_in = response.stand_in;
   to.file = blob_from(response.file, "the model file");
   check_served_model(to);
   return to;
@@ -124,6 +130,7 @@ PredictionPlan to_wire(const gradmill::PredictionPlan& plan) {
   to.features = static_cast<std::int32_t>(plan.model.features);
   to.labels = plan.model.labels;
   to.amounts = static_cast<std::int32_t>(plan.model.layout.amounts);
+  to.probabilities = static_cast<std::int32_t>(plan.model.layout.probabilities);
   to.batch_rows = static_cast<std::int32_t>(plan.batch_rows);
   to.labelled = plan.labelled;
   return to;
@@ -136,7 +143,9 @@ gradmill::PredictionPlan plan_from(const PredictionPlan& plan) {
   to.model.file = blob_from(plan.file, "the model file");
   to.model.features = unsigned_from<std::uint32_t>(plan.features, "the number of features");
   to.model.labels = plan.labels;
-  to.model.layout = {unsigned_from<std::uint32_t>(plan.amounts, "the number of amounts")};
+  to.model.layout = {
+      unsigned_from<std::uint32_t>(plan.amounts, "the number of amounts"),
+      unsigned_from<std::uint32_t>(plan.probabilities, "the number of probabilities")};
   to.batch_rows = unsigned_from<std::uint32_t>(plan.batch_rows, "the rows of a batch");
   to.labelled = plan.labelled;
   check_prediction_plan(to);

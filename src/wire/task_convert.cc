@@ -82,6 +82,7 @@ TaskResponse to_wire(const gradmill::TaskAnswer& answer) {
   response.delay_seconds = answer.delay_seconds;
   response.message = answer.message.substr(0, kMessageMax);
   response.works_for_others = answer.works_for_others;
+  response.too_large = answer.too_large;
   return response;
 }
 
@@ -106,6 +107,7 @@ gradmill::TaskAnswer answer_from(TaskResponse&& response) {
   }
   answer.message = message_from(response.message).substr(0, kMessageMax);
   answer.works_for_others = response.works_for_others;
+  answer.too_large = response.too_large;
   return answer;
 }
 

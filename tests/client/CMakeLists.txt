@@ -1,5 +1,5 @@
 gradmill_test(client_test unit
-  SOURCES completion_test.cc coordinator_client_test.cc fault_commands_test.cc fault_request_test.cc job_commands_test.cc learn_command_test.cc
+  SOURCES completion_test.cc coordinator_client_test.cc fault_commands_test.cc fault_request_test.cc job_commands_test.cc local_commands_test.cc
           json_test.cc model_commands_test.cc model_output_test.cc node_commands_test.cc
           output_file_test.cc predict_command_test.cc prediction_job_test.cc preset_test.cc
           profile_test.cc progress_test.cc report_test.cc request_test.cc

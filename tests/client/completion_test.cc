@@ -76,7 +76,7 @@ TEST(ClientCompletion, NounsThenVerbsThenWhatTheVerbTakes) {
   EXPECT_EQ(values({"job", "submit"}), (Words{"train", "predict"}));
   EXPECT_EQ(values({"job", "show"}), Words{"latest"});
   EXPECT_EQ(values({"job", "show", "j"}, "--p"), (Words{"--profile", "--plot"}));
-  EXPECT_EQ(values({"job", "submit", "train", "--preset"}), (Words{"fast", "accurate"}));
+  EXPECT_EQ(values({"job", "submit", "train", "--preset"}), (Words{"auto", "fast", "accurate"}));
   EXPECT_EQ(values({"job", "submit", "train"}, "--server-optimizer=m"), Words{"momentum"});
   EXPECT_EQ(values({"fault", "set", "all"}), (Words{"low", "mid", "high"}));
   EXPECT_TRUE(asked({"model", "import"}, "").is_file);
@@ -90,13 +90,10 @@ TEST(ClientCompletion, EveryCommandHasFormatsAndTheOtherCommonOptions) {
   for (const Words& command : all) {
     const std::string name = command.front() + ' ' + command.back();
     const Words options = values(command, "--");
-    const bool calls_nobody = command.front() == "describe" || command.front() == "train";
+
     for (const char* const option :
          {"--coordinator", "--format", "--reconnect-timeout", "--help"}) {
-      const bool is_there =
-          !calls_nobody || option == Words{"--format"}.front() || option == Words{"--help"}.front();
-      EXPECT_EQ(std::count(options.begin(), options.end(), option), is_there ? 1 : 0)
-          << name << ' ' << option;
+      EXPECT_EQ(std::count(options.begin(), options.end(), option), 1) << name << ' ' << option;
     }
     EXPECT_EQ(values(command, "--format="), (Words{"text", "json"})) << name;
   }

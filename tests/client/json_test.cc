@@ -23,6 +23,8 @@ const std::set<std::string>& may_be_null() {
                                                "best_round",
                                                "confusion",
                                                "data_sha256",
+                                               "encoder",
+                                               "validation_rows",
                                                "ended",
                                                "heard_seconds_ago",
                                                "initial_weights_sha256",

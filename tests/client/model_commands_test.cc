@@ -128,7 +128,7 @@ TEST_F(ModelCommandsTest, RefusesWhatIsNotMeant) {
             "--output is missing; see client model export --help");
   EXPECT_EQ(refusal({"model", "import", "file"}),
             "--model is missing; see client model import --help");
-  EXPECT_EQ(refusal({"model", "show", "a/b"}), "the model name 'a/b' has a '/'");
+  EXPECT_EQ(refusal({"model", "stats", "a/b"}), "the model name 'a/b' has a '/'");
   EXPECT_NE(refusal({"model", "promote", "letters@2", "--alias", "3"}), "");
 }
 

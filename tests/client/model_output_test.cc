@@ -11,8 +11,9 @@
 
 #include "base/durable_file.h"
 #include "base/error.h"
+#include "engine/warm_start.h"
+#include "exchange/model_format.h"
 #include "formats/model_file.h"
-#include "formats/model_format.h"
 
 namespace gradmill::client {
 namespace {
@@ -92,11 +93,10 @@ TEST_F(ModelOutputTest, HasTheFormatOfItsEnding) {
   const std::string npz = (folder_ / "m.npz").string();
   write_model(npz, specification_, job_, weights_);
   write_model(path(), specification_, job_, weights_);
-  const formats::ModelFile model = formats::read_model_file(npz);
+  const formats::ModelFile model = exchange::read_model_file(npz);
   EXPECT_EQ(model.parameters, *weights_.bytes);
-  EXPECT_EQ(model.metadata, formats::read_model_file(path()).metadata);
-  EXPECT_EQ(read_initial_model(npz, specification_.training().rule).standardization,
-            specification_.training().rule.standardization);
+  EXPECT_EQ(model.metadata, exchange::read_model_file(path()).metadata);
+  EXPECT_EQ(model.standardization, specification_.training().rule.standardization);
   specification_.training().rule.standardization = {};
   const std::string onnx = (folder_ / "m.onnx").string();
   write_model(onnx, specification_, job_, weights_);
@@ -113,14 +113,15 @@ TEST_F(ModelOutputTest, IsCheckedBeforeTheTraining) {
 TEST_F(ModelOutputTest, ComesBackAsTheStartOfAJob) {
   write_model(path(), specification_, job_, weights_);
   ml::TrainingRule rule = specification_.training().rule;
-  rule.standardization = {};
-  InitialModel model = read_initial_model(path(), rule);
-  EXPECT_EQ(model.weights.ref, weights_.ref);
-  EXPECT_EQ(model.standardization, specification_.training().rule.standardization);
+  engine::TrainingWishes wishes;
+  wishes.init_from = path();
+  const engine::WarmStart start(wishes);
+  EXPECT_EQ(start.weights(rule).ref, weights_.ref);
+  EXPECT_EQ(start.standardization(), rule.standardization);
   rule.precision = ml::Precision::kDouble;
-  EXPECT_EQ(read_initial_model(path(), rule).weights.ref.bytes, 35 * sizeof(double));
-  rule.topology.units = {2, 4, 2};
-  EXPECT_THROW(static_cast<void>(read_initial_model(path(), rule)), Error);
+  EXPECT_EQ(start.weights(rule).ref.bytes, 35 * sizeof(double));
+  wishes.hidden = {4};
+  EXPECT_THROW(engine::WarmStart{wishes}, Error);
 }
 
 }  // namespace

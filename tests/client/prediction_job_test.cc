@@ -183,9 +183,9 @@ TEST_F(PredictionJobTest, BatchesAreOf4096RowsOrAsManyAsFit) {
 
 TEST_F(PredictionJobTest, NamesWhatIsWrongWithTheRows) {
   const std::vector<std::pair<std::string, std::string>> wrong = {
-      {"1,2\n1\n", ":2: has 1 column; model letters@3 takes 2 features"},
-      {"1,nan\n", ":1: 'nan' in column 2 is not a finite number"},
-      {"", ": has no rows"}};
+      {"1,2\n1\n", ": rows that do not have 2 columns, as the first one has: 1; line 2 has 1"},
+      {"1,nan\n", ": column '2' has no value in row 1; the model takes numbers there"},
+      {"", ": is empty"}};
   for (const auto& [text, message] : wrong) {
     write_rows(text);
     EXPECT_EQ(failure([&] { return submit({}); }),

@@ -89,7 +89,7 @@ TEST(Report, ResultOfAnEarlyStopIsTheBestRounds) {
   EXPECT_EQ(result_round(job), &job.rounds.front());
   std::ostringstream text;
   write_result(text, job, Format::kText);
-  EXPECT_EQ(text.str(), "final validation error: 0.500000\nbest round: 1\n");
+  EXPECT_EQ(text.str(), "best round: 1\nfinal validation error: 0.500000\n");
   std::ostringstream out;
   write_result(out, job, Format::kJson);
   const nlohmann::json result = nlohmann::json::parse(out.str());

@@ -28,9 +28,9 @@ Words batches(const Words& more = {}) {
   return words;
 }
 
-/// A positional form of a preset.
+/// A positional form of a preset, in rounds.
 Words fast(const Words& more = {}) {
-  Words words = {"host", "9000", "data", "--preset", "fast"};
+  Words words = {"host", "9000", "data", "62", "--preset", "fast"};
   words.insert(words.end(), more.begin(), more.end());
   return words;
 }
@@ -52,17 +52,17 @@ void expect_preset(const TrainRequest& request, const Preset& preset) {
   EXPECT_EQ(request.server.optimizer, preset.server.optimizer);
   EXPECT_EQ(request.server.eta, preset.server.eta);
   EXPECT_EQ(request.server.momentum, preset.server.momentum);
-  EXPECT_EQ(request.standardize != Standardize::kNo, preset.standardize);
+  EXPECT_EQ(request.standardize != engine::Standardize::kNo, preset.standardize);
 }
 
 TEST(Request, PositionalFormIsTheCourses) {
   const TrainRequest request = read(course());
   EXPECT_EQ(request.coordinator.text(), "host:9000");
-  EXPECT_EQ(request.folder, "data");
+  EXPECT_EQ(request.tables.at(0), "data");
   EXPECT_EQ(request.rounds, 3U);
   EXPECT_EQ(request.hidden, std::vector<std::uint32_t>{24});
   EXPECT_EQ(request.early_stop, 0U);
-  EXPECT_EQ(request.standardize, Standardize::kNo);
+  EXPECT_EQ(request.standardize, engine::Standardize::kNo);
   EXPECT_TRUE(request.wait);
   const ml::TrainingRule& rule = request.rule;
   EXPECT_EQ(rule.activation, ml::Activation::kRelu);
@@ -115,7 +115,7 @@ TEST(Request, EveryOptionArrives) {
   EXPECT_EQ(request.server.optimizer, ml::ServerOptimizer::kMomentum);
   EXPECT_EQ(request.server.eta, 0.7);
   EXPECT_EQ(request.server.momentum, 0.6);
-  EXPECT_EQ(request.standardize, Standardize::kAsked);
+  EXPECT_EQ(request.standardize, engine::Standardize::kAsked);
   EXPECT_EQ(request.early_stop, 5U);
   EXPECT_EQ(request.rule.seed, 7U);
   EXPECT_EQ(request.job, "j");
@@ -172,14 +172,27 @@ TEST(Request, StepsOverrideThePositionalEpochs) {
   EXPECT_EQ(request.rule.epochs, 0U);
 }
 
+TEST(Request, FollowsTheRecipeUnlessItSpeaksOfRounds) {
+  EXPECT_TRUE(read(verb()).follows_recipe());
+  EXPECT_TRUE(read({"host", "9000", "data", "--preset", "fast"}).follows_recipe());
+  EXPECT_FALSE(read(verb({"--preset", "auto", "--epochs", "2"})).follows_recipe());
+  const TrainRequest changed = read({"train", "--search", "a.csv", "b.csv", "--dropout", "0"});
+  EXPECT_EQ(changed.rule.search, 32U);
+  EXPECT_EQ(changed.tables, (Words{"a.csv", "b.csv"}));
+  EXPECT_EQ(changed.given, (decltype(changed.given){"dropout", "search"}));
+  EXPECT_EQ(refusal(fast({"--search", "8"})), "--search does not go with a job of rounds");
+}
+
 TEST(Request, APresetNeedsNothingElse) {
   for (const Preset& preset : presets()) {
     const std::string name(preset.name);
-    expect_preset(read({"host", "9000", "data", "--preset", name}), preset);
-    expect_preset(read(verb({"--preset", name})), preset);
+    expect_preset(read({"host", "9000", "data", std::to_string(preset.rounds), "--preset", name}),
+                  preset);
+    expect_preset(read(verb({"--preset", name, "--rounds", std::to_string(preset.rounds)})),
+                  preset);
   }
-  EXPECT_EQ(read(fast()).standardize, Standardize::kByPreset);
-  EXPECT_EQ(read(fast({"--standardize"})).standardize, Standardize::kAsked);
+  EXPECT_EQ(read(fast()).standardize, engine::Standardize::kByPreset);
+  EXPECT_EQ(read(fast({"--standardize"})).standardize, engine::Standardize::kAsked);
 }
 
 TEST(Request, HasAnOptionForEachHyperparameter) {
@@ -245,10 +258,10 @@ TEST(Request, NamesWhatIsWrong) {
       {{"host", "9000"}, "<dir> is missing; see client --help"},
       {{"host", "9000", "data", "3", "75", "24"}, "<eta> is missing; see client --help"},
       {{"host", "9000", "data"}, "<rounds> is missing; see client --help"},
-      {verb(), "--rounds is missing; see client --help"},
+      {verb({"--epochs", "2"}), "--rounds is missing; see client --help"},
       {fast({"--optimizer", "gd"}), "--epochs is missing; see client --help"},
       {course({"--optimizer", "lion"}), "--optimizer: 'lion' is not gd or sgd or momentum or adam"},
-      {course({"--preset", "best"}), "--preset: 'best' is not fast or accurate"},
+      {course({"--preset", "best"}), "--preset: 'best' is not auto or fast or accurate"},
       {course({"--activation", "gelu"}), "--activation: 'gelu'"},
       {course({"--server-optimizer", "sgd"}), "--server-optimizer: 'sgd'"},
       {course({"--server-eta", "0"}), "--server-eta: '0'"},
@@ -307,7 +320,7 @@ TEST(Request, VerbFormIsThePositionalOne) {
   const TrainRequest request = read(verb(
       {"--rounds=3", "--epochs=75", "--hidden=24,12", "--eta=0.0001", "--id=follow", "--no-wait"}));
   EXPECT_EQ(request.coordinator.text(), "host:9000");
-  EXPECT_EQ(request.folder, "data");
+  EXPECT_EQ(request.tables.at(0), "data");
   EXPECT_EQ(request.rounds, 3U);
   EXPECT_EQ(request.rule.epochs, 75U);
   EXPECT_EQ(request.hidden, (std::vector<std::uint32_t>{24, 12}));

@@ -34,8 +34,9 @@ class TrainingCommandTest : public testing::Test {
     write("train_2.txt", "4,7,1\n");
     write("validate_1.txt", "1000,7,0\n");
     request_.coordinator = {"host", 1};
-    request_.folder = folder_.string();
+    request_.tables = {folder_.string()};
     request_.job = "j";
+    request_.columns.task = table::Task::kClassification;  // Which three rows do not tell.
     request_.rounds = 3;
     request_.hidden = {2};
     request_.rule.eta = 0.1;
@@ -121,14 +122,14 @@ TEST_F(TrainingCommandTest, TheWholeRecipeIsSubmitted) {
 
 TEST_F(TrainingCommandTest, TargetsWhoseSquaresVanishAreRefused) {
   request_.rule.objective = ml::Objective::kSquaredError;
+  request_.columns.task = table::Task::kRegression;
   request_.amounts = 2;
   write("train_1.txt", "1,0,1e-200\n2,1e-300,0\n");
   write("train_2.txt", "1,1,-3e-200\n");
   write("validate_1.txt", "1,1,1\n");
   EXPECT_EQ(refusal(),
-            folder_.string() +
-                ": no target in column 3 of the training files reaches 1e-100; give "
-                "them in a smaller unit");
+            "the largest target in column '3' is not between 1e-100 and 1e100; give them in "
+            "another unit");
   write("train_2.txt", "1,1,0.5\n");
   EXPECT_EQ(refusal(), "accepted");
   write("train_1.txt", "1,0,0\n");
@@ -188,7 +189,7 @@ TEST_F(TrainingCommandTest, TellsOfFilesWithTheSameRows) {
   std::filesystem::create_symlink(path("train_1.txt"), path("train_3.txt"));
   write("train_4.txt", "4,7,1\r\n");
   EXPECT_EQ(run(), 0);
-  EXPECT_NE(err_.str().find("client: train_3.txt has the same rows as train_1.txt, so that they "
+  EXPECT_NE(err_.str().find("warning: train_3.txt has the same rows as train_1.txt, so that they "
                             "count twice; so it is with 1 more\n"),
             std::string::npos)
       << err_.str();
@@ -204,7 +205,8 @@ TEST_F(TrainingCommandTest, WhatTheCoordinatorWouldRefuseIsNeverSent) {
 }
 
 TEST_F(TrainingCommandTest, StandardizationIsOfTheTrainingShardsAlone) {
-  for (const Standardize standardize : {Standardize::kByPreset, Standardize::kAsked}) {
+  for (const engine::Standardize standardize :
+       {engine::Standardize::kByPreset, engine::Standardize::kAsked}) {
     request_.standardize = standardize;
     EXPECT_EQ(run(), 0);
     const ml::Standardization& found = link_.specification.training().rule.standardization;
@@ -214,13 +216,13 @@ TEST_F(TrainingCommandTest, StandardizationIsOfTheTrainingShardsAlone) {
 }
 
 TEST_F(TrainingCommandTest, AModelBringsItsStandardization) {
-  request_.standardize = Standardize::kAsked;
+  request_.standardize = engine::Standardize::kAsked;
   request_.output = path("with.safetensors");
   EXPECT_EQ(run(), 0);
   const ml::Standardization used = link_.specification.training().rule.standardization;
   EXPECT_EQ(model("with.safetensors").standardization, used);
   request_.output = path("without.safetensors");
-  request_.standardize = Standardize::kNo;
+  request_.standardize = engine::Standardize::kNo;
   EXPECT_EQ(run(), 0);
   EXPECT_TRUE(model("without.safetensors").standardization.empty());
   request_.output.clear();
@@ -228,21 +230,22 @@ TEST_F(TrainingCommandTest, AModelBringsItsStandardization) {
   // Other data, so that it is the model's and not a new one.
   write("train_2.txt", "400,7,1\n");
   request_.init_from = path("with.safetensors");
-  for (const Standardize standardize :
-       {Standardize::kNo, Standardize::kByPreset, Standardize::kAsked}) {
+  for (const engine::Standardize standardize :
+       {engine::Standardize::kNo, engine::Standardize::kByPreset, engine::Standardize::kAsked}) {
     request_.standardize = standardize;
     EXPECT_EQ(run(), 0);
     EXPECT_EQ(link_.specification.training().rule.standardization, used);
     EXPECT_EQ(link_.specification.training().initial_weights, weights_.ref);
   }
   request_.init_from = path("without.safetensors");
-  for (const Standardize standardize : {Standardize::kNo, Standardize::kByPreset}) {
+  for (const engine::Standardize standardize :
+       {engine::Standardize::kNo, engine::Standardize::kByPreset}) {
     request_.standardize = standardize;
     EXPECT_EQ(run(), 0);
     EXPECT_TRUE(link_.specification.training().rule.standardization.empty());
   }
   link_.submits = 0;
-  request_.standardize = Standardize::kAsked;
+  request_.standardize = engine::Standardize::kAsked;
   EXPECT_EQ(refusal(),
             "--standardize does not go with --init-from " + path("without.safetensors") +
                 ": that model was trained without");
@@ -258,7 +261,7 @@ TEST_F(TrainingCommandTest, OutputOfAnEarlyStopIsTheBestRounds) {
   const auto metadata = model("m.safetensors").metadata;
   EXPECT_EQ(metadata.at("round"), "2");
   EXPECT_EQ(metadata.at("validation_error"), "0.3333333333333333");
-  EXPECT_EQ(out_.str(), "final validation error: 0.333333\nbest round: 2\n");
+  EXPECT_EQ(out_.str(), "best round: 2\nfinal validation error: 0.333333\n");
 }
 
 TEST_F(TrainingCommandTest, AFailedJobLeavesItsLastGoodWeights) {
@@ -340,19 +343,19 @@ TEST_F(TrainingCommandTest, WithoutWaitTheJobIsOnlySubmitted) {
 
 TEST_F(TrainingCommandTest, AQuorumIsOfTheShards) {
   request_.round_deadline = std::chrono::milliseconds(250);
-  for (const auto& [quorum, shards] : {std::pair(Quorum{.shards = 1}, 1U),
-                                       std::pair(Quorum{.shards = 2}, 2U),
-                                       std::pair(Quorum{.share = 0.5}, 1U),
-                                       std::pair(Quorum{.share = 0.51}, 2U),
-                                       std::pair(Quorum{.share = 1}, 2U),
-                                       std::pair(Quorum{.share = 1e-12}, 1U)}) {
+  for (const auto& [quorum, shards] : {std::pair(engine::Quorum{.shards = 1}, 1U),
+                                       std::pair(engine::Quorum{.shards = 2}, 2U),
+                                       std::pair(engine::Quorum{.share = 0.5}, 1U),
+                                       std::pair(engine::Quorum{.share = 0.51}, 2U),
+                                       std::pair(engine::Quorum{.share = 1}, 2U),
+                                       std::pair(engine::Quorum{.share = 1e-12}, 1U)}) {
     request_.quorum = quorum;
     EXPECT_EQ(run(), 0);
     EXPECT_EQ(link_.specification.training().quorum, shards) << quorum.share;
     EXPECT_EQ(link_.specification.training().round_deadline.count(), 250);
   }
   link_.submits = 0;
-  request_.quorum = Quorum{.shards = 3};
+  request_.quorum = engine::Quorum{.shards = 3};
   EXPECT_EQ(refusal(), "--quorum: 3 is more than the 2 training shards");
 }
 

@@ -81,7 +81,7 @@ TEST(Verb, CommonOptionsStandAnywhere) {
     words.insert(words.end(), {"--preset", "fast"});
     return words;
   }()));
-  EXPECT_EQ(request.folder, "list");
+  EXPECT_EQ(request.tables.at(0), "list");
   EXPECT_EQ(request.reconnect_timeout.count(), 0);
 }
 
@@ -173,7 +173,7 @@ TEST(Verb, HelpOfSubmitListsTheKindsOfJobs) {
   EXPECT_FALSE(parse_request(at({"job", "--help", "submit"})).has_value());
   const std::string help = testing::internal::GetCapturedStdout();
   EXPECT_EQ(help.rfind("usage: client job submit", 0), 0U) << help;
-  EXPECT_NE(help.find("client job submit train --data DIR"), std::string::npos) << help;
+  EXPECT_NE(help.find("client job submit train --data FILE"), std::string::npos) << help;
   EXPECT_NE(help.find("client job submit predict --model NAME"), std::string::npos) << help;
 }
 
@@ -209,7 +209,7 @@ TEST(Verb, ANounWithAPortBehindItIsAHost) {
           Words{"--id", "j", host, "--format=json", "9000", "d", "--preset=fast"}}) {
       const auto request = read<TrainRequest>(words);
       EXPECT_EQ(request.coordinator.text(), host + ":9000");
-      EXPECT_EQ(request.folder, "d");
+      EXPECT_EQ(request.tables.at(0), "d");
     }
   }
   EXPECT_EQ(refusal({"job", "9000"}), "<dir> is missing; see client --help");

@@ -160,7 +160,8 @@ TEST(ModelCache, RefusesAModelThatWouldPushOutAllOthers) {
 TEST(ModelCache, RefusesWhatIsNoModel) {
   EXPECT_NE(refusal_of("nonsense"), "taken");
   EXPECT_NE(refusal_of(*model_file(1, "").bytes).find("which activation"), std::string::npos);
-  EXPECT_NE(refusal_of(*model_file(1, "swish").bytes).find("which activation"), std::string::npos);
+  EXPECT_NE(refusal_of(*model_file(1, "swish").bytes).find("activation 'swish'"),
+            std::string::npos);
   const std::string whole = *model_file(1).bytes;
   EXPECT_NE(refusal_of(whole.substr(0, whole.size() - 1)), "taken");
 }

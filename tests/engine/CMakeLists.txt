@@ -1,3 +1,3 @@
 gradmill_test(engine_test unit
-  SOURCES learn_test.cc model_file_test.cc
+  SOURCES local_training_test.cc training_job_test.cc
   LINK gradmill_engine)

@@ -1,19 +1,6 @@
 gradmill_test(formats_test unit
-  SOURCES csv_test.cc model_file_test.cc model_format_test.cc natural_order_test.cc
-    node_list_test.cc npy_array_test.cc npz_file_test.cc onnx_file_test.cc row_table_test.cc
+  SOURCES model_file_test.cc natural_order_test.cc
+    node_list_test.cc npy_array_test.cc npz_file_test.cc
     shard_blob_test.cc
     text_test.cc zip_archive_test.cc
-  LINK gradmill_model_formats onnx)
-
-# Other programs' readers, in one configuration: their code is not ours to instrument.
-if(GRADMILL_TESTS STREQUAL "all" AND configuration STREQUAL "release")
-  # Debian's package of one OpenCV module has no CMake package.
-  find_path(OPENCV_INCLUDE_DIR opencv2/dnn.hpp PATH_SUFFIXES opencv4 REQUIRED)
-  find_library(OPENCV_CORE_LIBRARY opencv_core REQUIRED)
-  find_library(OPENCV_DNN_LIBRARY opencv_dnn REQUIRED)
-  gradmill_test(other_readers_test formats
-    SOURCES other_readers_test.cc
-    LINK gradmill_model_formats "${OPENCV_DNN_LIBRARY}" "${OPENCV_CORE_LIBRARY}")
-  target_include_directories(other_readers_test SYSTEM PRIVATE "${OPENCV_INCLUDE_DIR}")
-  target_compile_definitions(other_readers_test PRIVATE GRADMILL_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
-endif()
+  LINK gradmill_model_formats)

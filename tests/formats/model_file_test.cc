@@ -111,8 +111,9 @@ TEST(ModelFile, OfALaterFormatIsRefused) {
     EXPECT_EQ(decode_file(encode(model)).metadata, model.metadata);
   }
   model.metadata["format"] = "gradmill 2";
-  EXPECT_THAT(file_refusal(encode(model)),
-              EndsWith("its format is 'gradmill 2', and this release reads 'gradmill 1'"));
+  EXPECT_THAT(
+      file_refusal(encode(model)),
+      EndsWith("its format is 'gradmill 2', and this release reads 'gradmill 1' and 'gradmill 3'"));
 }
 
 TEST(ModelFile, HoldsItsStandardizationToTheLastBit) {

@@ -208,11 +208,11 @@ TEST(NpzFile, IsRefusedWithAnArrayTwice) {
 
 TEST(NpzFile, IsRefusedWithTooManyArrays) {
   Files many = files();
-  for (int i = 0; i < 132; ++i) {
+  for (int i = 0; i < 8189; ++i) {
     many.put(std::to_string(i), "");
   }
   EXPECT_THAT(archive_refusal(many.archive()),
-              EndsWith("it has 139 arrays; at most 131 are allowed"));
+              EndsWith("it has 8196 arrays; at most 8195 are allowed"));
 }
 
 TEST(NpzFile, IsRefusedWithArraysOfOtherNames) {

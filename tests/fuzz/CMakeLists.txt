@@ -18,7 +18,6 @@ gradmill_fuzz(command_line
 gradmill_fuzz(coordinator_processor
   SOURCES connection.cc jobs.cc ../coordinator/service/memory_store.cc
   LINK gradmill_coordinator_adapter)
-gradmill_fuzz(csv LINK gradmill_formats)
 gradmill_fuzz(model_file LINK gradmill_formats)
 gradmill_fuzz(node_list LINK gradmill_formats)
 gradmill_fuzz(node_processor SOURCES connection.cc LINK gradmill_node_adapter)

@@ -8,7 +8,7 @@ if(GRADMILL_TESTS STREQUAL "threads")
 endif()
 
 gradmill_test(ml_test unit
-  SOURCES course_test.cc divergence_test.cc dropout_test.cc eigen_kernel_test.cc exact_math_test.cc
+  SOURCES course_test.cc divergence_test.cc dropout_test.cc eigen_kernel_test.cc ensemble_test.cc exact_math_test.cc
     finite_difference_test.cc golden_losses_test.cc gradient_twin_test.cc help_balance_test.cc hyperparameters_test.cc
     initial_parameters_test.cc kernel_sets_test.cc lane_math_test.cc lanes_test.cc
     optimizer_twin_test.cc predictor_test.cc rounds_test.cc row_order_test.cc sample_blocks_test.cc

@@ -2,8 +2,6 @@
 // digit, and the bits that belong to this kernel's id.
 #include <cstddef>
 #include <cstdint>
-#include <fstream>
-#include <iterator>
 #include <stdexcept>
 #include <string>
 #include <vector>
@@ -11,9 +9,9 @@
 #include <gtest/gtest.h>
 
 #include "base/digest.h"
-#include "formats/csv.h"
 #include "ml/evaluator.h"
 #include "ml/kernel/kernels.h"
+#include "ml/letters.h"
 #include "ml/server_optimizer.h"
 #include "ml/train_shard.h"
 
@@ -21,12 +19,7 @@ namespace gradmill::ml {
 namespace {
 
 Shard letters(const std::string& name) {
-  std::ifstream file(GRADMILL_SOURCE_DIR "/data/letters/" + name, std::ios::binary);
-  if (!file) {
-    throw std::runtime_error("cannot read " + name);
-  }
-  const std::string text{std::istreambuf_iterator<char>(file), {}};
-  return formats::parse_csv(text, name, {});
+  return ml::read_letters(GRADMILL_SOURCE_DIR "/data/letters/" + name);
 }
 
 struct Run {

@@ -26,9 +26,9 @@ Factors factors_of(const Dropout& dropout,
 // A second implementation, in Python, of the draws.
 TEST(Dropout, IsTheSameOnEveryMachine) {
   EXPECT_THAT(factors_of(Dropout(0.5, 1, 0, 0), 10),
-              testing::ElementsAre(0, 0, 0, 0, 2, 0, 2, 0, 0, 2));
+              testing::ElementsAre(2, 2, 0, 2, 2, 0, 2, 2, 2, 0));
   EXPECT_THAT(factors_of(Dropout(0.5, 1, 3, 7), 10, 1, 5),
-              testing::ElementsAre(2, 0, 0, 0, 0, 2, 2, 0, 0, 0));
+              testing::ElementsAre(0, 0, 2, 0, 2, 0, 0, 2, 0, 2));
 }
 
 TEST(Dropout, LeavesOutItsShareAndScalesTheOthers) {

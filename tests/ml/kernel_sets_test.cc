@@ -164,8 +164,8 @@ std::string after_steps(Optimizer optimizer, const Kernels& set) {
       value = static_cast<T>(draw.between(-1, 1) * std::exp2(draw.between(-140, 30)));
     }
     steps.begin_step(1 - 0.04 * static_cast<double>(step), 1 + step);
-    steps.step_piece(parameters.data(), descent.data(), 0, kSize / 2, true);
-    steps.step_piece(parameters.data(), descent.data() + kSize / 2, kSize / 2, kSize / 2, false);
+    steps.step_piece(parameters.data(), descent.data(), 0, kSize / 2, 5);
+    steps.step_piece(parameters.data(), descent.data() + kSize / 2, kSize / 2, kSize / 2, 0);
   }
   return bytes_from<T>(parameters.span());
 }

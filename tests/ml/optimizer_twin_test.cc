@@ -22,8 +22,11 @@ namespace {
 class OptimizerTwin {
  public:
   OptimizerTwin(const TrainingRule& rule, std::size_t size)
-      : rule_(rule), first_(size), second_(size), is_weight_(size, true) {
+      : rule_(rule), first_(size), second_(size), is_weight_(size, true), of_layer_(size, 1) {
     for (const LayerView& layer : layer_views(rule.topology)) {
+      for (std::size_t k = layer.weight; k < layer.bias && rule.eta_inputs > 0; ++k) {
+        of_layer_[k] = std::sqrt(rule.eta_inputs) / std::sqrt(layer.in);
+      }
       for (std::size_t k = layer.bias; k < layer.bias + layer.out; ++k) {
         is_weight_[k] = false;
       }
@@ -36,7 +39,7 @@ class OptimizerTwin {
     const double eta = rule_.eta * factor;
     for (std::size_t k = 0; k < parameters.size(); ++k) {
       const double decay = is_weight_[k] ? eta * rule_.weight_decay * parameters[k] : 0;
-      parameters[k] -= eta * direction(k, gradient[k]) + decay;
+      parameters[k] -= eta * of_layer_[k] * direction(k, gradient[k]) + decay;
     }
   }
 
@@ -62,6 +65,7 @@ class OptimizerTwin {
   std::vector<double> first_;
   std::vector<double> second_;
   std::vector<bool> is_weight_;
+  std::vector<double> of_layer_;
   int steps_ = 0;
 };
 
@@ -85,10 +89,13 @@ TwinResult train_twin(const TrainingRule& rule,
   std::size_t seen = 0;
   for (std::uint64_t step = 0; step < steps; ++step) {
     const auto rows = order.next();
+    const double left = 1 - schedule_position(position, step, steps);
+    const double faded =
+        left < rule.dropout_fade ? std::pow(std::sin(left / rule.dropout_fade * M_PI / 2), 2) : 1;
     const Net net{rule.topology,
                   rule.activation,
                   rule.label_smoothing,
-                  Dropout(rule.dropout, rule.seed, position.shard, before + step)};
+                  Dropout(rule.dropout * faded, rule.seed, position.shard, before + step)};
     Gradient<double> gradient =
         naive_gradient(net, shard_of_rows(shard, {rows.begin(), rows.end()}), result.parameters);
     for (double& value : gradient.descent) {
@@ -218,6 +225,16 @@ TYPED_TEST(OptimizerTwinTest, DecaysWeightsAlone) {
   this->rule_.weight_decay = 0;
   this->use(Optimizer::kSgd);
   this->expect_twin(20);
+}
+
+TYPED_TEST(OptimizerTwinTest, StepsByTheInputsOfEachLayerWhileDropoutFades) {
+  this->rule_.eta_inputs = 7;
+  this->rule_.dropout = 0.25;
+  this->rule_.dropout_fade = 0.75;
+  for (const Optimizer optimizer : kTwinned) {
+    this->use(optimizer);
+    this->expect_twin(21);
+  }
 }
 
 TYPED_TEST(OptimizerTwinTest, DropsOtherUnitsInEachStep) {

@@ -135,8 +135,7 @@ TYPED_TEST(SquaredError, AmountsOfAnySizeAreLearned) {
                                                       .standardization = rule.standardization,
                                                       .parameters = bytes}));
   std::vector<double> said(std::size_t{shard.rows} * 2);
-  predictor.tell_amounts({shard.rows, 2, std::get<std::vector<float>>(shard.values).data()},
-                         said.data());
+  predictor.tell({shard.rows, 2, std::get<std::vector<float>>(shard.values).data()}, said.data());
   double sum = 0;
   for (std::size_t n = 0; n < said.size(); ++n) {
     sum += std::pow(said[n] - shard.targets[n], 2) / 2;
@@ -153,7 +152,7 @@ TYPED_TEST(SquaredError, RowsBeyondTheArithmeticHaveNoAmounts) {
               .parameters = bytes_from<TypeParam>(std::vector<TypeParam>{huge, 1, 0, 0})}));
   const std::vector<float> values = {4, 0};
   std::vector<double> said(4);
-  predictor.tell_amounts({2, 1, values.data()}, said.data());
+  predictor.tell({2, 1, values.data()}, said.data());
   EXPECT_TRUE(std::isnan(said[0]) && std::isnan(said[1]));
   EXPECT_EQ(said[2], 0);
   EXPECT_EQ(said[3], 0);

@@ -93,6 +93,7 @@ TYPED_TEST(TrainShardTest, StepsOnceAnEpochAndReturnsNewMinusOld) {
 // At each possible place: the loss is compared before the step, so stopping at the loss number k,
 // counted from 0, leaves k steps made.
 TYPED_TEST(TrainShardTest, StopsAtTheFirstChangeNotAboveTheLimitBeforeItsStep) {
+  this->shard_ = random_shard(1500, 6, 4, 81);  // The rows that the limit is of.
   const auto history = this->run();
   std::vector<double> changes;
   for (std::size_t k = 1; k < history.losses.size(); ++k) {
@@ -121,8 +122,18 @@ TYPED_TEST(TrainShardTest, GoesOnWhileTheLossChangesByMore) {
   EXPECT_EQ(this->train().epochs, 30);
 }
 
+TYPED_TEST(TrainShardTest, AThirdOfTheRowsStopsAtANinthOfTheChange) {
+  const auto history = this->run();
+  const double change = std::abs(history.losses[1] - history.losses[0]);
+  this->rule_.min_loss_change = 9.1 * change;
+  EXPECT_EQ(this->train().epochs, 1);
+  this->rule_.min_loss_change = 8.9 * change;
+  EXPECT_GT(this->train().epochs, 1);
+}
+
 TYPED_TEST(TrainShardTest, StopsOnARisingLossToo) {
-  this->rule_.eta = -1e-4;  // Uphill: what counts is the size of the change.
+  this->shard_ = random_shard(1500, 6, 4, 81);  // The rows that the limit is of.
+  this->rule_.eta = -1e-4;                      // Uphill: what counts is the size of the change.
   const auto history = this->run();
   ASSERT_GT(history.losses[1], history.losses[0]);
   this->rule_.min_loss_change = (history.losses[1] - history.losses[0]) / 2;

@@ -168,7 +168,8 @@ TEST(JobDigest, ChangesWithEachHyperparameterThatItsOptimizerHas) {
       job.training().rule.optimizer = optimizer;
       const Digest before = job_digest(job);
       one.set(job.training().rule, ml::other_value(one));
-      EXPECT_EQ(job_digest(job) != before, one.is_of(optimizer)) << one.name;
+      EXPECT_EQ(job_digest(job) != before, one.is_of(optimizer) || job.training().is_ensemble())
+          << one.name;
     }
   }
 }

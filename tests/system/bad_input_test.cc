@@ -76,13 +76,13 @@ TEST(BadInput, ClientOptionsAndArguments) {
   expect_refused("client", with({"--seed", "-1"}), "--seed: '-1'");
   expect_refused("client", with({"--min-loss-change", "nan"}), "--min-loss-change: 'nan'");
   expect_refused("client", with({"--classes", "0"}), "--classes: '0'");
-  expect_refused("client", with({"--classes", "20"}), "train_letters1.txt:");
+  expect_refused(
+      "client", with({"--classes", "20"}), "the label '20' is no number below --classes 20");
   expect_refused("client", with({"--format", "xml"}), "--format: 'xml'");
   expect_refused("client", with({"--output", "/nonexistent/m"}), "/nonexistent/m");
   expect_refused(
       "client", with({"--output", "m.pt"}), "--output: m.pt: a model's file ends in .saf");
-  expect_refused(
-      "client", with({"--init-from", "m.pt"}), "m.pt: a model's file ends in .safetensors");
+  expect_refused("client", with({"--init-from", "m.pt"}), "m.pt: cannot be read");
   expect_refused("client", with({"--init-from", "m.onnx"}), "m.onnx: ONNX is only written");
   expect_refused("client", with({"--timing", "/nonexistent/t"}), "/nonexistent/t");
   expect_refused("client", with({"--init-from", "/nonexistent/m.npz"}), "/nonexistent/m.npz");
@@ -272,24 +272,19 @@ TEST(BadInput, DataFolders) {
     expect_refused("client", client_words(2, folder.path()), culprit);
   };
   expect_refused("client", client_words(2, "/nonexistent"), "/nonexistent");
-  expect_refused("client",
-                 client_words(2, kValidation),
-                 "is not a folder; data are a folder with train_*.txt and validate_*.txt");
-  refused({}, "has no file called train_*.txt");
-  refused({{"table.csv", "x,y,colour\n1,2,red\n"}}, "numbers separated by commas");
-  refused({{"train_1.txt", "1,2,0\n"}}, "has no file called validate_*.txt");
-  refused({{"validate_1.txt", "1,2,0\n"}}, "has no file called train_*.txt");
+  refused({}, "has no file that ends with .csv");
+  refused({{"train_1.txt", "1,2,0\n"}}, "at least 4 are needed");
+  refused({{"validate_1.txt", "1,2,0\n"}}, "has validation files alone");
   const std::pair<std::string, std::string> validate = {"validate_1.txt", "1,2,0\n"};
   refused({{"train_1.txt", ""}, validate}, "train_1.txt");
-  refused({{"train_1.txt", "1,2,0\n1,0\n"}, validate}, "train_1.txt:2");
-  refused({{"train_1.txt", "1,2,0\n1,x,0\n"}, validate}, "train_1.txt:2");
-  refused({{"train_1.txt", "1,nan,0\n"}, validate}, "train_1.txt:1");
-  refused({{"train_1.txt", "1,inf,0\n"}, validate}, "train_1.txt:1");
-  refused({{"train_1.txt", "1,2,-1\n"}, validate}, "train_1.txt:1");
-  refused({{"train_1.txt", "1,2,0.5\n"}, validate}, "train_1.txt:1");
-  refused({{"train_1.txt", "1,2,0\n"}, {"train_2.txt", "1,2,3,0\n"}, validate}, "train_2.txt:1");
-  refused({{"train_1.txt", "1,2,0\n"}, {"validate_1.txt", "1,2,3,0\n"}}, "validate_1.txt:1");
-  refused({{"train_1.txt", "1,2,0\n"}, {"validate_1.txt", "1,2,7\n"}}, "validate_1.txt:1");
+  refused({{"train_1.txt", "1,2,0\n1,0\n"}, validate}, "line 2 has 2");
+  refused({{"train_1.txt", "1,1e39,0\n"}, validate}, "column '2' has '1e+39' in row 1");
+  refused({{"train_1.txt", "1,2,0\n"}, {"train_2.txt", "1,2,3,0\n"}, validate},
+          "train_2.txt: has 4 columns");
+  refused({{"train_1.txt", "1,2,0\n"}, {"validate_1.txt", "1,2,3,0\n"}},
+          "validate_1.txt: has 4 columns");
+  refused({{"train_1.txt", "1,2,0\n"}, {"validate_1.txt", "1,2,0\n1,x,0\n"}},
+          "column '2' has 'x' in row 2");
 }
 
 TEST(BadInput, DataThatIsNoRegularFile) {

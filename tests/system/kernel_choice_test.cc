@@ -30,7 +30,7 @@ std::vector<std::vector<std::string>> jobs_of_both() {
 #ifdef __SANITIZE_ADDRESS__  // Under which a whole training takes minutes, and finds nothing more.
   return {short_job()};
 #else
-  return {{GRADMILL_LETTERS, "--preset", "fast"}, short_job()};
+  return {{GRADMILL_LETTERS, "--preset", "fast", "--rounds", "62"}, short_job()};
 #endif
 }
 

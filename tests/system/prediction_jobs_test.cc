@@ -84,6 +84,32 @@ class PredictionJobs : public testing::Test {
   std::string expected_many_;  // Of many.csv.
 };
 
+TEST(SmallModelCache, DoesNotCountAgainstItsNode) {
+  Cluster::Options options;
+  options.load = {"0"};
+  options.node_options = {"--model-cache-bytes", "1000"};
+  const Cluster cluster(options);
+  ASSERT_EQ(cluster.train(short_job()).code, 0);
+  ASSERT_EQ(cluster
+                .client({"job",
+                         "submit",
+                         "predict",
+                         "--model",
+                         "letters",
+                         "--data",
+                         kValidation,
+                         "--no-wait"})
+                .code,
+            0);
+  std::string log;
+  ASSERT_TRUE(eventually([&] {
+    log = cluster.client({"job", "logs", "latest", "--format", "json"}).out;
+    return log.find("keeps models of at most 1000") != std::string::npos;
+  }));
+  EXPECT_NE(log.find("too_large"), std::string::npos) << log;
+  EXPECT_EQ(log.find("node_error"), std::string::npos) << log;
+}
+
 TEST_F(PredictionJobs, SayWhatPredictSays) {
   const std::string output = folder_.path("predictions.txt");
   const Ended ended =
@@ -100,7 +126,10 @@ TEST_F(PredictionJobs, SayWhatPredictSays) {
                                        folder_.path("letters.csv"),
                                        "--format",
                                        "json"});
-  EXPECT_EQ(cluster_.client({"job", "output", "latest", "--format", "json"}).out, asked.out);
+  nlohmann::json answers = nlohmann::json::parse(asked.out);
+  EXPECT_TRUE(answers.at("metrics").contains("log_loss"));
+  answers["metrics"] = {{"accuracy", answers.at("accuracy")}};  // All that a job counts.
+  EXPECT_EQ(cluster_.ask({"job", "output", "latest"}), answers);
 }
 
 TEST_F(PredictionJobs, AreListedAndShownByTheirRows) {
@@ -238,9 +267,9 @@ TEST_F(PredictionJobs, TellWhatIsWrong) {
       {model("digits"), 6, "there is no model 'digits'"},
       {model("letters@9"), 6, "has no version 9; there is 1"},
       {model("letters@nobody"), 6, "nobody"},
-      {words("x", "narrow.csv", {}), 2, "narrow.csv:1: has 3 columns"},
-      {words("x", "nan.csv", {}), 2, "not a finite number"},
-      {words("x", "empty.csv", {}), 2, "has no rows"},
+      {words("x", "narrow.csv", {}), 2, "narrow.csv: has 3 columns"},
+      {words("x", "nan.csv", {}), 2, "column '1' has no value in row 1"},
+      {words("x", "empty.csv", {}), 2, "is empty"},
       {words("x", "none.csv", {}), 2, "none.csv"},
       {words("x", "letters.csv", {"--batch-size", "0"}), 2, "--batch-size"},
       {words("x", "letters.csv", {"--batch-size", "1000000"}), 2, "at most 262144"},

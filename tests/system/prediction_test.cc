@@ -146,9 +146,11 @@ TEST_F(Predictions, TellWhatIsWrong) {
     std::string message;
   };
   const std::vector<Case> cases = {
-      {{"letters", "--row", "1,2,3"}, 2, "--row:1: has 3 columns"},
-      {{"letters", "--file", folder.path("rows.csv")}, 2, "rows.csv:2: has 17 columns"},
-      {{"letters", "--row", "nan" + std::string(kRow).substr(1)}, 2, "not a finite number"},
+      {{"letters", "--row", "1,2,3"}, 2, "--row: has 3 columns"},
+      {{"letters", "--file", folder.path("rows.csv")}, 2, "line 2 has 17"},
+      {{"letters", "--row", "nan" + std::string(kRow).substr(1)},
+       2,
+       "column '1' has no value in row 1"},
       {{"letters", "--file", folder.path("none.csv")}, 2, "none.csv"},
       {{"digits", "--row", kRow}, 6, "there is no model 'digits'"},
       {{"letters@9", "--row", kRow}, 6, "the model 'letters' has no version 9"}};

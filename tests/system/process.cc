@@ -4,6 +4,7 @@
 #include <signal.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <array>
 #include <cstdlib>
 #include <stdexcept>
@@ -107,6 +108,10 @@ std::vector<std::string> command(const std::string& program,
                                  const std::vector<std::string>& arguments) {
   std::vector<std::string> words = {std::string(GRADMILL_BIN) + "/" + program};
   words.insert(words.end(), arguments.begin(), arguments.end());
+  // A test is to go alike on machines of any size.
+  if (program == "compute_node" && std::count(words.begin(), words.end(), "--slots") == 0) {
+    words.insert(words.begin() + 1, {"--slots", "1"});
+  }
   return words;
 }
 

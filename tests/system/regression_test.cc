@@ -42,6 +42,8 @@ class Regression : public testing::Test {
                                     "plane",
                                     "--preset",
                                     "fast",
+                                    "--validate-every",
+                                    "4",
                                     "--objective",
                                     "squared-error",
                                     "--targets",
@@ -90,10 +92,9 @@ TEST_F(Regression, LeavesOutValidationRowsThatAreTooLargeForTheModel) {
   EXPECT_EQ(job.at("validation_error").get<double>(), without);
   const Ended followed = cluster_.client({"job", "follow", "odd"});
   EXPECT_EQ(followed.code, 0);
-  EXPECT_NE(
-      followed.err.find("client: job odd succeeded: all rounds are done; validation rows left "
-                        "out: 2; their values are too large for the model\n"),
-      std::string::npos)
+  EXPECT_NE(followed.err.find("has the lowest validation error; validation rows left "
+                              "out: 2; their values are too large for the model\n"),
+            std::string::npos)
       << followed.err;
 }
 
@@ -129,6 +130,8 @@ TEST_F(Regression, SaysWhatDoesNotGoWithAmounts) {
                      folder_.path(),
                      "--preset",
                      "fast",
+                     "--validate-every",
+                     "4",
                      "--objective",
                      "squared-error",
                      "--label-smoothing",

@@ -103,10 +103,7 @@ TEST(JobConvert, KeepsEveryHyperparameter) {
     if (rule.optimizer == ml::Optimizer::kGd) {
       rule = {.topology = {{2, 3}}, .eta = 1, .epochs = 1};
     }
-    if (one.name == "epochs") {
-      rule.steps_per_round = 0;
-    }
-    one.set(rule, ml::other_value(one));
+    ml::set_other_value(one, rule);
     EXPECT_EQ(rule_from(to_wire(rule)), rule) << one.name;
   }
 }

@@ -11,6 +11,7 @@
 #include <variant>
 
 #include "base/error.h"
+#include "base/number.h"
 #include "client/commands/describe_command.h"
 #include "client/commands/fault_commands.h"
 #include "client/commands/garbage_command.h"
@@ -19,22 +20,20 @@
 #include "client/commands/job_following.h"
 #include "client/commands/job_logs.h"
 #include "client/commands/job_scheduling.h"
-#include "client/commands/learn_command.h"
 #include "client/commands/model_commands.h"
 #include "client/commands/node_commands.h"
 #include "client/commands/predict_command.h"
 #include "client/commands/prediction_job.h"
 #include "client/commands/questions.h"
-#include "client/commands/tell_command.h"
 #include "client/commands/training_command.h"
 #include "client/request/describe_request.h"
 #include "client/request/fault_request.h"
 #include "client/request/job_request.h"
-#include "client/request/learn_request.h"
 #include "client/request/model_request.h"
 #include "client/request/node_request.h"
 #include "client/request/predict_request.h"
 #include "client/request/program_name.h"
+#include "client/request/train_request.h"
 #include "client/request/training_options.h"
 #include "client/request/training_reader.h"
 #include "client/request/verb.h"
@@ -86,8 +85,8 @@ std::span<const Verb> lone_verbs() {
   static const std::array<Verb, 4> verbs = {{
       {"describe", "", "describe FILE", "what a table holds, and what looks wrong", parse_describe},
       {"gc", "", "gc", "as job gc", parse_collect_garbage},
-      {"train", "", "train FILE", "a model of any table, on this machine", parse_learn},
-      {"predict", "", "predict MODEL", "classes of rows, by a trained model", parse_predict},
+      {"train", "", "train FILE", "a model of any table", parse_train},
+      {"predict", "", "predict MODEL", "classes or amounts of rows, by a model", parse_predict},
   }};
   return verbs;
 }
@@ -116,13 +115,14 @@ CommandLine train_line() {
   line.positional("<coordinator_ip>", "host of the coordinator")
       .values(first_words())
       .positional("<coordinator_port>", "its port")
-      .positional("<dir>", "folder with train_*.txt and validate_*.txt: numbers, label last")
+      .positional("<dir>", "folder with train_*.txt and validate_*.txt, or any table")
       .optional_positional("<rounds>", "rounds of training on all shards and averaging")
       .optional_positional("<epochs>",
                            "passes of a task over its shard in a round; --steps-per-round wins")
       .optional_positional("<h>", "units of the hidden layer, or of several: 256,128")
       .optional_positional("<eta>", "step size: of the summed gradient for gd, else the mean");
   add_training_options(line);
+  add_weight_option(line);
   line.epilogue(
       "With --preset, what follows <dir> may be left out.\n"
       "\n"
@@ -156,7 +156,7 @@ std::optional<Request> parse_bare(const Words& words) {
       "what to do is missing: train FILE, for example; see " + program_name() + " --help");
 }
 
-std::optional<Request> parse_train(const Words& words) {
+std::optional<Request> parse_positional(const Words& words) {
   const std::optional<Arguments> arguments = train_line().parse(words);
   if (!arguments) {
     return std::nullopt;
@@ -165,7 +165,8 @@ std::optional<Request> parse_train(const Words& words) {
   request.coordinator = {
       arguments->host("<coordinator_ip>"),
       static_cast<std::uint16_t>(arguments->integer("<coordinator_port>", 1, 65'535))};
-  request.folder = arguments->text("<dir>");
+  request.tables = {arguments->text("<dir>")};
+  read_weight_option(*arguments, request);
   return request;
 }
 
@@ -193,6 +194,17 @@ bool has_port(const Words& words, std::size_t host) {
          words[port].find_first_not_of("0123456789") == std::string::npos;
 }
 
+/// --search is the one option whose value may be left out.
+Words with_search_value(Words words) {
+  const auto search = std::find(words.begin(), words.end(), "--search");
+  const bool is_completion = !words.empty() && words.front().starts_with(program::kCompleteOption);
+  if (search != words.end() &&
+      (search + 1 == words.end() ? !is_completion : !parse_real<double>(search[1]))) {
+    *search += "=32";
+  }
+  return words;
+}
+
 int run(const AskRequest& request, CoordinatorClient& link, const Console& console) {
   request.ask(link, console, request.format);
   return program::kSucceeded;
@@ -200,10 +212,11 @@ int run(const AskRequest& request, CoordinatorClient& link, const Console& conso
 
 }  // namespace
 
-std::optional<Request> parse_request(const Words& words) {
+std::optional<Request> parse_request(const Words& given) {
+  const Words words = with_search_value(given);
   const std::size_t noun = plain_word(words);
   if (noun == words.size()) {
-    return may_be_positional() ? parse_train(words) : parse_bare(words);
+    return may_be_positional() ? parse_positional(words) : parse_bare(words);
   }
   const std::string& name = words[noun];
   Words rest = words;
@@ -227,10 +240,10 @@ std::optional<Request> parse_request(const Words& words) {
                         (may_be_positional() ? "<coordinator_ip>" : "--help") + "; see " +
                         program_name() + " --help");
   }
-  return parse_train(words);
+  return parse_positional(words);
 }
 
-int run(const Request& request, CoordinatorClient& link, Console console) {
+int run(const Request& request, CoordinatorClient& link, const Console& console) {
   return std::visit([&](const auto& one) { return run(one, link, console); }, request);
 }
 

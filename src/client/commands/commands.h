@@ -18,6 +18,6 @@ namespace gradmill::client {
 
 /// Does what was asked for. Returns the exit code; throws Error for what cannot be done. As every
 /// run() of a request.
-[[nodiscard]] int run(const Request& request, CoordinatorClient& link, Console console);
+[[nodiscard]] int run(const Request& request, CoordinatorClient& link, const Console& console);
 
 }  // namespace gradmill::client

@@ -1,13 +1,15 @@
 #include "client/commands/describe_command.h"
 
 #include "client/report/schema_table.h"
+#include "engine/data_set.h"
 #include "program/exit_code.h"
 #include "table/read_table.h"
 
 namespace gradmill::client {
 
-int run(const DescribeRequest& request, CoordinatorClient& /*link*/, Console console) {
-  const table::Table table = table::read_table(table::files_of(request.table));
+int run(const DescribeRequest& request, CoordinatorClient& /*link*/, const Console& console) {
+  const table::Table table =
+      table::read_table(engine::find_data_files(request.tables, "").training);
   write_schema(console.out, table::schema_of(table, request.wishes), request.format);
   return program::kSucceeded;
 }

@@ -8,6 +8,8 @@
 namespace gradmill::client {
 
 /// As run() in commands.h; it calls no coordinator.
-[[nodiscard]] int run(const DescribeRequest& request, CoordinatorClient& link, Console console);
+[[nodiscard]] int run(const DescribeRequest& request,
+                      CoordinatorClient& link,
+                      const Console& console);
 
 }  // namespace gradmill::client

@@ -15,7 +15,7 @@ int set(const FaultTarget& target,
         const FaultSettings& faults,
         Format format,
         CoordinatorClient& link,
-        Console console) {
+        const Console& console) {
   const std::vector<wire::FaultReport> reports =
       link.call(&Service::setFaults, [&](auto& ask) { ask = wire::to_wire(target, faults); })
           .reports;
@@ -38,11 +38,11 @@ int set(const FaultTarget& target,
 
 }  // namespace
 
-int run(const SetFaultsRequest& request, CoordinatorClient& link, Console console) {
+int run(const SetFaultsRequest& request, CoordinatorClient& link, const Console& console) {
   return set(request.target, request.faults, request.format, link, console);
 }
 
-int run(const ClearFaultsRequest& request, CoordinatorClient& link, Console console) {
+int run(const ClearFaultsRequest& request, CoordinatorClient& link, const Console& console) {
   return set(request.target, {}, request.format, link, console);
 }
 

@@ -16,7 +16,7 @@
 
 namespace gradmill::client {
 
-int run(const CollectGarbageRequest& request, CoordinatorClient& link, Console console) {
+int run(const CollectGarbageRequest& request, CoordinatorClient& link, const Console& console) {
   const wire::CollectGarbageResponse garbage = link.call(&Service::collectGarbage, [&](auto& ask) {
     ask = wire::to_wire(request.dry_run, request.rule);
   });

@@ -10,6 +10,6 @@ namespace gradmill::client {
 /// As run() in commands.h.
 [[nodiscard]] int run(const CollectGarbageRequest& request,
                       CoordinatorClient& link,
-                      Console console);
+                      const Console& console);
 
 }  // namespace gradmill::client

@@ -31,7 +31,8 @@ void show_output(const JobOutputRequest& request,
                  const Console& console) {
   const wire::RoundReport& round = *result_round(job);
   if (request.format == Format::kText) {
-    console.out << "the weights of round " << round.round << " are in " << request.output << '\n'
+    console.out << (job.is_ensemble() ? "the networks up to " : "the weights of ") << job.step()
+                << ' ' << round.round << " are in " << request.output << '\n'
                 << std::flush;
     return;
   }
@@ -46,7 +47,7 @@ void show_output(const JobOutputRequest& request,
 
 }  // namespace
 
-int run(const JobOutputRequest& request, CoordinatorClient& link, Console console) {
+int run(const JobOutputRequest& request, CoordinatorClient& link, const Console& console) {
   check_writable("--output", request.output);
   const std::string id = job_called(request.job, link);
   const wire::GetJobResponse details = find_job(link, id);
@@ -87,7 +88,7 @@ int run(const JobOutputRequest& request, CoordinatorClient& link, Console consol
   return program::kSucceeded;
 }
 
-int run(const DeleteJobRequest& request, CoordinatorClient& link, Console console) {
+int run(const DeleteJobRequest& request, CoordinatorClient& link, const Console& console) {
   const std::string id = job_called(request.job, link);
   link.call(&Service::deleteJob, [&](auto& ask) { ask.job_id = id; });
   if (request.format == Format::kJson) {

@@ -89,7 +89,7 @@ std::optional<wire::ControlJobResponse> control(const std::string& job,
 
 }  // namespace
 
-int run(const ControlJobRequest& request, CoordinatorClient& link, Console console) {
+int run(const ControlJobRequest& request, CoordinatorClient& link, const Console& console) {
   const std::string id = job_called(request.job, link);
   const std::optional<wire::ControlJobResponse> job = control(id, request.command, link, console);
   if (!job) {

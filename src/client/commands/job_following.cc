@@ -10,7 +10,9 @@
 #include "base/error.h"
 #include "base/plain_text.h"
 #include "client/commands/job_reference.h"
+#include "client/report/candidate_table.h"
 #include "client/report/json_output.h"
+#include "client/report/metric_output.h"
 #include "client/request/program_name.h"
 #include "program/exit_code.h"
 #include "wire/description.h"
@@ -26,7 +28,8 @@ constexpr std::int32_t kGatherMs = 20;
 /// A line for who takes a model's name for what was trained last; empty if that is so.
 std::string champion_notice(const wire::JobStatus& job) {
   const std::string name = job.registered.substr(0, job.registered.rfind('@'));
-  if (job.champion == 0 || job.registered == name + '@' + std::to_string(job.champion)) {
+  if (job.champion == 0 || !job.doubt.empty() ||
+      job.registered == name + '@' + std::to_string(job.champion)) {
     return "";
   }
   return plain_line(name + " alone stands for version " + std::to_string(job.champion) +
@@ -143,10 +146,24 @@ bool tell_of_failure(const std::function<void()>& write,
 
 int show_end(const FollowedJob& job, Format format, Progress& progress, const Console& console) {
   progress.finish();
+  nlohmann::ordered_json chosen;
+  std::copy_if(job.candidates.begin(),
+               job.candidates.end(),
+               std::back_inserter(chosen),
+               [](const auto& one) { return one.at("chosen") == true; });
+  if (!chosen.empty()) {
+    write_candidates(console.err, chosen);
+  }
   write_nodes(console.err, job);
   if (!job.status.registered.empty()) {
     console.err << "registered as " << plain_line(job.status.registered) << '\n'
                 << champion_notice(job.status) << std::flush;
+  }
+  if (!job.output.empty()) {
+    console.err << "the model is in " << plain_line(job.output) << '\n';
+  }
+  if (!job.status.metrics.empty()) {
+    console.err << metrics_text(job.status.metrics) << '\n' << std::flush;
   }
   // A success may have something to tell, too.
   if (job.status.reason != "succeeded") {
@@ -155,6 +172,12 @@ int show_end(const FollowedJob& job, Format format, Progress& progress, const Co
                 << '\n';
   }
   write_result(console.out, job, format);
+  if (!job.status.doubt.empty()) {
+    console.err << "warning: " << plain_line(job.status.doubt)
+                << (job.status.registered.empty() ? "\n"
+                                                  : " (it does not become champion by itself)\n")
+                << std::flush;
+  }
   return exit_code_of(job.status.state);
 }
 
@@ -173,7 +196,7 @@ int detach(const std::string& job,
   return program::kDetached;
 }
 
-int run(const FollowJobRequest& request, CoordinatorClient& link, Console console) {
+int run(const FollowJobRequest& request, CoordinatorClient& link, const Console& console) {
   const std::string id = job_called(request.job, link);
   Progress progress(console.err, console.columns);
   const std::optional<FollowedJob> job = follow_to_end(link, id, false, progress, console);

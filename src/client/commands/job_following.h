@@ -61,6 +61,8 @@ void show_submitted(const std::string& job, Format format, const Console& consol
                          const Console& console);
 
 /// Follows a job that is already there. As run() in commands.h.
-[[nodiscard]] int run(const FollowJobRequest& request, CoordinatorClient& link, Console console);
+[[nodiscard]] int run(const FollowJobRequest& request,
+                      CoordinatorClient& link,
+                      const Console& console);
 
 }  // namespace gradmill::client

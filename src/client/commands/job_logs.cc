@@ -61,7 +61,7 @@ class LogWriter {
 
 }  // namespace
 
-int run(const JobLogsRequest& request, CoordinatorClient& link, Console console) {
+int run(const JobLogsRequest& request, CoordinatorClient& link, const Console& console) {
   const std::string id = job_called(request.job, link);
   LogWriter writer(console.out, request);
   std::int64_t last = 0;

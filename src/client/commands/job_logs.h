@@ -9,6 +9,8 @@ namespace gradmill::client {
 
 /// Shows the events so far, or all until the job has ended. As run() in commands.h. Events are a
 /// line each as text; in JSON one array, or an object a line while following.
-[[nodiscard]] int run(const JobLogsRequest& request, CoordinatorClient& link, Console console);
+[[nodiscard]] int run(const JobLogsRequest& request,
+                      CoordinatorClient& link,
+                      const Console& console);
 
 }  // namespace gradmill::client

@@ -18,9 +18,7 @@
 #include "wire/wire_convert.h"
 
 namespace gradmill::client {
-namespace {
 
-/// Of all rounds so far, with their tasks.
 std::vector<wire::RoundReport> reports_of(CoordinatorClient& link, const wire::JobStatus& job) {
   std::vector<wire::RoundReport> rounds;
   while (true) {
@@ -36,8 +34,6 @@ std::vector<wire::RoundReport> reports_of(CoordinatorClient& link, const wire::J
     std::move(status.finished.begin(), status.finished.end(), std::back_inserter(rounds));
   }
 }
-
-}  // namespace
 
 void show_profile(const ProfileOptions& options,
                   CoordinatorClient& link,

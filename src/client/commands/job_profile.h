@@ -2,6 +2,7 @@
 #pragma once
 
 #include <string>
+#include <vector>
 
 #include "client/link/coordinator_client.h"
 #include "client/report/console.h"
@@ -19,5 +20,9 @@ void show_profile(const ProfileOptions& options,
                   CoordinatorClient& link,
                   const Console& console,
                   Format format);
+
+/// Of all rounds so far, with their tasks.
+[[nodiscard]] std::vector<wire::RoundReport> reports_of(CoordinatorClient& link,
+                                                        const wire::JobStatus& job);
 
 }  // namespace gradmill::client

@@ -10,7 +10,7 @@
 
 namespace gradmill::client {
 
-int run(const SchedulingRequest& request, CoordinatorClient& link, Console console) {
+int run(const SchedulingRequest& request, CoordinatorClient& link, const Console& console) {
   if (request.mode) {
     link.call(&Service::setScheduling, [&](auto& ask) { ask.mode = wire::to_wire(*request.mode); });
   }

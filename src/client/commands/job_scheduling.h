@@ -8,6 +8,8 @@
 namespace gradmill::client {
 
 /// Shows or sets the mode. As run() in commands.h.
-[[nodiscard]] int run(const SchedulingRequest& request, CoordinatorClient& link, Console console);
+[[nodiscard]] int run(const SchedulingRequest& request,
+                      CoordinatorClient& link,
+                      const Console& console);
 
 }  // namespace gradmill::client

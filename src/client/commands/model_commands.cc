@@ -12,15 +12,22 @@
 
 #include "base/durable_file.h"
 #include "base/error.h"
+#include "base/number.h"
+#include "client/commands/model_source.h"
+#include "client/commands/remeasurement.h"
 #include "client/link/lookups.h"
 #include "client/report/json_output.h"
 #include "client/report/model_output.h"
 #include "client/report/model_tables.h"
+#include "client/report/output_file.h"
+#include "evaluation/trained_model.h"
+#include "exchange/model_format.h"
 #include "formats/model_file.h"
-#include "formats/model_format.h"
+#include "formats/model_tensors.h"
 #include "ml/activation_name.h"
 #include "program/exit_code.h"
 #include "protocol/model_name.h"
+#include "protocol/rule_names.h"
 #include "wire/json.h"
 #include "wire/wire_convert.h"
 
@@ -31,17 +38,36 @@ constexpr std::size_t kModelBytesMax = std::size_t{1} << 30U;
 
 /// Writes what the coordinator keeps, which is safetensors, in the format of the path's ending.
 void write_in_format(const std::string& path, const Blob& file) {
-  if (formats::model_format_of(path) == formats::ModelFormat::kSafetensors) {
+  if (exchange::model_format_of(path) == exchange::ModelFormat::kSafetensors) {
     const std::array<std::string_view, 1> parts = {*file.bytes};
     write_file_durably(path, parts);
   } else {
-    formats::write_model_file(path, formats::decode_model(*file.bytes, path));
+    exchange::write_model_file(path, formats::decode_model(*file.bytes, path));
   }
 }
 
+/// A classifier with one output z, as scikit-learn has for two classes, means the logistic function
+/// of it. That is softmax of 0 and z, so this gives it such outputs. Returns whether it was one.
+bool widen_logistic(formats::ModelFile& model, const std::string& path) {
+  if (model.topology.outputs() != 1 || model.members != 1 ||
+      !ml::has_classes(formats::objective_of(model.metadata, path)) ||
+      model.said("format").starts_with("gradmill")) {
+    return false;
+  }
+  const ml::LayerView last = ml::layer_views(model.topology).back();
+  const std::size_t element = ml::element_bytes(model.precision);
+  model.parameters.insert(last.bias * element, element, '\0');
+  model.parameters.insert(last.weight * element, last.in * element, '\0');
+  model.topology.units.back() = 2;
+  model.metadata.erase("topology");
+  return true;
+}
+
 /// The model in the file as safetensors. One that does not say its activation has `activation`.
-Blob read_as_safetensors(const std::string& path, std::optional<ml::Activation> activation) {
-  formats::ModelFile model = formats::read_model_file(path);
+Blob read_as_safetensors(const std::string& path,
+                         std::optional<ml::Activation> activation,
+                         const Console& console) {
+  formats::ModelFile model = exchange::read_model_file(path);
   const std::optional<ml::Activation> named = formats::activation_of(model, path);
   if (named && activation && *named != *activation) {
     throw invalid_input("--activation: " + path + " has the activation " +
@@ -50,7 +76,15 @@ Blob read_as_safetensors(const std::string& path, std::optional<ml::Activation> 
   if (!named && !activation) {
     throw invalid_input(path + ": does not say its activation; use --activation NAME");
   }
-  if (formats::model_format_of(path) == formats::ModelFormat::kSafetensors && named) {
+  if (model.metadata.contains("encoder")) {
+    static_cast<void>(engine::Signature::of(model, path));
+  }
+  if (widen_logistic(model, path)) {
+    console.err << path
+                << " has one output, which is taken as the logistic one of two classes; a "
+                   "regression says objective squared-error in its metadata\n"
+                << std::flush;
+  } else if (exchange::model_format_of(path) == exchange::ModelFormat::kSafetensors && named) {
     return make_blob(read_file(path, kModelBytesMax));
   }
   model.metadata["activation"] = std::string(name_of(named ? *named : *activation));
@@ -77,12 +111,19 @@ wire::ImportModelResponse import_file(const ImportModelRequest& request,
 
 }  // namespace
 
-int run(const ExportModelRequest& request, CoordinatorClient& link, Console console) {
+int run(const ExportModelRequest& request, CoordinatorClient& link, const Console& console) {
   check_model_output(request.output);
-  const wire::ModelDetails model = find_model(link, request.model);
-  write_in_format(request.output,
-                  link.get_blob({wire::digest_from(model.file_sha256, "the model file's digest"),
-                                 static_cast<std::uint64_t>(model.file_bytes)}));
+  wire::ModelDetails model;
+  const std::optional<std::string> file =
+      request.is_local ? local_model_file(request.model) : model_file_beside(link, request.model);
+  if (file) {
+    check_is_another("--output", request.output, *file, "the model");
+    exchange::write_model_file(request.output, exchange::read_model_file(*file));
+    model.model = *file;
+  } else {
+    model = use_model(link, request.model, console);
+    write_in_format(request.output, link.get_blob(file_of(model)));
+  }
   if (request.format == Format::kJson) {
     write_json(console.out,
                {{"model", model.model},
@@ -90,15 +131,15 @@ int run(const ExportModelRequest& request, CoordinatorClient& link, Console cons
                 {"output", request.output},
                 {"bytes", std::filesystem::file_size(request.output)}});
   } else {
-    console.out << version_reference(model.model, model.version) << ": written to "
+    console.out << file.value_or(version_reference(model.model, model.version)) << ": written to "
                 << request.output << '\n'
                 << std::flush;
   }
   return program::kSucceeded;
 }
 
-int run(const ImportModelRequest& request, CoordinatorClient& link, Console console) {
-  const Blob file = read_as_safetensors(request.file, request.activation);
+int run(const ImportModelRequest& request, CoordinatorClient& link, const Console& console) {
+  const Blob file = read_as_safetensors(request.file, request.activation, console);
   link.put_blob(file);
   const wire::ImportModelResponse answer = import_file(request, file, link);
   if (request.format == Format::kJson) {
@@ -109,17 +150,22 @@ int run(const ImportModelRequest& request, CoordinatorClient& link, Console cons
   return program::kSucceeded;
 }
 
-int run(const PromoteModelRequest& request, CoordinatorClient& link, Console console) {
+int run(const PromoteModelRequest& request, CoordinatorClient& link, const Console& console) {
+  const std::optional<wire::Remeasurement> measured =
+      request.force ? std::nullopt : remeasure(request, link, console);
   const auto answer = link.call(&Service::promoteModel, [&](auto& ask) {
     ask.reference = request.model;
     ask.alias_name = request.alias;
     ask.force = request.force;
+    if (measured) {
+      ask.__set_measured(*measured);
+    }
   });
   write_move(console.out, parse_model_reference(request.model).model, answer.move, request.format);
   return program::kSucceeded;
 }
 
-int run(const RollBackModelRequest& request, CoordinatorClient& link, Console console) {
+int run(const RollBackModelRequest& request, CoordinatorClient& link, const Console& console) {
   const std::int64_t from = find_model(link, request.model + "@" + request.alias).version;
   const auto answer = link.call(&Service::rollbackModel, [&](auto& ask) {
     ask.model = request.model;
@@ -130,7 +176,7 @@ int run(const RollBackModelRequest& request, CoordinatorClient& link, Console co
   return program::kSucceeded;
 }
 
-int run(const DeleteModelRequest& request, CoordinatorClient& link, Console console) {
+int run(const DeleteModelRequest& request, CoordinatorClient& link, const Console& console) {
   link.call(&Service::deleteModel, [&](auto& ask) {
     ask.model = request.model;
     ask.version = request.version;
@@ -148,6 +194,53 @@ int run(const DeleteModelRequest& request, CoordinatorClient& link, Console cons
                 << std::flush;
   }
   return program::kSucceeded;
+}
+
+void show_model_file(const std::string& path, Format format, const Console& console) {
+  const formats::ModelFile file = exchange::read_model_file(path);
+  const engine::Signature signature = engine::Signature::of(file, path);
+  const BlobRef whole = make_blob(read_file(path, kModelBytesMax)).ref;
+  wire::ModelDetails model;
+  model.model = path;
+  if (const std::optional<double> error = parse_real<double>(file.said("validation_error"))) {
+    model.__set_validation_error(*error);
+  }
+  model.topology.assign(file.topology.units.begin(), file.topology.units.end());
+  model.members = static_cast<std::int32_t>(file.members);
+  model.activation = file.said("activation");
+  model.objective = name_of(formats::objective_of(file.metadata, path));
+  model.precision = gradmill::name_of(file.precision);
+  model.standardized = ml::changes_features(file.standardization, file.topology.features());
+  model.has_encoder = file.metadata.contains("encoder");
+  model.labels = signature.labels;
+  model.file_sha256 = wire::to_wire(whole.digest);
+  model.file_bytes = static_cast<std::int64_t>(whole.bytes);
+  model.parameters_sha256 = wire::to_wire(sha256(file.parameters));
+  model.job_id = file.said("job");
+  model.round = parse_integer<std::int32_t>(file.said("round")).value_or(0);
+  model.seed = parse_integer<std::int64_t>(file.said("seed")).value_or(0);
+  model.metrics = evaluation::metrics_in(file);
+  model.metric = metric_called("", formats::objective_of(file.metadata, path)).name;
+  for (const auto& [name, value] : evaluation::rule_in(file)) {
+    model.rule.emplace_back().name = name;
+    model.rule.back().value = value;
+    model.metric = name == "metric" ? value : model.metric;
+  }
+  write_model_details(console.out, model, format, signature.encoder);
+}
+
+void show_version(const std::string& reference,
+                  Format format,
+                  CoordinatorClient& link,
+                  const Console& console) {
+  const wire::ModelDetails model = use_model(link, reference, console);
+  write_model_details(
+      console.out,
+      model,
+      format,
+      model.has_encoder
+          ? engine::Signature::of(fetch_model(link, file_of(model)), reference).encoder
+          : table::Encoder());
 }
 
 }  // namespace gradmill::client

@@ -10,7 +10,7 @@
 
 namespace gradmill::client {
 
-int run(const JoinNodeRequest& request, CoordinatorClient& link, Console console) {
+int run(const JoinNodeRequest& request, CoordinatorClient& link, const Console& console) {
   const auto answer = link.call(&Service::addNode, [&](auto& ask) {
     ask.host = request.node.host;
     ask.port = request.node.port;
@@ -19,7 +19,7 @@ int run(const JoinNodeRequest& request, CoordinatorClient& link, Console console
   return program::kSucceeded;
 }
 
-int run(const LeaveNodeRequest& request, CoordinatorClient& link, Console console) {
+int run(const LeaveNodeRequest& request, CoordinatorClient& link, const Console& console) {
   const std::string call = random_id(32);
   bool told = false;
   for (;;) {

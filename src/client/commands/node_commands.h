@@ -9,8 +9,12 @@ namespace gradmill::client {
 
 /// Each as run() in commands.h. Throws Error(kNotFound) for a node that the coordinator does not
 /// have.
-[[nodiscard]] int run(const JoinNodeRequest& request, CoordinatorClient& link, Console console);
+[[nodiscard]] int run(const JoinNodeRequest& request,
+                      CoordinatorClient& link,
+                      const Console& console);
 /// Returns once the node has no tasks, however long that takes, or the user interrupts.
-[[nodiscard]] int run(const LeaveNodeRequest& request, CoordinatorClient& link, Console console);
+[[nodiscard]] int run(const LeaveNodeRequest& request,
+                      CoordinatorClient& link,
+                      const Console& console);
 
 }  // namespace gradmill::client

@@ -1,194 +1,272 @@
 #include "client/commands/predict_command.h"
 
 #include <algorithm>
-#include <cmath>
+#include <cstddef>
 #include <cstdint>
-#include <iostream>
-#include <iterator>
 #include <optional>
-#include <ostream>
+#include <sstream>
 #include <string>
-#include <type_traits>
-#include <variant>
+#include <string_view>
+#include <utility>
 #include <vector>
 
 #include "base/durable_file.h"
 #include "base/error.h"
-#include "client/commands/data_folder.h"
-#include "client/commands/row_labels.h"
-#include "client/link/lookups.h"
+#include "base/processors.h"
+#include "client/commands/model_source.h"
+#include "client/report/json_output.h"
+#include "client/report/metric_output.h"
+#include "client/report/output_file.h"
 #include "client/report/prediction_output.h"
 #include "client/report/text.h"
 #include "client/request/program_name.h"
-#include "formats/number_field.h"
-#include "formats/row_table.h"
-#include "formats/text.h"
-#include "ml/topology.h"
+#include "engine/local_prediction.h"
+#include "exchange/model_format.h"
 #include "program/exit_code.h"
-#include "protocol/model_name.h"
+#include "table/read_table.h"
 #include "wire/prediction_convert.h"
 
 namespace gradmill::client {
 namespace {
 
-constexpr std::size_t kPieceBytesMax = std::size_t{4} << 20U;
-
-std::string read_rows(const PredictRequest& request) {
-  if (request.row) {
-    return *request.row;
-  }
-  if (request.file) {
-    return read_file(*request.file, kFileBytesMax);
-  }
-  return {std::istreambuf_iterator<char>(std::cin), {}};
-}
-
-std::string name_of_rows(const PredictRequest& request) {
-  return request.row ? "--row" : request.file.value_or("stdin");
-}
-
-/// `rows` rows of the table from `first` on.
-RawRows part_of(const formats::RowTable& table,
-                std::uint32_t features,
-                std::size_t first,
-                std::uint32_t rows) {
-  RawRows part{.elements = ElementType::kByte, .rows = rows, .features = features, .values = {}};
-  std::visit(
-      [&](const auto& values) {
-        using Element = typename std::decay_t<decltype(values)>::value_type;
-        part.elements = sizeof(Element) == 1 ? ElementType::kByte : ElementType::kFloat;
-        part.values = {reinterpret_cast<const char*>(values.data() + first * features),
-                       std::size_t{rows} * features * sizeof(Element)};
-      },
-      table.values);
-  return part;
-}
-
-/// How good predictions are, by what is true of their rows.
-class Comparison {
+/// Gets the answers of one model: from its nodes, or in this process.
+class Answers {
  public:
-  Comparison(const formats::RowTable& table, const ServedModel& model)
-      : labels_(table.labels), amounts_(model.layout.amounts) {
-    if (amounts_ == 0) {
-      classes_ = classes_of(labels_, model);
-      notice_ = unknown_labels_notice(labels_, classes_, model);
-    } else {
-      for (std::size_t row = 0; row < labels_.size(); ++row) {
-        add_targets(row);
-      }
-    }
-  }
-
-  /// A line for people about labels that the model does not know; empty if there are none.
-  [[nodiscard]] const std::string& notice() const { return notice_; }
-
-  void add(std::size_t row, const std::optional<RowPrediction>& prediction) {
-    if (!prediction) {
+  Answers(const PredictRequest& request, CoordinatorClient& link, const Console& console)
+      : link_(link) {
+    if (const std::optional<std::string> file = request.is_local
+                                                    ? local_model_file(request.model)
+                                                    : model_file_beside(link, request.model)) {
+      check_is_another("--output", request.output, *file, "the model");
+      model_.model = *file;
+      take(exchange::read_model_file(*file));
       return;
     }
-    ++rows_;
-    if (amounts_ == 0) {
-      right_ += prediction->index == classes_[row] ? 1 : 0;
-    }
-    for (std::size_t k = 0; k < amounts_; ++k) {
-      distance_ = std::hypot(distance_, prediction->amounts[k] - targets_[row * amounts_ + k]);
+    // One version for all rows, whatever becomes of the alias meanwhile.
+    model_ = use_served_model(link, request.model, console);
+    const bool needs_all = request.threshold || !request.output.empty();
+    if (needs_all && model_.layout.output_bytes() == 0) {
+      take(fetch_model(link, model_.file));  // Its nodes tell one probability of a row.
+    } else {
+      signature_ = signature_of(link, model_);
     }
   }
 
-  /// The share of rows whose class is right, or the root of the mean squared error.
-  [[nodiscard]] std::optional<double> metric() const {
-    if (amounts_ == 0) {
-      return right_ / static_cast<double>(labels_.size());
-    }
-    return rows_ == 0 ? std::nullopt
-                      : std::optional(distance_ / std::sqrt(static_cast<double>(rows_ * amounts_)));
+  [[nodiscard]] const ServedModel& model() const { return model_; }
+  [[nodiscard]] const engine::Signature& signature() const { return signature_; }
+
+  [[nodiscard]] std::size_t rows_of_piece() const {
+    constexpr std::size_t kBytesOfCall = std::size_t{4} << 20U;
+    const std::size_t most = rows_at_once(model_);
+    return local_
+               ? most
+               : std::clamp<std::size_t>(kBytesOfCall / (model_.features * sizeof(float)), 1, most);
   }
 
-  [[nodiscard]] std::string in_words() const {
-    if (amounts_ > 0) {
-      return rows_ == 0 ? "" : printed("root mean squared error %g\n", *metric());
+  [[nodiscard]] Predictions of(const table::Table& table, const engine::Rows& rows) {
+    if (local_) {
+      return local_->predict(table, rows, usable_processors());
     }
-    return printed("%.0f of %zu rows were right: accuracy %g\n", right_, labels_.size(), *metric());
+    const ml::Shard features = signature_.features(table, rows);
+    const RawRows raw = engine::raw_rows(features);
+    ModelPredictions answer = wire::predictions_from(link_.call(&Service::predict, [&](auto& ask) {
+      ask.model = reference_of(model_);
+      wire::fill_rows(ask.rows, {&raw, 1});
+    }));
+    if (answer.file != model_.file.digest && answer.file != Digest{}) {
+      throw Error(ErrorCode::kNotFound,
+                  reference_of(model_) +
+                      " is gone; another model has its name now, so that the rows from " +
+                      std::to_string(rows.front() + 1) + " on have no predictions");
+    }
+    check_predictions(answer.rows.view(model_.layout), raw.rows, model_);
+    return std::move(answer.rows);
+  }
+
+  /// Those of `told`, and those that need all probabilities where nodes tell one.
+  [[nodiscard]] Metrics completed(Metrics told, const table::Table& table) {
+    if (model_.layout.output_bytes() == 0) {
+      told.merge(engine::LocalModel(fetch_model(link_, model_.file), reference_of(model_))
+                     .measure(table, usable_processors()));
+    }
+    return told;
   }
 
  private:
-  void add_targets(std::size_t row) {
-    std::string_view rest = labels_[row];
-    for (std::size_t k = 0; k < amounts_; ++k) {
-      const std::size_t comma = std::min(rest.find(','), rest.size());
-      const std::string_view field = formats::trimmed(rest.substr(0, comma));
-      double target = 0;  // As training reads it.
-      if (formats::parse_number(field, target) != formats::NumberFault::kNone) {
-        throw invalid_input("row " + std::to_string(row + 1) + ": the target " +
-                            quoted_name(std::string(field)) + " is not a number");
-      }
-      targets_.push_back(target);
-      rest.remove_prefix(std::min(comma + 1, rest.size()));
+  void take(formats::ModelFile file) {
+    model_.has_encoder = file.metadata.contains("encoder");
+    local_.emplace(std::move(file), reference_of(model_));
+    signature_ = local_->signature();
+    model_.labels = signature_.labels;
+    model_.layout = local_->layout();
+  }
+
+  CoordinatorClient& link_;
+  ServedModel model_;
+  engine::Signature signature_;
+  std::optional<engine::LocalModel> local_;
+};
+
+/// How good answers are, by what is true of their rows.
+class Comparison {
+ public:
+  Comparison(const Answers& answers, const table::Table& table, const Console& console)
+      : rows_(answers.signature().labelled_rows(table)),
+        truth_(answers.signature().truth(table, rows_)),
+        scores_(answers.model().labels, rows_.size()) {
+    if (rows_.size() < table.rows()) {
+      console.err << program_name() << ": rows without a label: " << table.rows() - rows_.size()
+                  << " of " << table.rows() << "; they are not counted\n";
+    }
+    if (const std::string unknown = answers.signature().unknown_labels(table, rows_);
+        !unknown.empty()) {
+      console.err << program_name() << ": rows with a label that " << reference_of(answers.model())
+                  << " does not know: " << unknown << '\n';
     }
   }
 
-  const std::vector<std::string>& labels_;
-  const std::size_t amounts_;
-  std::vector<std::uint16_t> classes_;
-  std::vector<double> targets_;
-  std::string notice_;
-  std::uint64_t rows_ = 0;  // with a prediction
-  double right_ = 0;        // rows, of classes
-  double distance_ = 0;     // of all amounts from their targets, whose squares may be too large
+  /// `said` is of these rows, which follow those before.
+  void add(const engine::Rows& rows, const PredictionsView& said) {
+    for (; next_ < rows_.size() && rows_[next_] <= rows.back(); ++next_) {
+      engine::add_score(scores_, truth_, next_, said.at(rows_[next_] - rows.front()));
+    }
+  }
+
+  [[nodiscard]] Metrics metrics() const { return scores_.metrics(); }
+
+  [[nodiscard]] std::string in_words(const Metrics& metrics) const {
+    if (metrics.contains("accuracy")) {
+      const double accuracy = metrics.at("accuracy");
+      return printed("%.0f of %zu rows were right: accuracy %g\n",
+                     accuracy * static_cast<double>(rows_.size()),
+                     rows_.size(),
+                     accuracy);
+    }
+    return metrics.contains("rmse") ? printed("root mean squared error %g\n", metrics.at("rmse"))
+                                    : "";
+  }
+
+ private:
+  const engine::Rows rows_;  // that have a label
+  const ml::Shard truth_;
+  evaluation::Scores scores_;
+  std::size_t next_ = 0;
 };
+
+table::Table rows_to_predict(const PredictRequest& request,
+                             const engine::Signature& signature,
+                             const Console& console) {
+  const table::Header& header = signature.encoder.header();
+  table::Table table = request.row ? table::table_of_text(*request.row, "--row", header.names)
+                                   : read_rows_for(signature, request.tables);
+  if (request.row) {
+    signature.adopt(table, "--row");
+  }
+  if (const std::string notice = label_notice(signature, table);
+      !request.labelled && !notice.empty()) {
+    if (request.row) {
+      throw invalid_input("--row: has " + std::to_string(header.names.size()) +
+                          " columns; the model takes " +
+                          std::to_string(header.names.size() - header.targets.size()) +
+                          "; is one of them the label? --labelled says so");
+    }
+    console.err << program_name() << ": " << notice << '\n';
+  }
+  for (const std::string& note : table.notes) {
+    console.err << program_name() << ": " << note << '\n';
+  }
+  return table;
+}
+
+std::size_t class_of(const Threshold& threshold, const std::vector<std::string>& labels) {
+  if (labels.empty()) {
+    throw invalid_input("--threshold is for classes, and the model tells amounts");
+  }
+  if (threshold.label.empty() && labels.size() != 2) {
+    throw invalid_input("--threshold: the model has " + std::to_string(labels.size()) +
+                        " classes; LABEL=P says which one is meant");
+  }
+  return threshold.label.empty() ? 1
+                                 : engine::place_of_label(labels, threshold.label, "--threshold");
+}
+
+void save_answers(const PredictRequest& request,
+                  const ServedModel& model,
+                  std::string_view csv,
+                  std::size_t rows,
+                  const Metrics& metrics,
+                  const Console& console) {
+  write_file_durably(request.output, {&csv, 1});
+  if (request.format == Format::kJson) {
+    write_json(console.out,
+               {{"model", model.model},
+                {"version", model.version},
+                {"output", request.output},
+                {"rows", rows},
+                {"metrics", metrics_in_json(metrics)}});
+  } else {
+    console.err << rows << " predictions by " << reference_of(model) << " are in " << request.output
+                << '\n';
+  }
+}
 
 }  // namespace
 
-int run(const PredictRequest& request, CoordinatorClient& link, Console console) {
-  const ServedModel model = find_served_model(link, request.model);
-  // One version for all rows, whatever becomes of the alias meanwhile.
-  const std::string reference = version_reference(model.model, model.version);
-  if (request.labelled && model.labels.size() >= ml::kUnitsMax) {  // See check_prediction_plan().
-    throw invalid_input("--labelled: rows cannot be labelled for a model of " +
-                        std::to_string(ml::kUnitsMax) + " classes");
+int run(const PredictRequest& request, CoordinatorClient& link, const Console& console) {
+  check_writable("--output", request.output);
+  if (exchange::names_format(request.output) || exchange::is_own_model(request.output)) {
+    throw invalid_input("--output: " + request.output +
+                        " is a model, or named as one; predictions are CSV");
   }
-  const std::string text = read_rows(request);
-  const formats::RowTable table =
-      formats::parse_rows(text,
-                          name_of_rows(request),
-                          {.features = model.features,
-                           .features_from = "model " + reference,
-                           .truths = truths_of(model, request.labelled)});
-  const std::size_t row_bytes = model.features * sizeof(float);
-  const std::size_t piece =
-      std::clamp<std::size_t>(kPieceBytesMax / row_bytes, 1, rows_at_once(model));
-  Comparison comparison(table, model);
-  if (!comparison.notice().empty()) {
-    console.err << program_name() << ": " << comparison.notice() << '\n' << std::flush;
-  }
-  PredictionOutput output(console.out, model, request.format);
-  for (std::size_t first = 0; first < table.rows; first += piece) {
-    const auto rows = static_cast<std::uint32_t>(std::min<std::size_t>(piece, table.rows - first));
-    const ModelPredictions predictions =
-        wire::predictions_from(link.call(&Service::predict, [&](auto& ask) {
-          const RawRows part = part_of(table, model.features, first, rows);
-          ask.model = reference;
-          wire::fill_rows(ask.rows, {&part, 1});
-        }));
-    if (predictions.file != model.file.digest && predictions.file != Digest{}) {
-      throw Error(ErrorCode::kNotFound,
-                  reference + " is gone; another model has its name now, so that the rows from " +
-                      std::to_string(first + 1) + " on have no predictions");
-    }
-    const PredictionsView view = predictions.rows.view(model.layout);
-    check_predictions(view, rows, model);
-    output.write(view, rows);
-    for (std::size_t row = 0; row < rows && request.labelled; ++row) {
-      comparison.add(first + row, view.at(row));
+  for (const std::string& path : request.tables) {
+    for (const std::string& file : table::files_of(path)) {
+      check_is_another("--output", request.output, file == "-" ? "/dev/stdin" : file, "the table");
     }
   }
-  output.end(request.labelled ? comparison.metric() : std::nullopt);
-  if (output.errors() > 0) {
-    console.err << program_name() << ": " << output.errors_notice() << '\n' << std::flush;
-  }
+  Answers answers(request, link, console);
+  const ServedModel& model = answers.model();
+  const std::size_t favoured = request.threshold ? class_of(*request.threshold, model.labels) : 0;
+  const table::Table table = rows_to_predict(request, answers.signature(), console);
+  std::optional<Comparison> comparison;
   if (request.labelled) {
-    console.err << comparison.in_words() << std::flush;
+    comparison.emplace(answers, table, console);
   }
+
+  std::ostringstream csv;
+  PredictionOutput output =
+      request.output.empty() ? PredictionOutput(console.out, model, request.format)
+                             : PredictionOutput(csv, model, answers.signature().encoder.header());
+  for (std::size_t first = 0; first < table.rows(); first += answers.rows_of_piece()) {
+    if (console.interrupted) {
+      return program::kDetached;
+    }
+    const engine::Rows rows =
+        engine::rows_from(first, std::min(answers.rows_of_piece(), table.rows() - first));
+    Predictions said = answers.of(table, rows);
+    if (request.threshold) {
+      engine::apply_threshold(said, model.layout, favoured, request.threshold->least);
+    }
+    output.write(said.view(model.layout), static_cast<std::uint32_t>(rows.size()));
+    if (comparison) {
+      comparison->add(rows, said.view(model.layout));
+    }
+  }
+  Metrics metrics = comparison ? comparison->metrics() : Metrics();
+  if (comparison && request.format == Format::kJson) {
+    metrics = answers.completed(std::move(metrics), table);
+  }
+  output.end(metrics);
+  if (!request.output.empty()) {
+    save_answers(request, model, csv.view(), table.rows(), metrics, console);
+  }
+  if (output.errors() > 0) {
+    console.err << program_name() << ": " << output.errors_notice() << '\n';
+  }
+  if (!metrics.empty()) {
+    console.err << (model.has_encoder ? metrics_text(metrics) + '\n' : "")
+                << comparison->in_words(metrics);
+  }
+  console.err << std::flush;
   return program::kSucceeded;
 }
 

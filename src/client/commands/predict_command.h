@@ -8,6 +8,8 @@
 namespace gradmill::client {
 
 /// As run() in commands.h.
-[[nodiscard]] int run(const PredictRequest& request, CoordinatorClient& link, Console console);
+[[nodiscard]] int run(const PredictRequest& request,
+                      CoordinatorClient& link,
+                      const Console& console);
 
 }  // namespace gradmill::client

@@ -85,7 +85,7 @@ std::optional<Fetched> fetch(const wire::JobStatus& job,
     ended = news.ended;
   }
   const std::optional<double> accuracy = accuracy_now(job.job_id, link);
-  output.end(accuracy);
+  output.end(accuracy ? Metrics{{"accuracy", *accuracy}} : Metrics());
   return Fetched{row, accuracy, output.errors(), output.errors_notice()};
 }
 

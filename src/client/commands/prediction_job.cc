@@ -10,6 +10,7 @@
 #include "base/error.h"
 #include "client/commands/job_following.h"
 #include "client/commands/job_reference.h"
+#include "client/commands/model_source.h"
 #include "client/commands/prediction_fetching.h"
 #include "client/commands/prediction_submission.h"
 #include "client/link/lookups.h"
@@ -37,12 +38,13 @@ int save(const PredictFileRequest& request, CoordinatorClient& link, const Conso
 
 }  // namespace
 
-int run(const PredictFileRequest& request, CoordinatorClient& link, Console console) {
+int run(const PredictFileRequest& request, CoordinatorClient& link, const Console& console) {
   check_prediction_output(request.output);
   check_is_another("--output", request.output, request.file, "the file of the rows");
   check_job_id(request.job);
   // One version for all rows, whatever becomes of the alias meanwhile.
-  const Submission submission = prepare(request, find_served_model(link, request.model));
+  const ServedModel model = use_served_model(link, request.model, console);
+  const Submission submission = prepare(request, model, signature_of(link, model));
   if (!submission.notice.empty()) {
     console.err << program_name() << ": " << submission.notice << '\n' << std::flush;
   }
@@ -87,7 +89,7 @@ int run(const PredictFileRequest& request, CoordinatorClient& link, Console cons
   return code;
 }
 
-int run(const SetJobRequest& request, CoordinatorClient& link, Console console) {
+int run(const SetJobRequest& request, CoordinatorClient& link, const Console& console) {
   const std::string id = job_called(request.job, link);
   const wire::GetJobResponse job = find_job(link, id);
   if (!job.specification.__isset.prediction) {

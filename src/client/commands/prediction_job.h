@@ -8,8 +8,12 @@
 namespace gradmill::client {
 
 /// Each as run() in commands.h.
-[[nodiscard]] int run(const PredictFileRequest& request, CoordinatorClient& link, Console console);
+[[nodiscard]] int run(const PredictFileRequest& request,
+                      CoordinatorClient& link,
+                      const Console& console);
 /// Throws Error(kInvalidInput) for a training job, or one that has ended.
-[[nodiscard]] int run(const SetJobRequest& request, CoordinatorClient& link, Console console);
+[[nodiscard]] int run(const SetJobRequest& request,
+                      CoordinatorClient& link,
+                      const Console& console);
 
 }  // namespace gradmill::client

@@ -8,11 +8,8 @@
 #include <variant>
 #include <vector>
 
-#include "base/durable_file.h"
 #include "base/error.h"
-#include "client/commands/data_folder.h"
-#include "client/commands/row_labels.h"
-#include "formats/row_table.h"
+#include "client/commands/model_source.h"
 #include "formats/shard_blob.h"
 #include "protocol/model_name.h"
 #include "protocol/specification_check.h"
@@ -42,41 +39,30 @@ std::uint32_t shard_rows_of(std::uint64_t row_bytes, std::uint32_t batch_rows) {
 }
 
 /// `rows` rows from `first` on.
-ml::Shard shard_of(const formats::RowTable& table,
-                   const std::vector<std::uint16_t>& classes,
-                   std::uint32_t features,
-                   std::size_t first,
-                   std::uint32_t rows) {
+ml::Shard part_of(const ml::Shard& all, std::size_t first, std::uint32_t rows) {
   ml::Shard shard;
   shard.rows = rows;
-  shard.features = features;
-  shard.labels.assign(classes.begin() + static_cast<std::ptrdiff_t>(first),
-                      classes.begin() + static_cast<std::ptrdiff_t>(first + rows));
+  shard.features = all.features;
+  shard.labels.assign(all.labels.data() + first, all.labels.data() + first + rows);
   shard.classes = std::uint32_t{*std::max_element(shard.labels.begin(), shard.labels.end())} + 1;
   std::visit(
       [&](const auto& values) {
-        const auto begin = values.begin() + static_cast<std::ptrdiff_t>(first * features);
-        const auto count = static_cast<std::ptrdiff_t>(std::size_t{rows} * features);
-        shard.values = std::decay_t<decltype(values)>(begin, begin + count);
+        shard.values = std::vector(values.data() + first * all.features,
+                                   values.data() + (first + rows) * all.features);
       },
-      table.values);
+      all.values);
   return shard;
-}
-
-formats::RowTable read_rows(const PredictFileRequest& request, const ServedModel& model) {
-  return formats::parse_rows(
-      read_file(request.file, kFileBytesMax),
-      request.file,
-      {.features = model.features,
-       .features_from = "model " + version_reference(model.model, model.version),
-       .truths = truths_of(model, request.labelled)});
 }
 
 }  // namespace
 
-Submission prepare(const PredictFileRequest& request, const ServedModel& model) {
-  const formats::RowTable table = read_rows(request, model);
-  const bool is_bytes = std::holds_alternative<std::vector<std::uint8_t>>(table.values);
+Submission prepare(const PredictFileRequest& request,
+                   const ServedModel& model,
+                   const engine::Signature& signature) {
+  const table::Table table = read_rows_for(signature, {request.file});
+  const engine::Rows places = engine::rows_from(0, table.rows());
+  ml::Shard all = signature.features(table, places);
+  const bool is_bytes = std::holds_alternative<std::vector<std::uint8_t>>(all.values);
   const std::uint32_t batch_rows =
       batch_rows_of(request, is_bytes ? ElementType::kByte : ElementType::kFloat, model);
   Submission submission;
@@ -86,18 +72,25 @@ Submission prepare(const PredictFileRequest& request, const ServedModel& model) 
       .model = model, .batch_rows = batch_rows, .labelled = request.labelled};
   check_prediction_plan(plan);
   specification.plan = plan;
-  std::vector<std::uint16_t> classes(table.rows, 0);
+  all.labels.resize(all.rows);
   if (request.labelled) {
-    classes = classes_of(table.labels, model);
-    submission.notice = unknown_labels_notice(table.labels, classes, model);
+    all.labels = signature.truth(table, places).labels;
+    if (const std::string unknown = signature.unknown_labels(table, places); !unknown.empty()) {
+      submission.notice =
+          "rows with a label that " + reference_of(model) + " does not know: " + unknown;
+    }
+  } else {
+    submission.notice = label_notice(signature, table);
+  }
+  for (const std::string& note : table.notes) {
+    submission.notice += (submission.notice.empty() ? "" : "; ") + note;
   }
   const std::uint64_t row_bytes = std::uint64_t{model.features} * (is_bytes ? 1 : sizeof(float));
   const std::uint32_t shard_rows = shard_rows_of(row_bytes, batch_rows);
-  for (std::size_t first = 0; first < table.rows; first += shard_rows) {
+  for (std::size_t first = 0; first < all.rows; first += shard_rows) {
     const auto rows =
-        static_cast<std::uint32_t>(std::min<std::size_t>(shard_rows, table.rows - first));
-    Blob blob =
-        make_blob(formats::encode_shard(shard_of(table, classes, model.features, first, rows)));
+        static_cast<std::uint32_t>(std::min<std::size_t>(shard_rows, all.rows - first));
+    Blob blob = make_blob(formats::encode_shard(part_of(all, first, rows)));
     specification.shards.push_back(blob.ref);
     submission.blobs.push_back(std::move(blob));
   }

@@ -14,6 +14,8 @@
 #include "base/error.h"
 #include "client/commands/job_profile.h"
 #include "client/commands/job_reference.h"
+#include "client/commands/model_commands.h"
+#include "client/commands/model_source.h"
 #include "client/link/lookups.h"
 #include "client/report/console.h"
 #include "client/report/explanation_table.h"
@@ -42,6 +44,7 @@ struct Question {
   const char* help;                     ///< A sentence.
   void (*add)(CommandLine& line);       ///< What it takes besides the common options.
   Ask (*read)(const Arguments& given);  ///< Throws Error(kInvalidInput).
+  decltype(&parse_common) parse = parse_common;
 };
 
 Ask list_jobs(const Arguments& given) {
@@ -82,7 +85,12 @@ Ask show_job(const Arguments& given) {
     };
   }
   return [job](auto& link, auto& console, Format format) {
-    write_details(console.out, find_job(link, job_called(job, link)), format);
+    const wire::GetJobResponse details = find_job(link, job_called(job, link));
+    write_details(console.out,
+                  details,
+                  format,
+                  details.status.kind == "search" ? reports_of(link, details.status)
+                                                  : std::vector<wire::RoundReport>());
   };
 }
 
@@ -106,8 +114,11 @@ Ask list_models(const Arguments& given) {
 }
 
 Ask show_model(const Arguments& given) {
-  return [model = version_in(given)](auto& link, auto& console, Format format) {
-    write_model_details(console.out, find_model(link, model), format);
+  return [model = given.text(kModel), local = is_local(given)](
+             auto& link, auto& console, Format format) {
+    const std::optional<std::string> file =
+        local ? local_model_file(model) : model_file_beside(link, model);
+    file ? show_model_file(*file, format, console) : show_version(model, format, link, console);
   };
 }
 
@@ -206,10 +217,11 @@ std::vector<Question> table() {
        },
        list_models},
       {"model",
-       {"show", "", "show NAME[@V|@ALIAS]", "lineage, errors, confusion matrix", {}},
-       "Shows where a version comes from and how good it is.",
-       add_version_argument,
-       show_model},
+       {"show", "", "show NAME[@V|@ALIAS]", "lineage, metrics, columns; also of a FILE", {}},
+       "Shows where a model comes from, what it takes, and how good it is.",
+       [](CommandLine& line) { line.positional(kModel, kModelOrFileHelp); },
+       show_model,
+       parse_local_or_common},
       {"model",
        {"stats", "", "stats NAME[@V|@ALIAS]", "how long its predictions took", {}},
        "Shows how many predictions a version was asked for, and how long they took.",
@@ -248,7 +260,7 @@ std::optional<Request> parse(const Question& question, const std::vector<std::st
       question.help);
   question.add(line);
   AskRequest request;
-  const std::optional<Arguments> given = parse_common(line, words, request);
+  const std::optional<Arguments> given = question.parse(line, words, request);
   if (!given) {
     return std::nullopt;
   }

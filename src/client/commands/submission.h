@@ -1,4 +1,4 @@
-// Everything of a training job that goes to the coordinator.
+// Everything of a job that goes to the coordinator.
 #pragma once
 
 #include <string>
@@ -18,9 +18,6 @@ struct Submission {
   SubmitOptions options;
   std::string notice{};  ///< What the user should know of the files, in a line; else empty.
 };
-
-/// Reads all files. Throws Error(kInvalidInput) for whatever the coordinator would refuse.
-[[nodiscard]] Submission prepare(const TrainRequest& request);
 
 /// Submits the job as `id`, and puts whatever blobs the coordinator lacks. Throws Error.
 void submit(CoordinatorClient& link, const std::string& id, const Submission& submission);

@@ -1,5 +1,6 @@
 #include "client/commands/training_command.h"
 
+#include <filesystem>
 #include <optional>
 #include <ostream>
 #include <string>
@@ -8,16 +9,24 @@
 #include "base/durable_file.h"
 #include "base/error.h"
 #include "base/plain_text.h"
+#include "base/processors.h"
 #include "client/commands/job_following.h"
 #include "client/commands/submission.h"
 #include "client/link/lookups.h"
+#include "client/report/candidate_table.h"
+#include "client/report/metric_output.h"
 #include "client/report/model_output.h"
 #include "client/report/output_file.h"
 #include "client/report/progress.h"
 #include "client/report/report.h"
+#include "client/report/schema_table.h"
 #include "client/request/program_name.h"
+#include "engine/local_training.h"
+#include "exchange/model_format.h"
 #include "program/exit_code.h"
+#include "protocol/model_name.h"
 #include "protocol/specification_check.h"
+#include "wire/wire_convert.h"
 
 namespace gradmill::client {
 namespace {
@@ -44,35 +53,168 @@ void rescue_model(const std::string& path,
               << std::flush;
 }
 
-}  // namespace
-
-int run(const TrainRequest& request, CoordinatorClient& link, Console console) {
-  check_model_output(request.output);
-  check_writable("--timing", request.timing);
-  check_job_id(request.job);
-  const Submission submission = prepare(request);
-  if (!submission.notice.empty()) {
-    console.err << program_name() << ": " << plain_line(submission.notice) << '\n' << std::flush;
+/// What the job writes may replace nothing that it was made from.
+void check_outputs(const TrainRequest& request, const engine::DataFiles& data) {
+  for (const auto* const files : {&data.training, &data.validation}) {
+    for (const std::string& file : *files) {
+      check_is_another("--output", request.output, file, "a file of the data");
+      check_is_another("--timing", request.timing, file, "a file of the data");
+    }
   }
+  check_is_another("--timing", request.timing, request.init_from, "the model to start from");
+  check_is_another("--timing", request.timing, request.output, "what --output names");
+}
+
+/// What the user calls the model, or the table.
+std::string model_of(const TrainRequest& request) {
+  std::string name =
+      request.model.empty() ? engine::name_of_table(request.tables.front()) : request.model;
+  try {
+    check_model_name(name);
+  } catch (const Error&) {
+    throw invalid_input("the model cannot be called " + quoted_name(name) +
+                        ", as the data are; give it a name with --model");
+  }
+  return name;
+}
+
+int threads_of(const TrainRequest& request) {
+  return request.threads > 0 ? request.threads : usable_processors();
+}
+
+/// The time of a search counts for each task that can run at once. Nodes count as fast as this
+/// machine.
+engine::TrainingWishes wishes_of(const TrainRequest& request, CoordinatorClient& link) {
+  engine::TrainingWishes wishes = static_cast<const engine::TrainingWishes&>(request);
+  if (std::error_code failure; !request.init_from.empty() &&
+                               !std::filesystem::is_regular_file(request.init_from, failure) &&
+                               exchange::is_own_model(request.init_from + ".safetensors")) {
+    wishes.init_from += ".safetensors";
+  }
+  if (request.time.count() > 0) {
+    int slots = request.is_local ? threads_of(request) : 0;
+    for (const wire::NodeStatus& node :
+         request.is_local ? std::vector<wire::NodeStatus>() : find_nodes(link)) {
+      slots += node.state == wire::NodeState::ALIVE ? node.slots : 0;
+    }
+    wishes.budget = request.time * std::max(1, slots);
+    wishes.given.erase("search");
+    wishes.rule.search = 0;
+  }
+  return wishes;
+}
+
+void add_what_was_submitted(FollowedJob& followed, const engine::TrainingJob& job) {
+  followed.table = job.schema;
+  candidates_in_json(job.specification.training().rule, followed.rounds)
+      .get_to(followed.candidates);
+  followed.is_cross_validated = job.specification.training().validation.empty();
+}
+
+/// Runs the job in this process, and tells of it in `followed` as a coordinator would.
+engine::LocalResult follow_here(const engine::TrainingJob& job,
+                                int threads,
+                                FollowedJob& followed,
+                                Progress& progress,
+                                const Console& console) {
+  const TrainingPlan& plan = job.specification.training();
+  wire::JobStatus& status = followed.status;
+  status.kind = plan.rule.search > 0 ? "search" : plan.is_ensemble() ? "ensemble" : "training";
+  status.state = wire::JobState::RUNNING;
+  status.rounds = static_cast<std::int32_t>(plan.rounds);
+  status.exact = true;
+  status.job_digest = wire::to_wire(job_digest(job.specification));
+  progress.show(followed);
+  const auto show = [&](const engine::LocalRound& round) {
+    wire::RoundReport& report = followed.rounds.emplace_back();
+    status.round = report.round = static_cast<std::int32_t>(round.round);
+    report.seconds = round.seconds;
+    report.tasks.emplace_back().loss = round.loss;
+    if (round.validation_error) {
+      report.__set_validation_error(*round.validation_error);
+    }
+    status.__set_seconds(status.seconds + round.seconds);
+    progress.show(followed);
+  };
+  engine::LocalResult result = engine::train_locally(job, {threads, console.stop, show});
+  status.state = wire::JobState::SUCCEEDED;
+  status.reason = "succeeded";
+  if (plan.takes_best_round()) {
+    status.__set_best_round(static_cast<std::int32_t>(result.outcome.round));
+  }
+  status.__set_parameters_sha256(wire::to_wire(result.weights.ref.digest));
+  status.parameters_bytes = static_cast<std::int64_t>(result.weights.ref.bytes);
+  status.metrics = result.outcome.metrics;
+  status.doubt = result.doubt;
+  progress.show(followed);
+  progress.finish();
+  return result;
+}
+
+int train_here(const TrainRequest& request,
+               const engine::TrainingJob& job,
+               const Console& console) {
+  write_summary(console.err, job.schema);
+  FollowedJob followed;
+  Progress progress(console.err, console.columns);
+  const engine::LocalResult result =
+      follow_here(job, threads_of(request), followed, progress, console);
+  if (result.diverged) {
+    throw Error(ErrorCode::kFailed,
+                "the training diverged: its loss is no longer finite; a smaller --eta may help; " +
+                    request.output + " is not written");
+  }
+  if (result.outcome.round == 0) {
+    throw Error(ErrorCode::kFailed,
+                "ended before anything was learned; " + request.output + " is not written");
+  }
+  if (!console.interrupted) {
+    write_model(request.output, job.specification, followed, result.weights);
+    followed.output = request.output;
+    add_what_was_submitted(followed, job);
+    return show_end(followed, request.format, progress, console);
+  }
+  // Half a model does not replace a whole one.
+  std::filesystem::path path = request.output;
+  if (std::error_code failure; std::filesystem::file_size(path, failure) > 0 && !failure) {
+    path.replace_extension(".partial" + path.extension().string());
+    check_guarded_output(path);
+  }
+  write_model(path, job.specification, followed, result.weights);
+  console.err << program_name() << ": ended early; " << path.string() << " has the model after "
+              << followed.step() << ' ' << result.outcome.round << " of " << followed.status.rounds
+              << ": " << metrics_text(result.outcome.metrics) << '\n'
+              << std::flush;
+  return program::kDetached;
+}
+
+int train_there(const TrainRequest& request,
+                const engine::TrainingJob& made,
+                CoordinatorClient& link,
+                const Console& console) {
+  const Submission submission = {
+      made.specification, made.blobs, {.model = model_of(request), .priority = request.priority}};
   submit(link, request.job, submission);
+  write_summary(console.err, made.schema);
   if (!request.wait) {
     show_submitted(request.job, request.format, console);
     return program::kSucceeded;
   }
 
   Progress progress(console.err, console.columns);
-  const std::optional<FollowedJob> job =
-      follow_submitted(link,
-                       {.job = request.job,
-                        .digest = job_digest(submission.specification),
-                        .coordinator = request.coordinator,
-                        .with_tasks = !request.timing.empty()},
-                       progress,
-                       console);
+  std::optional<FollowedJob> job = follow_submitted(
+      link,
+      {.job = request.job,
+       .digest = job_digest(submission.specification),
+       .coordinator = request.coordinator,
+       .with_tasks = !request.timing.empty() || made.specification.training().rule.search > 0},
+      progress,
+      console);
   if (!job) {
     return detach(request.job, request.coordinator, progress, console);
   }
   progress.finish();
+  add_what_was_submitted(*job, made);
   bool is_written = true;
   if (!request.timing.empty()) {
     const std::string csv = timing_csv(job->rounds);
@@ -94,22 +236,44 @@ int run(const TrainRequest& request, CoordinatorClient& link, Console console) {
             " --output FILE",
         console);
     is_written = is_written && has_model;
+    job->output = has_model ? request.output : "";
   }
   int code = show_end(*job, request.format, progress, console);
   if (code == program::kSucceeded && !is_written) {
     code = program::kJobFailed;
   }
   const bool has_failed = job->status.state == wire::JobState::FAILED;
-  if (has_failed && is_same_file(request.output, request.init_from)) {
+  if (has_failed && (is_same_file(request.output, request.init_from) ||
+                     is_same_file(request.output, request.init_from + ".safetensors"))) {
     console.err << program_name() << ": " << request.output
                 << " is still the model that the job started from; "
                 << "its last weights come with: " + program_name() + " job output " << request.job
                 << " --output FILE\n"
                 << std::flush;
-  } else if (has_failed && !request.output.empty()) {
+  } else if (has_failed && !request.output.empty() && !request.output_is_guarded) {
     rescue_model(request.output, submission.specification, *job, link, console);
   }
   return code;
+}
+
+}  // namespace
+
+int run(const TrainRequest& request, CoordinatorClient& link, const Console& console) {
+  request.output_is_guarded ? check_guarded_output(request.output)
+                            : check_model_output(request.output);
+  check_writable("--timing", request.timing);
+  check_job_id(request.job);
+  const engine::DataFiles files = engine::find_data_files(request.tables, request.validation);
+  check_outputs(request, files);
+  engine::TrainingJob job =
+      engine::make_training_job(engine::read_data_set(files), wishes_of(request, link));
+  if (std::error_code failure;
+      request.output_is_guarded && std::filesystem::exists(request.output, failure)) {
+    job.schema.notes.push_back("the model in " + request.output +
+                               " is replaced once this one is whole; --output FILE names another");
+  }
+  return request.is_local ? train_here(request, job, console)
+                          : train_there(request, job, link, console);
 }
 
 }  // namespace gradmill::client

@@ -7,8 +7,8 @@
 
 namespace gradmill::client {
 
-/// Reads the data, submits the job, follows it and writes what was asked for. Returns the exit
-/// code; throws Error for what keeps the job from being submitted or followed.
-[[nodiscard]] int run(const TrainRequest& request, CoordinatorClient& link, Console console);
+/// Reads the data, trains here or follows the job at a coordinator, and writes what was asked for.
+/// Returns the exit code; throws Error for what keeps the job from being submitted or followed.
+[[nodiscard]] int run(const TrainRequest& request, CoordinatorClient& link, const Console& console);
 
 }  // namespace gradmill::client

@@ -3,6 +3,7 @@
 
 #include <atomic>
 #include <iosfwd>
+#include <stop_token>
 
 namespace gradmill::client {
 
@@ -12,6 +13,7 @@ struct Console {
   std::ostream& err;                     ///< Progress, hints.
   unsigned columns = 0;                  ///< Width of the terminal behind `err`; 0: none.
   const std::atomic<bool>& interrupted;  ///< Ctrl-C: leave the job and end.
+  std::stop_token stop{};                ///< The same, for work in this process.
 };
 
 }  // namespace gradmill::client

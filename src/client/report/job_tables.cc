@@ -10,6 +10,7 @@
 #include <nlohmann/json.hpp>
 
 #include "base/plain_text.h"
+#include "client/report/candidate_table.h"
 #include "client/report/json_output.h"
 #include "client/report/prediction_report.h"
 #include "client/report/table.h"
@@ -111,7 +112,7 @@ Properties properties_of(const wire::JobStatus& job) {
     add("batch size", std::to_string(rows.batch_size));
     add("model", model_text(rows));
   } else {
-    add("round", done_of(job.round, job.rounds));
+    add(FollowedJob{job, {}}.step(), done_of(job.round, job.rounds));
     if (!has_ended(job.state)) {
       add("shards", done_of(job.shards_done, job.shards));
     }
@@ -121,6 +122,7 @@ Properties properties_of(const wire::JobStatus& job) {
       add("weights", wire::digest_from(job.parameters_sha256, "the weights").hex());
     }
     add("registered as", job.registered);
+    add("doubt", job.doubt);
   }
   for (const wire::NodeReport& node : job.nodes) {
     add("node",
@@ -227,8 +229,14 @@ void write_jobs(std::ostream& to, const std::vector<wire::JobSummary>& jobs, For
   }
 }
 
-void write_details(std::ostream& to, const wire::GetJobResponse& job, Format format) {
+void write_details(std::ostream& to,
+                   const wire::GetJobResponse& job,
+                   Format format,
+                   const std::vector<wire::RoundReport>& trials) {
   const JobSpecification specification = wire::specification_from(job.specification);
+  const ordered_json candidates = specification.prediction()
+                                      ? ordered_json()
+                                      : candidates_in_json(specification.training().rule, trials);
   if (format == Format::kJson) {
     ordered_json json = job_in_json(wire::to_json(job.status));
     if (!specification.prediction()) {
@@ -237,6 +245,9 @@ void write_details(std::ostream& to, const wire::GetJobResponse& job, Format for
     json["priority"] = job.priority;
     json["weight"] = job.weight;
     json["specification"] = in_json(specification);
+    if (!candidates.empty()) {
+      json["candidates"] = candidates;
+    }
     write_json(to, json);
     return;
   }
@@ -250,6 +261,9 @@ void write_details(std::ostream& to, const wire::GetJobResponse& job, Format for
     all.push_back(std::move(property));
   }
   write_properties(to, all);
+  if (!candidates.empty()) {
+    write_candidates(to << '\n', candidates);
+  }
 }
 
 }  // namespace gradmill::client

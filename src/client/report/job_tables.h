@@ -14,6 +14,9 @@ namespace gradmill::client {
 void write_jobs(std::ostream& to, const std::vector<wire::JobSummary>& jobs, Format format);
 
 /// A line a property, or one JSON object.
-void write_details(std::ostream& to, const wire::GetJobResponse& job, Format format);
+void write_details(std::ostream& to,
+                   const wire::GetJobResponse& job,
+                   Format format,
+                   const std::vector<wire::RoundReport>& trials = {});
 
 }  // namespace gradmill::client

@@ -11,6 +11,7 @@
 
 #include "base/plain_text.h"
 #include "client/report/json_output.h"
+#include "client/report/metric_output.h"
 #include "client/report/table.h"
 #include "client/report/text.h"
 #include "protocol/model_metadata.h"
@@ -49,6 +50,7 @@ ordered_json in_json(const wire::Confusion& confusion) {
 ordered_json in_json(const wire::ModelDetails& model) {
   ordered_json json = wire::to_json(model);
   json["seed"] = static_cast<std::uint64_t>(model.seed);
+  json["metrics"] = metrics_in_json(model.metrics);
   json["rule"] = ordered_json::object();
   for (const wire::NamedValue& one : model.rule) {
     json["rule"][one.name] = one.value;
@@ -75,10 +77,11 @@ std::string hex(const std::string& digest) {
 
 Properties properties_of(const wire::ModelDetails& model) {
   Properties all = {
-      {"model", version_reference(model.model, model.version)},
+      {"model", model.version == 0 ? model.model : version_reference(model.model, model.version)},
       {"aliases", joined(model.aliases)},
       {"created", local_time_text(model.created)},
       {"validation error", known_error(model.__isset.validation_error, model.validation_error)},
+      {"metrics", metrics_text(model.metrics)},
       {"topology", topology_text({{model.topology.begin(), model.topology.end()}})},
       {"objective", model.objective},
       {"activation", model.activation},
@@ -95,7 +98,62 @@ Properties properties_of(const wire::ModelDetails& model) {
   all.emplace_back(
       "file",
       hex(model.file_sha256) + ", " + bytes_text(static_cast<std::uint64_t>(model.file_bytes)));
+  if (!model.doubt.empty()) {
+    all.emplace_back("doubt", model.doubt);
+  }
+  if (model.version == 0) {
+    std::erase_if(all, [](const auto& one) {
+      return one.first == "aliases" || one.first == "created" || one.first == "job" ||
+             one.first == "data sha256";
+    });
+  }
   return all;
+}
+
+/// The first few, and how many more there are.
+std::string some_of(std::vector<std::string> values) {
+  constexpr std::size_t kShown = 8;
+  const std::size_t all = values.size();
+  values.resize(std::min(all, kShown));
+  return joined(values) + (all > kShown ? ", and " + std::to_string(all - kShown) + " more" : "");
+}
+
+std::string input_text(const table::NumberInput& input) {
+  std::string text = !input.date_format.empty() ? "as " + input.date_format
+                     : input.is_bent
+                         ? printed("mean %.6g, deviation %.6g", input.mean, input.deviation)
+                     : input.mean != 0 ? printed("less %.15g", input.mean)
+                                       : "as it is";
+  text += input.edges.empty() ? "" : printed(", %zu bins", input.edges.size() - 1);
+  text += input.periods.empty() ? "" : printed(", %zu cycles", input.periods.size());
+  return text +
+         (input.has_gaps ? printed(", gaps are %.6g and a flag", input.middle.value_or(0)) : "");
+}
+
+void write_encoder(std::ostream& to,
+                   const table::Encoder& encoder,
+                   const std::vector<std::string>& labels) {
+  Table table = {{"COLUMN"}, {"TYPE"}, {"FEATURES", Table::Align::kRight}, {"ENCODER"}};
+  for (const table::EncodedColumn& column : encoder.columns()) {
+    const std::string features = std::to_string(column.features());
+    if (const auto* const number = std::get_if<table::NumberInput>(&column.input)) {
+      table.add({column.name,
+                 number->date_format.empty() ? "number" : "date",
+                 features,
+                 input_text(*number)});
+    } else {
+      const auto& words = std::get<table::CategoryInput>(column.input);
+      table.add({column.name,
+                 "category",
+                 features,
+                 some_of(words.values) + (words.has_others ? "; others together" : "")});
+    }
+  }
+  for (const std::string& target : encoder.header().targets) {
+    table.add({target, labels.empty() ? "target" : "label", "", some_of(labels)});
+  }
+  to << '\n';
+  table.write(to);
 }
 
 void write_errors(std::ostream& to, const std::vector<wire::RoundError>& errors) {
@@ -181,12 +239,20 @@ void write_models(std::ostream& to, const std::vector<wire::ModelSummary>& model
   table.write(to);
 }
 
-void write_model_details(std::ostream& to, const wire::ModelDetails& model, Format format) {
+void write_model_details(std::ostream& to,
+                         const wire::ModelDetails& model,
+                         Format format,
+                         const table::Encoder& encoder) {
   if (format == Format::kJson) {
-    write_json(to, in_json(model));
+    ordered_json json = in_json(model);
+    json["encoder"] = model.has_encoder ? ordered_json::parse(encoder.text()) : ordered_json();
+    write_json(to, json);
     return;
   }
   write_properties(to, properties_of(model));
+  if (model.has_encoder) {
+    write_encoder(to, encoder, model.labels);
+  }
   write_errors(to, model.errors);
   write_confusion(to, model);
   to << std::flush;

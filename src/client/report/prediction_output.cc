@@ -8,6 +8,8 @@
 #include "base/number_text.h"
 #include "base/plain_text.h"
 #include "client/report/json_output.h"
+#include "client/report/metric_output.h"
+#include "client/report/text.h"
 
 namespace gradmill::client {
 namespace {
@@ -38,10 +40,46 @@ void write_amounts(std::ostream& to, const std::vector<double>& amounts, Format 
 
 PredictionOutput::PredictionOutput(std::ostream& to, const ServedModel& model, Format format)
     : to_(to), model_(model), format_(format) {
+  for (const std::string& label : model.labels) {
+    labels_.push_back(format == Format::kJson ? in_json(label) : plain_value(label));
+  }
   if (format_ == Format::kJson) {
     to_ << "{\n  \"model\": " << in_json(model_.model) << ",\n  \"version\": " << model_.version
         << ",\n  \"predictions\": [";
   }
+}
+
+PredictionOutput::PredictionOutput(std::ostream& to,
+                                   const ServedModel& model,
+                                   const table::Header& header)
+    : to_(to), model_(model) {
+  for (std::size_t k = 0; k < header.targets.size(); ++k) {
+    const std::string unnamed = !model.labels.empty()        ? "label"
+                                : header.targets.size() == 1 ? "value"
+                                                             : "value " + std::to_string(k + 1);
+    to_ << (k == 0 ? "" : ",") << csv_field(header.has_names ? header.targets[k] : unnamed);
+  }
+  for (const std::string& label : model.labels) {
+    labels_.push_back(csv_field(label));
+    to_ << ',' << csv_field("probability of " + label);
+  }
+  to_ << '\n';
+}
+
+void PredictionOutput::write_csv_row(const std::optional<RowPrediction>& prediction) {
+  if (!prediction) {
+    to_ << "NA" << std::string(labels_.empty() ? model_.layout.amounts - 1 : labels_.size(), ',')
+        << '\n';
+    return;
+  }
+  to_ << (labels_.empty() ? "" : labels_.at(prediction->index));
+  for (const float probability : prediction->probabilities) {
+    to_ << ',' << number_text(probability);
+  }
+  for (std::size_t k = 0; k < prediction->amounts.size(); ++k) {
+    to_ << (k == 0 ? "" : ",") << number_text(prediction->amounts[k]);
+  }
+  to_ << '\n';
 }
 
 void PredictionOutput::write(const PredictionsView& predictions, std::uint32_t rows) {
@@ -50,7 +88,7 @@ void PredictionOutput::write(const PredictionsView& predictions, std::uint32_t r
     if (format_ == Format::kJson) {
       to_ << (rows_ == 0 ? "\n" : ",\n") << "    ";
     }
-    write_row(prediction);
+    format_ ? write_row(prediction) : write_csv_row(prediction);
     ++rows_;
     if (!prediction && ++errors_ == 1) {
       first_error_ = rows_;
@@ -65,13 +103,17 @@ void PredictionOutput::write_row(const std::optional<RowPrediction>& prediction)
   } else if (!prediction) {
     to_ << "error: " << kNoPrediction << '\n';
   } else if (model_.layout.amounts > 0) {
-    write_amounts(to_, prediction->amounts, format_);
+    write_amounts(to_, prediction->amounts, *format_);
   } else if (format_ == Format::kJson) {
-    to_ << "{\"class\": " << prediction->index
-        << ", \"label\": " << in_json(model_.labels.at(prediction->index))
-        << ", \"probability\": " << number_text(prediction->probability) << '}';
+    to_ << "{\"class\": " << prediction->index << ", \"label\": " << labels_.at(prediction->index)
+        << ", \"probability\": " << number_text(prediction->probability);
+    for (std::size_t k = 0; k < prediction->probabilities.size(); ++k) {
+      to_ << (k == 0 ? ", \"probabilities\": {" : ", ") << labels_[k] << ": "
+          << number_text(prediction->probabilities[k]);
+    }
+    to_ << (prediction->probabilities.empty() ? "}" : "}}");
   } else {
-    to_ << prediction->index << ' ' << plain_value(model_.labels.at(prediction->index)) << ' '
+    to_ << prediction->index << ' ' << labels_.at(prediction->index) << ' '
         << number_text(prediction->probability) << '\n';
   }
 }
@@ -85,12 +127,13 @@ std::string PredictionOutput::errors_notice() const {
          "; their values are too large for the model";
 }
 
-void PredictionOutput::end(const std::optional<double>& metric) {
+void PredictionOutput::end(const Metrics& metrics) {
   if (format_ == Format::kJson) {
     to_ << "\n  ]";
-    if (metric) {
-      to_ << ",\n  \"" << (model_.layout.amounts > 0 ? "rmse" : "accuracy")
-          << "\": " << ordered_json(*metric).dump();
+    if (const auto first = metrics.find(model_.layout.amounts > 0 ? "rmse" : "accuracy");
+        first != metrics.end()) {
+      to_ << ",\n  \"" << first->first << "\": " << ordered_json(first->second).dump()
+          << ",\n  \"metrics\": " << json_text(metrics_in_json(metrics), -1);
     }
     to_ << "\n}\n" << std::flush;
   }

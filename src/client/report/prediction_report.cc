@@ -2,6 +2,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include "client/report/metric_output.h"
 #include "client/report/text.h"
 
 namespace gradmill::client {
@@ -17,6 +18,9 @@ ordered_json job_in_json(ordered_json job) {
   job.erase("prediction");
   job.erase("finished");  // Reports of rounds, of which each command makes its own.
   job.erase("revision");  // Counts from the coordinator's start, for those who follow the job.
+  if (job.contains("metrics")) {
+    job["metrics"] = metrics_in_json(job["metrics"].get<Metrics>());
+  }
   if (!prediction.is_null()) {
     for (const char* const of_training : {"round",
                                           "rounds",
@@ -28,7 +32,9 @@ ordered_json job_in_json(ordered_json job) {
                                           "parameters_sha256",
                                           "parameters_bytes",
                                           "registered",
-                                          "champion"}) {
+                                          "champion",
+                                          "metrics",
+                                          "doubt"}) {
       job.erase(of_training);
     }
     job.update(prediction);

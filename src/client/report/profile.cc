@@ -188,6 +188,10 @@ std::string advice_on(const JobProfile& profile, const wire::GetJobResponse& job
     return "No round is finished yet.";
   }
   const std::size_t nodes = profile.nodes.size();
+  if (job.status.kind == "ensemble" || job.status.kind == "search") {
+    return "Each round here is the fit of one network. These run side by side, so that more slots "
+           "help until each fit has one.";
+  }
   if (nodes == 1) {
     return "One node did all of it; a second one could take half of the " +
            percent(profile.compute_share) + " that is computing.";

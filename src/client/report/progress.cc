@@ -31,7 +31,9 @@ double share_done(const FollowedJob& job) {
     return share_of(status.prediction);
   }
   const auto finished = static_cast<double>(job.rounds.size());
-  const double in_round = status.round > finished ? share_of(status.shards_done, status.shards) : 0;
+  const double in_round = status.round > finished && !job.is_ensemble()
+                              ? share_of(status.shards_done, status.shards)
+                              : 0;
   return std::min(1.0, (finished + in_round) / std::max(1, status.rounds));
 }
 
@@ -85,7 +87,8 @@ std::string Progress::new_rounds(const FollowedJob& job) {
   for (; rounds_shown_ < job.rounds.size(); ++rounds_shown_) {
     const wire::RoundReport& round = job.rounds[rounds_shown_];
     if (round.__isset.validation_error) {
-      news += printed("round %d/%d: validation error %s (%.2f s)\n",
+      news += printed("%s %d/%d: validation error %s (%.2f s)\n",
+                      job.step(),
                       round.round,
                       job.status.rounds,
                       error_text(round.validation_error).c_str(),
@@ -133,9 +136,12 @@ std::string Progress::round_line(const FollowedJob& job) const {
   const wire::JobStatus& status = job.status;
   const auto finished = static_cast<std::int64_t>(job.rounds.size());
   const std::int32_t shards_done = has_ended(status.state) ? status.shards : status.shards_done;
-  std::string line = "round " + std::to_string(std::max<std::int64_t>(status.round, finished)) +
-                     '/' + std::to_string(status.rounds) + ' ' + bar_of(share_done(job)) +
-                     printed(" %d/%d shards", shards_done, status.shards);
+  std::string line = std::string(job.step()) + ' ' +
+                     std::to_string(std::max<std::int64_t>(status.round, finished)) + '/' +
+                     std::to_string(status.rounds) + ' ' + bar_of(share_done(job)) +
+                     (job.is_ensemble() || status.shards == 0
+                          ? ""
+                          : printed(" %d/%d shards", shards_done, status.shards));
   const auto validated = std::find_if(job.rounds.rbegin(), job.rounds.rend(), [](const auto& one) {
     return one.__isset.validation_error;
   });

@@ -8,6 +8,7 @@
 #include "base/plain_text.h"
 #include "client/report/json_output.h"
 #include "client/report/prediction_report.h"
+#include "client/report/schema_table.h"
 #include "client/report/text.h"
 #include "wire/json.h"
 
@@ -59,6 +60,15 @@ void add_rounds(ordered_json& to, const FollowedJob& job) {
   }
   to["rounds"] = ordered_json::array();
   for (const wire::RoundReport& round : job.rounds) {
+    if (job.is_ensemble()) {
+      if (round.__isset.validation_error) {  // Else it is a trial.
+        const std::size_t member = to["members"].size() + 1;
+        to["members"].push_back({{"member", member},
+                                 {"validation_error", round.validation_error},
+                                 {"seconds", round.seconds}});
+      }
+      continue;
+    }
     to["rounds"].push_back({{"round", round.round},
                             {"validation_error", error_in_json(round)},
                             {"seconds", round.seconds}});
@@ -81,27 +91,16 @@ void write_text_result(std::ostream& to, const FollowedJob& job) {
       !round->__isset.validation_error) {
     return;
   }
-  to << "final validation error: " << error_text(round->validation_error) << '\n';
   if (job.status.__isset.best_round) {
     to << "best round: " << job.status.best_round << '\n';
   }
+  to << "final validation error: " << (job.is_cross_validated ? "about " : "")
+     << error_text(round->validation_error)
+     << (job.status.metrics.contains("rmse") ? " (RMSE of a regression)\n" : "\n");
   if (!job.status.exact) {
     to << inexact_text(job) << '\n';
   }
   to << std::flush;
-}
-
-/// In quotes if it needs them.
-std::string csv_field(const std::string& value) {
-  std::string text = plain_value(value);
-  if (text.find_first_of(",\"") == std::string::npos) {
-    return text;
-  }
-  std::string field = "\"";
-  for (const char c : text) {
-    field += c == '"' ? std::string("\"\"") : std::string{c};
-  }
-  return field + '"';
 }
 
 }  // namespace
@@ -114,6 +113,15 @@ void write_result(std::ostream& to, const FollowedJob& job, Format format) {
   ordered_json result = job_in_json(wire::to_json(job.status));
   if (!job.status.__isset.prediction) {
     add_rounds(result, job);
+  }
+  if (!job.output.empty()) {
+    result["model"] = job.output;
+  }
+  if (!job.candidates.empty()) {
+    result["candidates"] = job.candidates;
+  }
+  if (job.table) {
+    result["table"] = schema_in_json(*job.table);
   }
   write_json(to, result);
 }
@@ -146,7 +154,7 @@ std::string timing_csv(const std::vector<wire::RoundReport>& rounds) {
                    round.aggregate,
                    round.validate);
     for (const wire::TaskReport& task : round.tasks) {
-      csv += printed("task,%d,%d,", round.round, task.shard) + csv_field(task.node) +
+      csv += printed("task,%d,%d,", round.round, task.shard) + csv_field(plain_value(task.node)) +
              printed(",%.6f,%.6f,%.6f,%.6f,,,%d,%.6f,%d\n",
                      task.wait + task.transfer + task.compute,
                      task.transfer,

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <map>
 #include <ostream>
 #include <string>
 #include <string_view>
@@ -48,36 +49,14 @@ ordered_json in_json(const std::vector<table::ValueRows>& values) {
   return list;
 }
 
-ordered_json in_json(const table::Schema& schema) {
-  ordered_json json = {{"rows", schema.rows}, {"task", task_name(schema.task)}};
-  json["labels"] = ordered_json::array();
-  for (const std::size_t target : schema.targets) {
-    json["labels"].push_back(schema.columns[target].name);
-  }
-  json["classes"] = in_json(schema.classes);
-  json["columns"] = ordered_json::array();
-  for (const table::ColumnSummary& column : schema.columns) {
-    json["columns"].push_back({{"name", column.name},
-                               {"type", type_name(column.type)},
-                               {"used", column.is_used},
-                               {"gaps", column.gaps},
-                               {"values", column.values},
-                               {"least", column.least},
-                               {"largest", column.largest},
-                               {"commonest", in_json(column.commonest)}});
-  }
-  json["notes"] = schema.notes;
-  json["warnings"] = schema.warnings;
-  return json;
-}
-
 std::string label_text(const table::Schema& schema) {
   std::string names;
   for (const std::size_t target : schema.targets) {
     names += (names.empty() ? "" : ", ") + plain_value(schema.columns[target].name);
   }
   if (schema.task == table::Task::kRegression) {
-    return names + ": an amount, from " + schema.columns[schema.targets.front()].least + " to " +
+    return names + ": regression of an amount, from " +
+           schema.columns[schema.targets.front()].least + " to " +
            schema.columns[schema.targets.front()].largest;
   }
   return names + ": " + std::to_string(schema.classes.size()) +
@@ -98,7 +77,7 @@ void write_remarks(std::ostream& to, const table::Schema& schema) {
 
 void write_schema(std::ostream& to, const table::Schema& schema, Format format) {
   if (format == Format::kJson) {
-    write_json(to, in_json(schema));
+    write_json(to, schema_in_json(schema));
     return;
   }
   write_properties(to, {{"rows", std::to_string(schema.rows)}, {"label", label_text(schema)}});
@@ -124,11 +103,44 @@ void write_schema(std::ostream& to, const table::Schema& schema, Format format) 
 }
 
 void write_summary(std::ostream& to, const table::Schema& schema) {
-  const auto used = std::count_if(
-      schema.columns.begin(), schema.columns.end(), [](const auto& one) { return one.is_used; });
-  to << schema.rows << " rows, " << static_cast<std::size_t>(used) - schema.targets.size()
-     << " columns to learn from\nlearning " << label_text(schema) << '\n';
+  std::map<table::ColumnType, std::size_t> types;
+  for (std::size_t n = 0; n < schema.columns.size(); ++n) {
+    if (schema.is_feature(n)) {
+      ++types[schema.columns[n].type];
+    }
+  }
+  to << schema.rows << " rows; columns to learn from";
+  for (const auto& [type, columns] : types) {
+    to << (type == types.begin()->first ? ": " : ", ") << columns << ' '
+       << (columns == 1                           ? type_name(type)
+           : type == table::ColumnType::kCategory ? "categories"
+                                                  : type_name(type) + 's');
+  }
+  to << "\nlearning column " << label_text(schema) << '\n';
   write_remarks(to, schema);
+}
+
+ordered_json schema_in_json(const table::Schema& schema) {
+  ordered_json json = {{"rows", schema.rows}, {"task", task_name(schema.task)}};
+  json["labels"] = ordered_json::array();
+  for (const std::size_t target : schema.targets) {
+    json["labels"].push_back(schema.columns[target].name);
+  }
+  json["classes"] = in_json(schema.classes);
+  json["columns"] = ordered_json::array();
+  for (const table::ColumnSummary& column : schema.columns) {
+    json["columns"].push_back({{"name", column.name},
+                               {"type", type_name(column.type)},
+                               {"used", column.is_used},
+                               {"gaps", column.gaps},
+                               {"values", column.values},
+                               {"least", column.least},
+                               {"largest", column.largest},
+                               {"commonest", in_json(column.commonest)}});
+  }
+  json["notes"] = schema.notes;
+  json["warnings"] = schema.warnings;
+  return json;
 }
 
 }  // namespace gradmill::client

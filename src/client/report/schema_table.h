@@ -3,6 +3,8 @@
 
 #include <iosfwd>
 
+#include <nlohmann/json.hpp>
+
 #include "client/request/request.h"
 #include "table/schema.h"
 
@@ -12,5 +14,7 @@ namespace gradmill::client {
 void write_summary(std::ostream& to, const table::Schema& schema);
 
 void write_schema(std::ostream& to, const table::Schema& schema, Format format);
+
+[[nodiscard]] nlohmann::ordered_json schema_in_json(const table::Schema& schema);
 
 }  // namespace gradmill::client

@@ -32,4 +32,7 @@ template <class... A>
 /// YYYY-MM-DD HH:MM:SS in the local time zone. Takes milliseconds since 1970.
 [[nodiscard]] std::string local_time_text(std::int64_t ms);
 
+/// A field of CSV, in quotes if RFC 4180 wants them.
+[[nodiscard]] std::string csv_field(const std::string& text);
+
 }  // namespace gradmill::client

@@ -53,8 +53,12 @@ void add_common_options(program::CommandLine& line) {
   program::add_coordinators_option(line);
 }
 
+bool is_local(const program::Arguments& arguments) {
+  return !arguments.given("--coordinator") && arguments.text("--coordinator").empty();
+}
+
 Address coordinator_of(const program::Arguments& arguments) {
-  if (!arguments.given("--coordinator") && arguments.text("--coordinator").empty()) {
+  if (is_local(arguments)) {
     throw invalid_input("--coordinator HOST:PORT is missing (or GRADMILL_COORDINATOR)");
   }
   if (!arguments.given("--coordinator") && !parse_address(arguments.text("--coordinator"))) {
@@ -71,15 +75,26 @@ void read_common_options(const program::Arguments& arguments, CommonRequest& req
   request.coordinators = arguments.names(kCoordinatorsOption);
 }
 
-std::optional<program::Arguments> parse_common(program::CommandLine& line,
-                                               const std::vector<std::string>& words,
-                                               CommonRequest& request) {
+std::optional<program::Arguments> parse_local_or_common(program::CommandLine& line,
+                                                        const std::vector<std::string>& words,
+                                                        CommonRequest& request) {
   add_coordinator_option(line);
   add_common_options(line);
   std::optional<program::Arguments> arguments = line.parse(words);
   if (arguments) {
-    request.coordinator = coordinator_of(*arguments);
+    request.is_local = is_local(*arguments);
+    request.coordinator = request.is_local ? Address() : coordinator_of(*arguments);
     read_common_options(*arguments, request);
+  }
+  return arguments;
+}
+
+std::optional<program::Arguments> parse_common(program::CommandLine& line,
+                                               const std::vector<std::string>& words,
+                                               CommonRequest& request) {
+  std::optional<program::Arguments> arguments = parse_local_or_common(line, words, request);
+  if (arguments) {
+    request.coordinator = coordinator_of(*arguments);
   }
   return arguments;
 }
@@ -100,18 +115,20 @@ const std::string& version_in(const program::Arguments& arguments) {
 
 void add_job_options(program::CommandLine& line) {
   line.option("--id", "ID", std::nullopt, "id of the job (default: a random one)")
-      .option("--priority", "N", "0", "-100 to 100: a higher one comes first at each free slot")
-      .option("--weight", "N", "1", "1 to 1000: shares of the nodes' time go by it");
+      .option("--priority", "N", "0", "-100 to 100: a higher one comes first at each free slot");
 }
 
 std::string job_id_of(const program::Arguments& arguments) {
   return arguments.given("--id") ? arguments.text("--id") : "job-" + random_id(8);
 }
 
-JobPriority priority_of(const program::Arguments& arguments) {
-  return {.level = static_cast<std::int32_t>(
-              arguments.signed_integer("--priority", -kPriorityMax, kPriorityMax)),
-          .weight = static_cast<std::uint32_t>(arguments.integer("--weight", 1, kWeightMax))};
+std::int32_t priority_of(const program::Arguments& arguments) {
+  return static_cast<std::int32_t>(
+      arguments.signed_integer("--priority", -kPriorityMax, kPriorityMax));
+}
+
+std::uint32_t job_weight_of(const program::Arguments& arguments) {
+  return static_cast<std::uint32_t>(arguments.integer("--weight", 1, kWeightMax));
 }
 
 void contradict(const std::string& one, const std::string& other) {

@@ -14,6 +14,8 @@ namespace gradmill::client {
 inline constexpr const char* kNode = "<node>";
 inline constexpr const char* kJob = "<id>";
 inline constexpr const char* kModel = "<model>";
+inline constexpr const char* kModelOrFileHelp =
+    "a model file, also without its ending; NAME (its champion), NAME@VERSION or NAME@ALIAS";
 
 /// Adds --coordinator, with GRADMILL_COORDINATOR for a default.
 void add_coordinator_option(program::CommandLine& line);
@@ -33,6 +35,13 @@ void read_common_options(const program::Arguments& arguments, CommonRequest& req
                                                              const std::vector<std::string>& words,
                                                              CommonRequest& request);
 
+/// Whether neither --coordinator nor the environment names one.
+[[nodiscard]] bool is_local(const program::Arguments& arguments);
+
+/// As parse_common(), for what can be done without a coordinator.
+[[nodiscard]] std::optional<program::Arguments> parse_local_or_common(
+    program::CommandLine& line, const std::vector<std::string>& words, CommonRequest& request);
+
 /// Adds <id>: a job, or `latest`.
 void add_job_argument(program::CommandLine& line);
 /// Adds <model>: a version of one, by any of its names.
@@ -40,11 +49,14 @@ void add_version_argument(program::CommandLine& line);
 /// The value of <model>, as it was given. Throws Error(kInvalidInput) if that names no version.
 [[nodiscard]] const std::string& version_in(const program::Arguments& arguments);
 
-/// Adds the options that jobs of any kind have: --id, --priority and --weight.
+/// Adds the options that jobs of any kind have: --id and --priority.
 void add_job_options(program::CommandLine& line);
+/// Of --weight N, a job's share.
+inline constexpr const char* kJobWeightHelp = "1 to 1000: shares of the nodes' time go by it";
 /// A random id unless the user chose one.
 [[nodiscard]] std::string job_id_of(const program::Arguments& arguments);
-[[nodiscard]] JobPriority priority_of(const program::Arguments& arguments);
+[[nodiscard]] std::int32_t priority_of(const program::Arguments& arguments);
+[[nodiscard]] std::uint32_t job_weight_of(const program::Arguments& arguments);
 
 /// Throws Error(kInvalidInput): these two options contradict each other.
 [[noreturn]] void contradict(const std::string& one, const std::string& other);

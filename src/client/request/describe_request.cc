@@ -3,6 +3,7 @@
 #include "client/request/common_options.h"
 #include "client/request/program_name.h"
 #include "client/request/schema_options.h"
+#include "client/request/verb.h"
 #include "program/arguments.h"
 
 namespace gradmill::client {
@@ -10,17 +11,22 @@ namespace gradmill::client {
 std::optional<Request> parse_describe(const std::vector<std::string>& words) {
   program::CommandLine line(program_name() + " describe",
                             "Says what a table holds, and what looks wrong about it.");
+  line.positional("<file>", kTablesHelp);
   add_schema_options(line);
-  add_format_option(line);
+  line.option("--weight", "COLUMN", "", kRowWeightHelp);
+
   line.epilogue("It needs no coordinator.\n");
-  const auto arguments = line.parse(words);
+  DescribeRequest request;
+  std::vector<std::string> rest = words;
+  request.tables = take_further_words(rest, 1);
+  const auto arguments = parse_local_or_common(line, rest, request);
   if (!arguments) {
     return std::nullopt;
   }
-  DescribeRequest request;
-  request.format = format_in(*arguments);
-  request.table = arguments->text("<file>");
+
+  request.tables.insert(request.tables.begin(), arguments->text("<file>"));
   request.wishes = schema_wishes_in(*arguments);
+  request.wishes.weight = arguments->text("--weight");
   return request;
 }
 

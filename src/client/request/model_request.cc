@@ -40,15 +40,15 @@ std::string alias_in(const Arguments& arguments) {
 
 std::optional<Request> parse_export(const Words& words) {
   ExportModelRequest request;
-  CommandLine line(program_name() + " model export", "Writes the model file of a version.");
-  add_version_argument(line);
+  CommandLine line(program_name() + " model export", "Writes a model in the format that you need.");
+  line.positional(kModel, kModelOrFileHelp);
   line.option("--output", "FILE", std::nullopt, "where to: .safetensors, .npz or .onnx");
-  const auto arguments = parse_common(line, words, request);
+  const auto arguments = parse_local_or_common(line, words, request);
   if (!arguments) {
     return std::nullopt;
   }
   require(*arguments, "--output", "export");
-  request.model = version_in(*arguments);
+  request.model = arguments->text(kModel);
   request.output = arguments->text("--output");
   return request;
 }
@@ -78,12 +78,15 @@ std::optional<Request> parse_import(const Words& words) {
 
 std::optional<Request> parse_promote(const Words& words) {
   PromoteModelRequest request;
-  CommandLine line(
-      program_name() + " model promote",
-      "Points an alias at a version, if its validation error is lower than that of the "
-      "version it stands for now.");
+  CommandLine line(program_name() + " model promote",
+                   "Points an alias at a version, if that is better on the same rows than the "
+                   "version it stands for now.");
   line.positional(kModel, "NAME@VERSION or NAME@ALIAS")
-      .flag("--force", "even if its validation error is not lower");
+      .option("--validation",
+              "FILE",
+              "",
+              "measure both on this table (default: the validation rows of the version)")
+      .flag("--force", "even if it is not better");
   add_alias_option(line);
   const auto arguments = parse_common(line, words, request);
   if (!arguments) {
@@ -96,6 +99,7 @@ std::optional<Request> parse_promote(const Words& words) {
   }
   request.alias = alias_in(*arguments);
   request.force = arguments->flag("--force");
+  request.validation = arguments->text("--validation");
   return request;
 }
 

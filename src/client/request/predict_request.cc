@@ -1,92 +1,73 @@
 #include "client/request/predict_request.h"
 
-#include <filesystem>
-#include <fstream>
-#include <optional>
+#include <cstddef>
 
 #include "base/error.h"
+#include "base/number.h"
 #include "client/request/common_options.h"
 #include "client/request/program_name.h"
-#include "engine/model_file.h"
-#include "program/arguments.h"
+#include "client/request/schema_options.h"
+#include "client/request/verb.h"
 
 namespace gradmill::client {
 namespace {
 
-/// The file that is called so, with or without its ending, if it has a model of client train.
-std::optional<std::string> local_model(const std::string& name) {
-  for (const std::string& path : {name, name + ".safetensors"}) {
-    std::ifstream file(path, std::ios::binary);
-    std::string start(64, '\0');
-    if (std::filesystem::is_regular_file(path) && file.read(start.data(), 64) &&
-        engine::is_model(start)) {
-      return path;
-    }
+Threshold threshold_of(const std::string& text) {
+  const std::size_t equals = text.rfind('=');
+  const std::optional<double> least = parse_real<double>(text.substr(equals + 1));
+  if (!least || !(*least >= 0 && *least <= 1)) {
+    throw invalid_input("--threshold: " + program::in_quotes(text) +
+                        " is not P or LABEL=P, with P from 0 to 1");
   }
-  return std::nullopt;
-}
-
-TellRequest tell_request(const std::string& model, const program::Arguments& arguments) {
-  if (arguments.given("--row")) {
-    contradict("--row", "a model of " + program_name() + " train, which takes tables");
-  }
-  TellRequest request;
-  request.format = format_in(arguments);
-  request.model = model;
-  const char* const table = arguments.given("<file>") ? "<file>" : "--file";
-  request.table = arguments.given(table) ? arguments.text(table) : "-";
-  request.labelled = arguments.flag("--labelled");
-  if (arguments.given("--output")) {
-    request.output = arguments.text("--output");
-  }
-  return request;
+  return {equals == std::string::npos ? "" : text.substr(0, equals), *least};
 }
 
 }  // namespace
 
 std::optional<Request> parse_predict(const std::vector<std::string>& words) {
   PredictRequest request;
-  program::CommandLine line(program_name() + " predict", "Says which class each row is of.");
-  line.positional("<model>", "NAME, NAME@VERSION or NAME@ALIAS; a name alone is its champion")
-      .optional_positional("<file>", "a table, for a model of " + program_name() + " train")
-      .option("--row", "LIST", std::nullopt, "the features of one row, with commas between")
-      .option("--file", "FILE", std::nullopt, "rows of features, a line each; - or none: stdin")
+  program::CommandLine line(program_name() + " predict",
+                            "Says the class or the amounts of each row.");
+  line.positional(kModel, kModelOrFileHelp)
+      .optional_positional("<file>", kTablesHelp)
+      .option("--row", "LIST", std::nullopt, "the values of one row, with commas between")
+      .option("--file", "FILE", std::nullopt, "as <file>; without any rows come from stdin")
       .option(
-          "--output", "FILE", std::nullopt, "where a table of all answers goes, for such a model")
-      .flag("--labelled", "the last column is a label: says on stderr how many were right");
+          "--output", "FILE", "", "write the answers as CSV, with the probability of each class")
+      .option("--threshold",
+              "P",
+              std::nullopt,
+              "say the second of two classes from this probability on; or LABEL=P")
+      .flag("--labelled", "the rows have their label: says how good the answers are");
   line.epilogue(
-      "<model> may also be a file of " + program_name() +
-      " train, with or without its ending: that needs no\n"
-      "coordinator, and finds the columns of the table by their names.\n"
+      "Columns are found by their names, in any order; in tables without names by their place.\n"
       "Text: class, label and probability of each row, a line each. JSON: one object with model,\n"
-      "version and predictions. It takes the role viewer or operator.\n");
-  add_coordinator_option(line);
-  add_common_options(line);
-  const auto arguments = line.parse(words);
+      "version, predictions and metrics. A model file needs no coordinator; a registered model\n"
+      "takes the role viewer or operator.\n");
+  std::vector<std::string> rest = words;
+  const std::vector<std::string> further = take_further_words(rest, 2);
+  const auto arguments = parse_local_or_common(line, rest, request);
   if (!arguments) {
     return std::nullopt;
   }
-  read_common_options(*arguments, request);
-  request.model = arguments->text("<model>");
-  if (const std::optional<std::string> file = local_model(request.model);
-      file && !arguments->given("--coordinator")) {
-    return tell_request(*file, *arguments);
+  request.model = arguments->text(kModel);
+  const char* const file = arguments->given("<file>") ? "<file>" : "--file";
+  if (arguments->given("<file>") && arguments->given("--file")) {
+    contradict("<file>", "--file");
   }
-  for (const char* const of_file : {"<file>", "--output"}) {
-    if (arguments->given(of_file)) {
-      throw invalid_input(std::string(of_file) + " needs a model of " + program_name() +
-                          " train; there is no file " + program::in_quotes(request.model));
-    }
-  }
-  request.coordinator = coordinator_of(*arguments);
   if (arguments->given("--row")) {
     request.row = arguments->text("--row");
-    if (arguments->given("--file")) {
-      contradict("--row", "--file");
+    if (arguments->given(file)) {
+      contradict("--row", file);
     }
-  } else if (arguments->given("--file") && arguments->text("--file") != "-") {
-    request.file = arguments->text("--file");
+  } else if (arguments->given(file)) {
+    request.tables = further;
+    request.tables.insert(request.tables.begin(), arguments->text(file));
   }
+  if (arguments->given("--threshold")) {
+    request.threshold = threshold_of(arguments->text("--threshold"));
+  }
+  request.output = arguments->text("--output");
   request.labelled = arguments->flag("--labelled");
   return request;
 }

@@ -37,12 +37,4 @@ std::span<const Preset> presets() {
   return all;
 }
 
-std::vector<std::string_view> preset_names() {
-  std::vector<std::string_view> names;
-  for (const Preset& preset : presets()) {
-    names.push_back(preset.name);
-  }
-  return names;
-}
-
 }  // namespace gradmill::client

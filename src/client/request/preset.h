@@ -1,4 +1,4 @@
-// Recipes: a good model without knowing what any of it means.
+// What a preset fills in for a job of rounds. Without rounds it is an effort of engine/recipe.h.
 #pragma once
 
 #include <cstdint>
@@ -25,8 +25,5 @@ struct Preset {
 
 /// The presets, all with different names.
 [[nodiscard]] std::span<const Preset> presets();
-
-/// Of all presets, in their order.
-[[nodiscard]] std::vector<std::string_view> preset_names();
 
 }  // namespace gradmill::client

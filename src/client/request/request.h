@@ -12,7 +12,7 @@
 
 #include "base/address.h"
 #include "base/tls_files.h"
-#include "ml/server_optimizer.h"
+#include "engine/wishes.h"
 #include "ml/training_rule.h"
 #include "protocol/fault_settings.h"
 #include "protocol/job_priority.h"
@@ -27,16 +27,10 @@ struct Console;
 
 enum class Format { kText, kJson };
 
-/// Whether features are brought to mean 0 and deviation 1.
-enum class Standardize {
-  kNo,
-  kByPreset,  ///< Unless the job starts from a model that does not.
-  kAsked,     ///< By the user: an error if the job starts from a model that does not.
-};
-
 /// What every request says.
 struct CommonRequest {
   Address coordinator;
+  bool is_local = false;                  ///< No coordinator is named: all is done in this process.
   std::optional<TlsFiles> tls;            ///< Absent: the coordinator is called without TLS.
   std::vector<std::string> coordinators;  ///< Names that their certificates may have.
   Format format = Format::kText;
@@ -44,33 +38,20 @@ struct CommonRequest {
   std::chrono::milliseconds reconnect_timeout{60'000};
 };
 
-/// How many shards a late round must have.
-struct Quorum {
-  std::uint32_t shards = 0;  ///< 0: as the share says.
-  double share = 0;          ///< Of all shards, rounded up; in (0, 1].
-};
-
-/// Train on a folder of data, follow the job to its end, show the result.
-struct TrainRequest : CommonRequest {
-  std::string folder;
-  std::string job;  ///< The id; random unless the user chose one.
-  std::uint32_t rounds = 0;
-  std::uint32_t validate_every = 1;  ///< Rounds from one validation to the next.
-  std::uint32_t early_stop = 0;      ///< Rounds without a lower error; 0: never.
-  std::optional<Quorum> quorum;      ///< Absent: each round has all shards.
-  std::chrono::milliseconds round_deadline{0};
-  std::vector<std::uint32_t> hidden;  ///< Units of the hidden layers.
-  ml::TrainingRule rule;              ///< All but what needs the data: topology, standardization.
-  ml::ServerRule server;
-  Standardize standardize = Standardize::kNo;
-  std::optional<std::uint32_t> classes;
-  std::uint32_t amounts = 0;  ///< Last columns that are targets; 0: the last one is a label.
-  std::string timing;         ///< Where the timing goes; empty: nowhere.
-  std::string output;         ///< Where the model goes; empty: nowhere.
-  std::string init_from;      ///< The model file to start from; empty: the seed.
-  std::string model;          ///< What the result is registered as; empty: as the folder is called.
-  JobPriority priority;       ///< Beside other jobs.
-  bool wait = true;           ///< Follow the job to its end.
+/// Train on tables, follow the job to its end, show the result.
+struct TrainRequest : CommonRequest, engine::TrainingWishes {
+  std::vector<std::string> tables;  ///< Files, folders, or "-" for standard input; at least one.
+  std::string validation;  ///< A file or folder; empty: that of the folder, or rows are held out.
+  std::string job;         ///< The id; random unless the user chose one.
+  std::string timing;      ///< Where the timing goes; empty: nowhere.
+  std::string output;      ///< Where the model goes; empty: nowhere.
+  /// The output may have any ending, and replaces nothing but a model of ours.
+  bool output_is_guarded = false;
+  std::string model;     ///< What the result is registered as; empty: as the table is called.
+  JobPriority priority;  ///< Beside other jobs.
+  bool wait = true;      ///< Follow the job to its end.
+  int threads = 0;       ///< In this process; 0: as many as processors.
+  std::chrono::milliseconds time{0};  ///< For a search on all processors or nodes; 0: not given.
 };
 
 /// Predict the rows of a file by a model, follow the job to its end.
@@ -145,6 +126,7 @@ struct PromoteModelRequest : CommonRequest {
   std::string model;
   std::string alias;
   bool force = false;
+  std::string validation;  ///< A table to measure both versions on; empty: that of the job.
 };
 
 struct RollBackModelRequest : CommonRequest {
@@ -174,35 +156,26 @@ struct ClearFaultsRequest : CommonRequest {
   FaultTarget target;
 };
 
-/// Say the classes of rows: of one, of a file, or of stdin.
+/// A class is the answer from this probability on.
+struct Threshold {
+  std::string label;  ///< Empty: the second of two.
+  double least = 0;
+};
+
+/// Say the classes or amounts of rows: of one, of files, or of stdin.
 struct PredictRequest : CommonRequest {
-  std::string model;
+  std::string model;  ///< A registered one, or a file.
   std::optional<std::string> row;
-  std::optional<std::string> file;
-  bool labelled = false;  ///< The last column is a label.
+  std::vector<std::string> tables = {"-"};  ///< As in TrainRequest, unless there is a row.
+  bool labelled = false;                    ///< Also say how good the answers are.
+  std::optional<Threshold> threshold;
+  std::string output;  ///< Where a table of the answers goes; empty: to stdout, as lines.
 };
 
 /// Say what a table holds, without a coordinator.
 struct DescribeRequest : CommonRequest {
-  std::string table;  ///< A file, a folder of files, or "-" for standard input.
+  std::vector<std::string> tables;  ///< As in TrainRequest.
   table::SchemaWishes wishes;
-};
-
-/// Learn a model from a table in this process.
-struct LearnRequest : CommonRequest {
-  std::string table;  ///< As in DescribeRequest.
-  table::SchemaWishes wishes;
-  std::string output;  ///< Where the model goes; empty: called as the table is.
-  std::uint64_t seed = 1;
-  int threads = 0;  ///< 0: as many as processors.
-};
-
-/// Say what a model file of LearnRequest makes of the rows of a table, in this process.
-struct TellRequest : CommonRequest {
-  std::string model;      ///< The file.
-  std::string table;      ///< As in DescribeRequest.
-  bool labelled = false;  ///< Also say how good it is.
-  std::string output;     ///< Where a table of the answers goes; empty: to stdout, as lines.
 };
 
 /// Asks the coordinator for something, and shows the answer.
@@ -234,8 +207,6 @@ using Request = std::variant<AskRequest,
                              SetFaultsRequest,
                              ClearFaultsRequest,
                              PredictRequest,
-                             DescribeRequest,
-                             LearnRequest,
-                             TellRequest>;
+                             DescribeRequest>;
 
 }  // namespace gradmill::client

@@ -29,8 +29,7 @@ std::pair<std::string, table::ColumnType> type_in(const std::string& wish) {
 }  // namespace
 
 void add_schema_options(program::CommandLine& line) {
-  line.positional("<file>", "a table as text, also .gz; a folder of such files; - is stdin")
-      .option("--label",
+  line.option("--label",
               "COLUMN",
               std::nullopt,
               "what is to be learnt: a name, a number, first or last")

@@ -34,11 +34,12 @@ std::optional<Request> parse_train_job(const Words& words) {
                    "Submits a training job, and follows it to its end.");
   add_coordinator_option(line);
   line.option("--data",
-              "DIR",
+              "FILE",
               std::nullopt,
-              "folder with train_*.txt and validate_*.txt: numbers, label last")
+              "a table, or a folder of them, perhaps called train* and valid*")
       .flag("--no-wait", "only submit; the result comes with " + program_name() + " job follow ID");
   add_training_options(line);
+  add_weight_option(line);
   const std::optional<Arguments> arguments = line.parse(words);
   if (!arguments) {
     return std::nullopt;
@@ -48,7 +49,8 @@ std::optional<Request> parse_train_job(const Words& words) {
   }
   TrainRequest request = read_training_options(*arguments);
   request.coordinator = coordinator_of(*arguments);
-  request.folder = arguments->text("--data");
+  request.tables = {arguments->text("--data")};
+  read_weight_option(*arguments, request);
   request.wait = !arguments->flag("--no-wait");
   check_waiting(*arguments, std::array{"--output", "--timing"});
   return request;
@@ -59,8 +61,8 @@ std::optional<Request> parse_predict_file(const Words& words) {
   CommandLine line(program_name() + " job submit predict",
                    "Submits a job that predicts all rows of a file, and follows it to its end.");
   line.option("--model", "NAME", std::nullopt, "the model: NAME, NAME@VERSION or NAME@ALIAS")
-      .option("--data", "FILE", std::nullopt, "rows of features, a line each")
-      .flag("--labelled", "the last column is a label, which gives an accuracy")
+      .option("--data", "FILE", std::nullopt, "a table of the rows")
+      .flag("--labelled", "the rows have their label, which gives an accuracy")
       .option("--batch-size",
               "N",
               std::nullopt,
@@ -74,6 +76,7 @@ std::optional<Request> parse_predict_file(const Words& words) {
             "only submit; see " + program_name() + " job follow ID and " + program_name() +
                 " job output ID");
   add_job_options(line);
+  line.option("--weight", "N", "1", kJobWeightHelp);
   const std::optional<Arguments> arguments = parse_common(line, words, request);
   if (!arguments) {
     return std::nullopt;
@@ -95,13 +98,13 @@ std::optional<Request> parse_predict_file(const Words& words) {
   request.wait = !arguments->flag("--no-wait");
   check_waiting(*arguments, std::array{"--output"});
   request.job = job_id_of(*arguments);
-  request.priority = priority_of(*arguments);
+  request.priority = {priority_of(*arguments), job_weight_of(*arguments)};
   return request;
 }
 
 std::span<const Verb> kinds() {
   static const std::array<Verb, 2> all = {{
-      {"train", "", "submit train --data DIR ...", "train a model on a folder", parse_train_job},
+      {"train", "", "submit train --data FILE ...", "train a model on tables", parse_train_job},
       {"predict",
        "",
        "submit predict --model NAME --data FILE",

@@ -9,8 +9,9 @@
 #include <vector>
 
 #include "client/request/common_options.h"
-#include "client/request/preset.h"
+#include "client/request/schema_options.h"
 #include "ml/hyperparameters.h"
+#include "protocol/metric.h"
 #include "protocol/rule_names.h"
 
 namespace gradmill::client {
@@ -48,14 +49,36 @@ void add_hyperparameter(program::CommandLine& line, const ml::Hyperparameter& on
   line.option("--" + std::string(one.name), one.range.whole ? "N" : "X", std::nullopt, help.str());
 }
 
+void add_table_options(program::CommandLine& line) {
+  std::vector<std::string_view> metrics(kMetrics.size());
+  std::transform(kMetrics.begin(), kMetrics.end(), metrics.begin(), [](const Metric& one) {
+    return one.name;
+  });
+  add_schema_options(line.group("The table"));
+  line.option(
+          "--validation", "FILE", std::nullopt, "rows to measure the model on (default: held out)")
+      .option(
+          "--class-weight", "LIST", std::nullopt, "how much classes count: balanced, or yes=5,no=1")
+      .option("--metric",
+              "NAME",
+              std::nullopt,
+              "says which round or version is better: " + listed(metrics))
+      .values(metrics);
+}
+
 void add_recipe_options(program::CommandLine& line) {
   line.group("Recipe")
       .option("--preset",
               "NAME",
               std::nullopt,
-              listed(preset_names()) + ": a whole recipe; what else you say wins over it")
-      .values(preset_names())
-      .option("--rounds", "N", std::nullopt, "rounds of training all shards and averaging")
+              listed(engine::kEffortNames) + " (default auto); what else you say wins over it")
+      .values(engine::kEffortNames)
+      .option("--rounds",
+              "N",
+              std::nullopt,
+              "rounds of training all shards and averaging, instead of an ensemble")
+      .option(
+          "--budget", "TIME", std::nullopt, "search among as many candidates as this allows: 10min")
       .option("--hidden", "LIST", std::nullopt, "units of the hidden layers: 24 or 256,128");
   for (const ml::Hyperparameter& one : ml::hyperparameters()) {
     if (!one.fallback) {
@@ -73,13 +96,14 @@ void add_model_options(program::CommandLine& line) {
       .option("--objective",
               "NAME",
               std::nullopt,
-              "cross-entropy of classes, or squared-error of amounts (default cross-entropy)")
+              "cross-entropy of classes, or squared-error of amounts (default: by the label)")
       .values(kObjectiveNames)
       .option("--targets",
               "N",
               std::nullopt,
               "last columns that are amounts to learn; squared-error only (default 1)")
-      .option("--classes", "N", std::nullopt, "number of classes (default: largest label + 1)")
+      .option(
+          "--classes", "N", std::nullopt, "the labels are 0 to N - 1, also those that no row has")
       .flag("--standardize", "bring features to mean 0 and deviation 1, by all training shards")
       .option("--init-from", "FILE", std::nullopt, "start from a model: .safetensors or .npz")
       .option("--seed", "N", "1", "of the initial weights and the order of rows");
@@ -87,12 +111,16 @@ void add_model_options(program::CommandLine& line) {
 
 void add_shard_options(program::CommandLine& line) {
   line.group("Training a shard")
-      .option("--optimizer", "NAME", std::nullopt, listed(kOptimizerNames) + " (default gd)")
-      .values(kOptimizerNames)
-      .option("--schedule",
+      .option("--optimizer",
               "NAME",
               std::nullopt,
-              "of eta: " + listed(kScheduleNames) + "; not for gd (default constant)")
+              listed(kOptimizerNames) + " (default adam, in rounds gd)")
+      .values(kOptimizerNames)
+      .option(
+          "--schedule",
+          "NAME",
+          std::nullopt,
+          "of eta: " + listed(kScheduleNames) + "; not for gd (default cosine, in rounds constant)")
       .values(kScheduleNames);
   for (const ml::Hyperparameter& one : ml::hyperparameters()) {
     if (one.fallback) {
@@ -137,6 +165,7 @@ void add_averaging_options(program::CommandLine& line) {
 }  // namespace
 
 void add_training_options(program::CommandLine& line) {
+  add_table_options(line);
   add_recipe_options(line);
   add_model_options(line);
   add_shard_options(line);
@@ -145,12 +174,16 @@ void add_training_options(program::CommandLine& line) {
       .option("--model",
               "NAME",
               std::nullopt,
-              "register the result as a version of this model (default: the data folder's name)")
+              "register the result as a version of this model (default: the table's name)")
       .option("--timing", "FILE", std::nullopt, "write the seconds of each round and task as CSV")
       .option(
           "--output", "FILE", std::nullopt, "write the trained model: .safetensors, .npz or .onnx");
   add_job_options(line);
   add_common_options(line);
+}
+
+void add_weight_option(program::CommandLine& line) {
+  line.option("--weight", "N", "1", std::string(kJobWeightHelp) + "; or " + kRowWeightHelp);
 }
 
 }  // namespace gradmill::client

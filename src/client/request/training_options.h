@@ -8,4 +8,7 @@ namespace gradmill::client {
 /// Adds all options of a training job; the command adds how to say coordinator and folder.
 void add_training_options(program::CommandLine& line);
 
+/// Adds --weight for commands that speak of jobs: a number is the job's share, all else a column.
+void add_weight_option(program::CommandLine& line);
+
 }  // namespace gradmill::client

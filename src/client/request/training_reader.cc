@@ -13,6 +13,7 @@
 #include "client/request/common_options.h"
 #include "client/request/preset.h"
 #include "client/request/program_name.h"
+#include "client/request/schema_options.h"
 #include "formats/shard_blob.h"
 #include "formats/text.h"
 #include "ml/hyperparameters.h"
@@ -23,6 +24,8 @@
 namespace gradmill::client {
 namespace {
 
+using engine::Quorum;
+using engine::Standardize;
 using program::Arguments;
 
 // MT19937 is seeded with 32 bits.
@@ -48,6 +51,54 @@ Quorum quorum_of(const std::string& text) {
                       " is not a number of shards, or a share of them such as 0.8");
 }
 
+engine::ClassWeights class_weights_in(const Arguments& arguments) {
+  engine::ClassWeights weights;
+  weights.balanced = optional_text(arguments, "--class-weight") == "balanced";
+  if (weights.balanced || !arguments.given("--class-weight")) {
+    return weights;
+  }
+  for (const std::string& part : arguments.names("--class-weight")) {
+    const std::size_t equals = part.rfind('=');
+    const std::optional<double> weight = parse_real<double>(part.substr(equals + 1));
+    if (equals == std::string::npos || !weight || !kAboveZero.contains(*weight)) {
+      throw invalid_input("--class-weight: " + formats::in_quotes(part) +
+                          " is not balanced, or LABEL=X with X above 0");
+    }
+    weights.by_label[part.substr(0, equals)] = *weight;
+  }
+  return weights;
+}
+
+/// Whether the user says something that only a job of rounds has.
+bool asks_for_rounds(const Arguments& arguments) {
+  const auto names = {"<rounds>",
+                      "--rounds",
+                      "--epochs",
+                      "--steps-per-round",
+                      "--server-optimizer",
+                      "--server-eta",
+                      "--server-momentum",
+                      "--validate-every",
+                      "--early-stop",
+                      "--quorum",
+                      "--round-deadline"};
+  return std::any_of(
+             names.begin(), names.end(), [&](const char* name) { return arguments.given(name); }) ||
+         optional_text(arguments, "--optimizer") == "gd" ||
+         (arguments.given("<dir>") && !arguments.given("--preset"));
+}
+
+/// What is known of the recipe before the data are.
+const Preset& recipe() {
+  static const Preset preset = {.name = "auto",
+                                .hidden = {},
+                                .rule = {.optimizer = ml::Optimizer::kAdam,
+                                         .batch_size = 1,
+                                         .schedule = ml::Schedule::kCosine},
+                                .server = {}};
+  return preset;
+}
+
 // What a preset replaces.
 const Preset& plain() {
   static const Preset preset;
@@ -63,7 +114,7 @@ class TrainReader {
   explicit TrainReader(const Arguments& arguments)
       : arguments_(arguments), base_(base_of(arguments)) {}
 
-  /// All but coordinator and folder.
+  /// All but coordinator, tables and --weight.
   [[nodiscard]] TrainRequest read() const {
     TrainRequest request;
     read_common_options(arguments_, request);
@@ -76,11 +127,12 @@ class TrainReader {
     if (arguments_.given("--validate-every") && request.early_stop > 0) {
       contradict("--validate-every", "--early-stop, which validates every round");
     }
-    if (arguments_.flag("--standardize")) {
+    if (arguments_.flag("--standardize") && !request.follows_recipe()) {
       request.standardize = Standardize::kAsked;
     } else if (base_.standardize) {
       request.standardize = Standardize::kByPreset;
     }
+    read_choices(request);
     read_truths(request);
     read_quorum(request);
     request.timing = optional_text(arguments_, "--timing");
@@ -90,20 +142,24 @@ class TrainReader {
     if (arguments_.given("--model")) {
       check_model_name(request.model);
     }
-    request.priority = priority_of(arguments_);
+    request.priority.level = priority_of(arguments_);
     request.job = job_id_of(arguments_);
     return request;
   }
 
  private:
   static const Preset& base_of(const Arguments& arguments) {
+    if (!asks_for_rounds(arguments)) {
+      return recipe();
+    }
     if (!arguments.given("--preset")) {
       return plain();
     }
-    const std::string& name = arguments.choice("--preset", preset_names());
-    return *std::find_if(presets().begin(), presets().end(), [&](const Preset& preset) {
+    const std::string& name = arguments.choice("--preset", engine::kEffortNames);
+    const auto found = std::find_if(presets().begin(), presets().end(), [&](const Preset& preset) {
       return preset.name == name;
     });
+    return found == presets().end() ? presets().front() : *found;
   }
 
   [[nodiscard]] bool has_preset() const { return !base_.name.empty(); }
@@ -120,7 +176,8 @@ class TrainReader {
     if (arguments_.given(argument)) {
       return argument;
     }
-    if (!has_preset()) {
+    const bool is_of_model = option == "--hidden" && arguments_.given("--init-from");
+    if (!has_preset() && !is_of_model) {
       missing(argument, option);
     }
     return std::nullopt;
@@ -128,7 +185,8 @@ class TrainReader {
 
   [[noreturn]] void missing(const std::string& argument, const std::string& option) const {
     throw invalid_input((arguments_.given("<dir>") && !has_preset() ? argument : option) +
-                        " is missing; see " + program_name() + " --help");
+                        " is missing; see " + program_name() + " --help" +
+                        (has_preset() ? "" : ", or let --preset fast choose what you leave out"));
   }
 
   [[nodiscard]] std::uint32_t number(const std::string& name,
@@ -153,15 +211,69 @@ class TrainReader {
     return option + ' ' + std::string(value) + from;
   }
 
-  /// What the last columns are.
+  /// What the user chose, as opposed to a preset or the recipe.
+  void read_choices(TrainRequest& request) const {
+    request.effort = choice("--preset", engine::kEffortNames, engine::Effort::kAuto);
+    for (const ml::Hyperparameter& one : ml::hyperparameters()) {
+      if (arguments_.given(option_of(one.name))) {
+        request.given.emplace(one.name);
+      }
+    }
+    if (given_as("<h>", "--hidden")) {
+      request.given.emplace("hidden");
+    }
+    if (arguments_.given("--activation")) {
+      request.given.emplace("activation");
+    }
+    request.eta_is_of_preset = !given_as("<eta>", "--eta");
+    for (const char* const option : {"--members", "--search", "--budget"}) {
+      if (arguments_.given(option) && !request.follows_recipe()) {
+        contradict(option, "a job of rounds");
+      }
+    }
+    for (const char* const name : {"members", "search"}) {
+      if (arguments_.given(option_of(name))) {
+        read_from(option_of(name), name, request.rule);
+      }
+    }
+    if (arguments_.given("--budget")) {
+      request.time = arguments_.duration("--budget");
+    }
+  }
+
+  /// Classes, unless the user says otherwise; the table may still do so.
+  [[nodiscard]] ml::Objective read_objective() const {
+    const ml::Objective of_task = schema_wishes_in(arguments_).task == table::Task::kRegression
+                                      ? ml::Objective::kSquaredError
+                                      : ml::Objective::kCrossEntropy;
+    const ml::Objective objective = choice("--objective", kObjectiveNames, of_task);
+    if (arguments_.given("--task") && objective != of_task) {
+      contradict("--objective " + arguments_.text("--objective"),
+                 "--task " + arguments_.text("--task"));
+    }
+    return objective;
+  }
+
+  /// What is to be learnt, and how that is measured.
   void read_truths(TrainRequest& request) const {
+    request.columns = schema_wishes_in(arguments_);
+    request.validation = optional_text(arguments_, "--validation");
+    request.class_weights = class_weights_in(arguments_);
+    request.metric = optional_text(arguments_, "--metric");
+    std::replace(request.metric.begin(), request.metric.end(), '-', '_');
     const bool has_classes = ml::has_classes(request.rule.objective);
     const char* const other = has_classes ? "--targets" : "--classes";
     if (arguments_.given(other)) {
       contradict(other, "--objective " + std::string(name_of(request.rule.objective)));
     }
+    if (arguments_.given("--targets") && arguments_.given("--label")) {
+      contradict("--targets", "--label");
+    }
+    if (arguments_.given("--objective") || arguments_.given("--classes")) {
+      request.columns.task = has_classes ? table::Task::kClassification : table::Task::kRegression;
+    }
     if (!has_classes) {
-      request.amounts = number("--targets", ml::kUnitsMax, 1);
+      request.amounts = number("--targets", ml::kUnitsMax, 0);
     } else if (arguments_.given("--classes")) {
       request.classes = number("--classes", formats::kClassesMax, 0);
     }
@@ -186,7 +298,7 @@ class TrainReader {
     rule.precision =
         named<ml::Precision>(arguments_.choice("--precision", kPrecisionNames), kPrecisionNames);
     rule.seed = arguments_.integer("--seed", 0, kSeedMax);
-    rule.objective = choice("--objective", kObjectiveNames, base_.rule.objective);
+    rule.objective = read_objective();
     rule.activation = choice("--activation", kActivationNames, base_.rule.activation);
     rule.optimizer = choice("--optimizer", kOptimizerNames, base_.rule.optimizer);
     if (rule.optimizer != ml::Optimizer::kGd) {
@@ -250,9 +362,7 @@ class TrainReader {
                           " needs --eta: that of the preset is for " +
                           std::string(name_of(base_.rule.optimizer)));
     }
-    // The gradient of a squared error grows with the error, where that of softmax stays below 1.
-    constexpr double kForAmounts = 0.1;
-    rule.eta = base_.rule.eta * (ml::has_classes(rule.objective) ? 1 : kForAmounts);
+    rule.eta = base_.rule.eta;
   }
 
   [[nodiscard]] ml::ServerRule read_server() const {
@@ -297,6 +407,14 @@ class TrainReader {
 
 TrainRequest read_training_options(const Arguments& arguments) {
   return TrainReader(arguments).read();
+}
+
+void read_weight_option(const Arguments& arguments, TrainRequest& request) {
+  if (arguments.text("--weight").empty() || parse_real<double>(arguments.text("--weight"))) {
+    request.priority.weight = job_weight_of(arguments);
+  } else {
+    request.columns.weight = arguments.text("--weight");
+  }
 }
 
 }  // namespace gradmill::client

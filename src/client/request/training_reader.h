@@ -11,4 +11,7 @@ namespace gradmill::client {
 /// Error(kInvalidInput) that names the argument, or both of two that contradict each other.
 [[nodiscard]] TrainRequest read_training_options(const program::Arguments& arguments);
 
+/// Reads what add_weight_option() adds.
+void read_weight_option(const program::Arguments& arguments, TrainRequest& request);
+
 }  // namespace gradmill::client

@@ -66,6 +66,19 @@ std::size_t plain_word(const std::vector<std::string>& words, std::size_t from) 
   return std::min(from, words.size());
 }
 
+std::vector<std::string> take_further_words(std::vector<std::string>& words, std::size_t kept) {
+  std::size_t at = plain_word(words);
+  for (std::size_t n = 0; n < kept; ++n) {
+    at = plain_word(words, at + 1);
+  }
+  std::vector<std::string> further;
+  for (; at < words.size(); at = plain_word(words, at)) {
+    further.push_back(words[at]);
+    words.erase(words.begin() + static_cast<std::ptrdiff_t>(at));
+  }
+  return further;
+}
+
 std::optional<Request> parse_verb(const std::string& noun,
                                   std::span<const Verb> verbs,
                                   const std::vector<std::string>& words) {

@@ -34,6 +34,10 @@ struct Verb {
 /// words.size() if there is none. Options may stand anywhere, so nouns and verbs are found by this.
 [[nodiscard]] std::size_t plain_word(const std::vector<std::string>& words, std::size_t from = 0);
 
+/// Takes the plain words behind the first `kept` out, and returns them: more files of one argument.
+[[nodiscard]] std::vector<std::string> take_further_words(std::vector<std::string>& words,
+                                                          std::size_t kept);
+
 /// Reads the words without the noun: finds the verb and lets it read the others. Nothing if help
 /// was asked for. Throws Error(kInvalidInput); an unknown verb is met with those there are.
 [[nodiscard]] std::optional<Request> parse_verb(const std::string& noun,

@@ -1,6 +1,9 @@
 #include "compute_node/command_line/command_line.h"
 
+#include <algorithm>
+
 #include "base/error.h"
+#include "base/processors.h"
 #include "program/arguments.h"
 #include "program/log_options.h"
 #include "program/tls_options.h"
@@ -16,7 +19,10 @@ program::CommandLine command_line() {
       .option("--kernel", "NAME", "gradmill", "gradmill or eigen, as its coordinators have it")
       .values(ml::kKernelNames)
       .option("--threads", "N", "1", "threads of one task")
-      .option("--slots", "N", "1", "tasks trained at a time")
+      .option("--slots",
+              "N",
+              std::nullopt,
+              "tasks trained at a time (default: its processors / --threads)")
       .option("--load-delay", "TIME", "3s", "how long simulated load delays a task")
       .option("--seed", "N", "1", "of the simulated load and of injected faults")
       .option("--cache-bytes",
@@ -80,6 +86,16 @@ int read_clients_max(const program::Arguments& arguments, std::uint32_t slots) {
   return static_cast<int>(clients_max);
 }
 
+/// Unless told, as many as keep the processors busy, and no more than a quarter of the connections.
+std::uint32_t read_slots(const program::Arguments& arguments, int threads) {
+  constexpr std::uint64_t kMost = 64;
+  const std::uint64_t suited = std::min(static_cast<std::uint64_t>(usable_processors() / threads),
+                                        arguments.integer("--max-clients", 1, 100'000) / 4);
+  return static_cast<std::uint32_t>(arguments.given("--slots")
+                                        ? arguments.integer("--slots", 1, kMost)
+                                        : std::clamp<std::uint64_t>(suited, 1, kMost));
+}
+
 }  // namespace
 
 std::optional<ServeRequest> parse_command_line(const std::vector<std::string>& words) {
@@ -93,7 +109,7 @@ std::optional<ServeRequest> parse_command_line(const std::vector<std::string>& w
   request.load_probability = arguments->number("<load_probability>", {.least = 0, .most = 1});
   request.kernel = ml::kernel_called(arguments->choice("--kernel", ml::kKernelNames));
   request.options.threads = static_cast<int>(arguments->integer("--threads", 1, 1024));
-  request.options.slots = static_cast<std::uint32_t>(arguments->integer("--slots", 1, 64));
+  request.options.slots = read_slots(*arguments, request.options.threads);
   request.options.load_delay = arguments->duration("--load-delay");
   request.options.cache_bytes = arguments->integer("--cache-bytes", 0, INT64_MAX);
   request.options.model_cache_bytes = arguments->integer("--model-cache-bytes", 0, INT64_MAX);

@@ -1,14 +1,11 @@
 #include "compute_node/prediction/model_cache.h"
 
 #include <algorithm>
-#include <chrono>
 #include <string>
 #include <utility>
 
 #include "base/error.h"
 #include "formats/model_file.h"
-#include "formats/model_tensors.h"
-#include "protocol/rule_names.h"
 
 namespace gradmill::node {
 namespace {
@@ -23,23 +20,13 @@ std::uint64_t price_of(const LoadedModel& model) {
 }  // namespace
 
 ml::Network network_from(std::string_view file) {
-  formats::ModelFile model = formats::decode_model(file, "the model");
-  const auto activation = model.metadata.find("activation");
-  if (activation == model.metadata.end() ||
-      std::find(kActivationNames.begin(), kActivationNames.end(), activation->second) ==
-          kActivationNames.end()) {
-    throw invalid_input("the model does not say in its metadata which activation it has");
-  }
-  return {.topology = std::move(model.topology),
-          .objective = formats::objective_of(model.metadata, "the model"),
-          .activation = named<ml::Activation>(activation->second, kActivationNames),
-          .precision = model.precision,
-          .standardization = std::move(model.standardization),
-          .parameters = std::move(model.parameters)};
+  return formats::network_of(formats::decode_model(file, "the model"));
 }
 
 LoadedModel::LoadedModel(const Digest& digest, ml::Network network)
-    : digest_(digest), network_(std::make_shared<const ml::PreparedNetwork>(std::move(network))) {}
+    : digest_(digest),
+      layout_(layout_of(network)),
+      network_(std::make_shared<const ml::PreparedNetwork>(std::move(network))) {}
 
 Predictions LoadedModel::predict(const RawRows& rows) {
   if (rows.features != network_->topology().features()) {
@@ -58,22 +45,8 @@ Predictions LoadedModel::predict(const RawRows& rows) {
   if (predictor == nullptr) {
     predictor = std::make_unique<ml::Predictor>(network_);
   }
-  Predictions result;
-  const PredictionLayout layout = this->layout();
-  check_call(rows, layout);
-  result.classes.resize(rows.rows * layout.class_bytes());
-  result.values.resize(rows.rows * layout.value_bytes());
-  const auto start = std::chrono::steady_clock::now();
-  if (layout.amounts > 0) {
-    predictor->tell_amounts(view_of(rows), reinterpret_cast<double*>(result.values.data()));
-  } else {
-    predictor->predict(view_of(rows),
-                       reinterpret_cast<std::uint16_t*>(result.classes.data()),
-                       reinterpret_cast<float*>(result.values.data()));
-  }
-  result.compute_ns =
-      std::chrono::duration_cast<std::chrono::nanoseconds>(std::chrono::steady_clock::now() - start)
-          .count();
+  check_call(rows, layout_);
+  Predictions result = gradmill::predict(*predictor, rows, layout_);
   const std::lock_guard lock(mutex_);
   idle_.push_back(std::move(predictor));
   return result;
@@ -81,7 +54,7 @@ Predictions LoadedModel::predict(const RawRows& rows) {
 
 void ModelCache::check_size(std::uint64_t bytes) const {
   if (bytes > bytes_max_) {
-    throw invalid_input("the model takes " + std::to_string(bytes) +
+    throw ModelTooLarge("the model takes " + std::to_string(bytes) +
                         " bytes; the node keeps models of at most " + std::to_string(bytes_max_) +
                         " (its --model-cache-bytes)");
   }

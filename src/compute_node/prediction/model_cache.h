@@ -6,10 +6,12 @@
 #include <memory>
 #include <mutex>
 #include <optional>
+#include <string>
 #include <string_view>
 #include <vector>
 
 #include "base/blob.h"
+#include "base/error.h"
 #include "ml/predictor.h"
 #include "protocol/prediction.h"
 
@@ -18,6 +20,12 @@ namespace gradmill::node {
 /// The network of a whole model file. Throws Error(kInvalidInput) that says what is wrong with it.
 [[nodiscard]] ml::Network network_from(std::string_view file);
 
+/// A kInvalidInput since the cache keeps no model of this size.
+class ModelTooLarge final : public Error {
+ public:
+  explicit ModelTooLarge(const std::string& what) : Error(ErrorCode::kInvalidInput, what) {}
+};
+
 /// A model, ready for the kernels. Thread-safe: calls compute side by side.
 class LoadedModel {
  public:
@@ -25,15 +33,14 @@ class LoadedModel {
 
   [[nodiscard]] const Digest& digest() const { return digest_; }
   [[nodiscard]] std::uint64_t bytes() const { return network_->bytes(); }
-  [[nodiscard]] PredictionLayout layout() const {
-    return {ml::amounts_of(network_->objective(), network_->topology())};
-  }
+  [[nodiscard]] PredictionLayout layout() const { return layout_; }
   /// What the model says of `rows`, which check_rows() has seen. Throws Error(kInvalidInput) if
   /// they are of another width.
   [[nodiscard]] Predictions predict(const RawRows& rows);
 
  private:
   const Digest digest_;
+  const PredictionLayout layout_;
   const std::shared_ptr<const ml::PreparedNetwork> network_;
   std::mutex mutex_;
   std::vector<std::unique_ptr<ml::Predictor>> idle_;  // guarded by mutex_

@@ -68,8 +68,7 @@ class Training final : public TaskWork {
     const ml::Topology& topology = request_.rule.topology;
     if (prepared_->features != topology.features() || prepared_->classes > topology.outputs() ||
         prepared_->amounts != ml::amounts_of(request_.rule.objective, topology) ||
-        request_.weights.bytes !=
-            ml::parameter_count(topology) * ml::element_bytes(request_.rule.precision)) {
+        request_.weights.bytes != ml::weight_bytes(request_.rule)) {
       throw invalid_input("the shard or the weights do not suit the topology");
     }
   }
@@ -102,7 +101,14 @@ class Prediction final : public TaskWork {
                                      const std::stop_token& stop,
                                      TaskAnswer& answer) override {
     if (model_ == nullptr) {
-      model_ = stores_.models.put(*file_);
+      try {
+        model_ = stores_.models.put(*file_);
+      } catch (const ModelTooLarge& error) {
+        answer.state = TaskState::kFailed;
+        answer.message = error.what();
+        answer.too_large = true;
+        return std::nullopt;
+      }
       file_.reset();
     }
     const RawRows& rows = request_.batch->rows;

@@ -258,8 +258,18 @@ class CoordinatorHandler final : public wire::CoordinatorServiceIf {
                     const wire::PromoteModelRequest& request) override {
     response.reference = request.reference;
     response.move = wire::translate([&] {
-      return coordinator_.models().promote(
-          request.reference, request.alias_name, request.force, wire::call_from(request.call_id));
+      std::optional<Remeasurement> measured;
+      if (request.__isset.measured) {
+        measured = Remeasurement{
+            wire::unsigned_from<std::uint32_t>(request.measured.against, "the version"),
+            request.measured.ours,
+            request.measured.theirs};
+      }
+      return coordinator_.models().promote(request.reference,
+                                           request.alias_name,
+                                           request.force,
+                                           wire::call_from(request.call_id),
+                                           measured);
     });
   }
 
@@ -342,6 +352,8 @@ class CoordinatorHandler final : public wire::CoordinatorServiceIf {
   void servedModel(wire::ServedModelResponse& response,
                    const wire::ServedModelRequest& request) override {
     response = wire::translate([&] { return wire::to_wire(*predictor_.served(request.model)); });
+    response.stand_in =
+        request.model == response.model && coordinator_.models().champion_of(response.model) == 0;
   }
 
   void predict(wire::PredictResponse& response, const wire::PredictRequest& request) override {

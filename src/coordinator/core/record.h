@@ -65,10 +65,10 @@ struct Checkpoint {
   // After `round`.
   Blob weights;
   std::shared_ptr<const ml::ServerState> server;  ///< Never null.
-  std::uint32_t best_round = 0;                   ///< With early_stop: of the lowest error; else 0.
-  double best_error = 0;                          ///< Of best_round.
-  Blob best_weights;                              ///< After best_round; no bytes if it is 0.
-  bool exact = true;                              ///< No round so far went without a shard.
+  std::uint32_t best_round = 0;                   ///< If the job takes its best round; else 0.
+  double best_error = 0;  ///< Of best_round; its cost if the job names a metric.
+  Blob best_weights;      ///< After best_round; no bytes if it is 0.
+  bool exact = true;      ///< No round so far went without a shard.
   /// Validation rows whose amounts are too large for the model, and which the error leaves out:
   /// that of best_round, or if there is none, of the last validated round.
   std::uint64_t rows_left_out = 0;

@@ -356,8 +356,7 @@ class Coordinator final : private NodeEvents, private ByteRoom {
   void complete(Record& record);
   /// What the registry has the job's result as, NAME@VERSION; empty if it has not.
   [[nodiscard]] std::string registered(const Job& job) const;
-  /// The version that the model's name alone stands for; 0 if there is none.
-  [[nodiscard]] std::uint32_t champion_of(const std::string& model) const;
+
   /// See ModelService::Change.
   void change_models(const CallMade& call,
                      const ModelService::Edit& edit,

@@ -55,7 +55,8 @@ std::uint64_t bytes_of_rounds(const JobSpecification& job) {
   const std::uint64_t moments = server.optimizer == ml::ServerOptimizer::kAdam       ? 2
                                 : server.optimizer == ml::ServerOptimizer::kMomentum ? 1
                                                                                      : 0;
-  return ml::parameter_count(rule.topology) * (3 * weight + 2 * moments * sizeof(double));
+  return ml::network_count(rule) * ml::parameter_count(rule.topology) *
+         (3 * weight + 2 * moments * sizeof(double));
 }
 
 }  // namespace
@@ -219,7 +220,11 @@ wire::JobStatus Coordinator::status_of(const Job& job, wire::AnswerRoom& room) {
   status.notice = notice_of(job);
   if (const std::string version = registered(job); !version.empty()) {
     status.__set_registered(version);
-    status.champion = champion_of(job.model);
+    status.champion = models().champion_of(job.model);
+    if (const std::shared_ptr<const ModelVersion> made = models().find(version)) {
+      status.metrics = made->lineage.metrics;
+      status.doubt = made->lineage.doubt;
+    }
   }
   return status;
 }
@@ -227,14 +232,6 @@ wire::JobStatus Coordinator::status_of(const Job& job, wire::AnswerRoom& room) {
 std::string Coordinator::registered(const Job& job) const {
   const bool is_registered = job.state == JobState::kSucceeded && !job.model.empty();
   return is_registered ? model_keeper_.registered(job.model, job.id, job.ended_ms) : "";
-}
-
-std::uint32_t Coordinator::champion_of(const std::string& model) const {
-  try {
-    return model_keeper_.resolve(model)->version;
-  } catch (const Error&) {
-    return 0;  // It has none any more.
-  }
 }
 
 std::string Coordinator::notice_of(const Job& job) {
@@ -435,7 +432,7 @@ Blob Coordinator::get_blob(const BlobRef& ref) {
     return *std::move(file);
   }
   const std::string owner = job_with_result(ref);
-  const std::optional<Blob> weights = owner.empty() ? std::nullopt : store_.weights(owner);
+  const std::optional<Blob> weights = owner.empty() ? store_.blob(ref) : store_.weights(owner);
   if (!weights || weights->ref != ref) {
     throw Error(ErrorCode::kNotFound,
                 "the blob " + ref.digest.hex() + " is not (or no longer) here");

@@ -97,7 +97,7 @@ void Coordinator::set_batch_rows(const std::string& id,
         static_cast<std::uint32_t>(std::min<std::uint64_t>(batch_rows, job.shard_rows[n]));
     check_batch_bytes(rows,
                       std::max(job.specification->shards[n].bytes / job.shard_rows[n],
-                               prediction_at(id).layout.amount_bytes()));
+                               prediction_at(id).layout.output_bytes()));
   }
   ask(call, [&](TimePoint now) { return scheduler_.tell(id, BatchRowsSet{batch_rows}, now); });
   await_durable(lock, id);

@@ -82,7 +82,7 @@ wire::JobStatisticsResponse Coordinator::statistics(const std::string& id) {
   wire::JobStatisticsResponse report;
   report.job_id = id;
   report.state = wire::to_wire(job.state);
-  report.kind = prediction_of(job) != nullptr ? "prediction" : "training";
+  report.kind = job.work->name();
   if (tasks || !has_ended(job.state)) {
     report.__set_tasks(report_queries(tasks.value_or(QueryStatistics{})));
   }

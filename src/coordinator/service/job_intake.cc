@@ -16,10 +16,12 @@
 namespace gradmill::coordinator {
 namespace {
 
-/// Decodes a shard of the job and checks it against the topology; `what` names it.
+/// Decodes a shard of the job and checks it against the topology; `what` names it. Its labels are
+/// below `labels`.
 std::uint64_t checked_rows(const std::string& what,
                            const BlobRef& ref,
                            const ml::TrainingRule& rule,
+                           std::uint32_t labels,
                            BlobCache& blobs) {
   ml::Shard shard;
   try {
@@ -36,7 +38,7 @@ std::uint64_t checked_rows(const std::string& what,
     throw invalid_input(what + " has " + std::to_string(shard.amounts) +
                         " amounts a row; the job has " + std::to_string(amounts));
   }
-  if (ml::has_classes(rule.objective) && shard.classes > rule.topology.classes()) {
+  if (ml::has_classes(rule.objective) && shard.classes > labels) {
     throw invalid_input(what + " has label " + std::to_string(shard.classes - 1) +
                         "; the job has " + std::to_string(rule.topology.classes()) + " classes");
   }
@@ -71,7 +73,7 @@ std::vector<std::uint64_t> checked_rows(const PredictionPlan& plan,
     const std::uint64_t element =
         std::holds_alternative<std::vector<float>>(shard.values) ? sizeof(float) : 1;
     check_batch_bytes(std::min(plan.batch_rows, shard.rows),
-                      std::max(shard.features * element, plan.model.layout.amount_bytes()));
+                      std::max(shard.features * element, plan.model.layout.output_bytes()));
     rows.push_back(shard.rows);
   }
   return rows;
@@ -143,13 +145,25 @@ JobSubmission admit_job(const std::string& id,
   const TrainingPlan& plan = specification->training();
   JobSubmission submission;
   submission.id = id;
-  for (std::size_t n = 0; n < specification->shards.size(); ++n) {
-    submission.shard_rows.push_back(
-        checked_rows("shard " + std::to_string(n + 1), specification->shards[n], plan.rule, blobs));
+  const std::vector<BlobRef>& shards = specification->shards;
+  const std::uint32_t classes = plan.rule.topology.classes();
+  std::vector<std::uint64_t>& rows = submission.shard_rows;
+  for (std::size_t n = 0; n < shards.size(); ++n) {
+    rows.push_back(
+        n > 0 && shards[n] == shards[n - 1]
+            ? rows.back()
+            : checked_rows("shard " + std::to_string(n + 1), shards[n], plan.rule, classes, blobs));
+    if (rows.back() < plan.rule.members) {
+      throw invalid_input("an ensemble needs a row for each of its members at least");
+    }
   }
   for (std::size_t n = 0; n < plan.validation.size(); ++n) {
-    static_cast<void>(checked_rows(
-        "validation shard " + std::to_string(n + 1), plan.validation[n], plan.rule, blobs));
+    // One more label stands for those that no training row has.
+    static_cast<void>(checked_rows("validation shard " + std::to_string(n + 1),
+                                   plan.validation[n],
+                                   plan.rule,
+                                   classes + 1,
+                                   blobs));
   }
   submission.weights = first_weights(plan, blobs);
   submission.blobs = found_blobs(*specification, blobs);

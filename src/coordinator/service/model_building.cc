@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "base/error.h"
+#include "evaluation/trained_model.h"
 #include "formats/model_file.h"
 #include "formats/model_tensors.h"
 #include "formats/text.h"
@@ -21,8 +22,7 @@ namespace {
 // Beyond these a version has no matrix, or every so manyth error: an answer must hold them.
 constexpr std::size_t kCountsMax = 50'000;
 constexpr std::size_t kErrorsMax = 10'000;
-constexpr std::size_t kRuleMax = 64;
-constexpr std::size_t kRulePartMax = 1'000;
+
 // To copy and hash so many takes about a millisecond.
 constexpr std::size_t kBytesAtOnce = std::size_t{1} << 20U;
 
@@ -40,29 +40,9 @@ std::vector<RoundError> thinned(const std::vector<RoundError>& errors) {
   return kept;
 }
 
-std::vector<std::string> numbered_labels(std::uint32_t classes) {
-  std::vector<std::string> labels;
-  for (std::uint32_t label = 0; label < classes; ++label) {
-    labels.push_back(std::to_string(label));
-  }
-  return labels;
-}
-
 std::string value_of(const Metadata& metadata, const std::string& name) {
   const auto found = metadata.find(name);
   return found == metadata.end() ? "" : found->second;
-}
-
-std::vector<std::string> split(std::string_view text, std::string_view by) {
-  std::vector<std::string> parts;
-  for (;;) {
-    const std::size_t end = text.find(by);
-    parts.emplace_back(text.substr(0, end));
-    if (end == std::string_view::npos) {
-      return parts;
-    }
-    text.remove_prefix(end + by.size());
-  }
 }
 
 /// 0 unless the text is a number.
@@ -110,64 +90,26 @@ void check_agreement(const Metadata& metadata, const ml::Topology& topology) {
   }
 }
 
-/// One a class, of the metadata or numbered from 0.
-std::vector<std::string> labels_of(const Metadata& metadata, std::uint32_t classes) {
-  const std::string said = value_of(metadata, "class_labels");
-  if (said.empty()) {
-    return numbered_labels(classes);
-  }
-  std::vector<std::string> labels = split(said, ",");
-  if (labels.size() != classes) {
-    throw invalid_input("the model file has " + std::to_string(labels.size()) +
-                        " class labels, but its tensors make " + std::to_string(classes) +
-                        " classes");
-  }
-  for (const std::string& label : labels) {
-    if (label.empty() || !is_plain_text(label)) {
-      throw invalid_input("the model file has the class label " + quoted_name(label) +
-                          ", which is empty or not plain text");
-    }
-  }
-  std::vector<std::string> sorted = labels;
-  std::sort(sorted.begin(), sorted.end());
-  const auto twice = std::adjacent_find(sorted.begin(), sorted.end());
-  if (twice != sorted.end()) {
-    throw invalid_input("the model file has the class label " + formats::in_quotes(*twice) +
-                        " twice");
-  }
-  return labels;
-}
-
-ModelLineage lineage_of(const Metadata& metadata) {
+ModelLineage lineage_of(const formats::ModelFile& file) {
+  const Metadata& metadata = file.metadata;
   ModelLineage lineage;
   lineage.data_digest = digest_of(value_of(metadata, "data_sha256"));
   lineage.seed = number_of<std::uint64_t>(value_of(metadata, "seed"));
   lineage.round =
       static_cast<std::uint32_t>(std::max(0, number_of<std::int32_t>(value_of(metadata, "round"))));
-  for (const std::string& part : split(value_of(metadata, "hyperparameters"), ", ")) {
-    const std::size_t blank = part.find(' ');
-    if (blank != std::string::npos && part.size() <= kRulePartMax &&
-        lineage.rule.size() < kRuleMax) {
-      lineage.rule.emplace_back(part.substr(0, blank), part.substr(blank + 1));
-    }
-  }
+  lineage.rule = evaluation::rule_in(file);
+  lineage.metrics = evaluation::metrics_in(file);
   return lineage;
 }
 
 }  // namespace
 
-VersionBuilder::VersionBuilder(TrainedJob job, std::shared_ptr<ValidationRows> rows)
-    : job_(std::move(job)), pass_(std::move(rows), job_.weights) {}
+VersionBuilder::VersionBuilder(TrainedJob job,
+                               const std::shared_ptr<evaluation::ValidationRows>& rows)
+    : job_(std::move(job)), measurement_(rows->measurement(job_.round, job_.weights)) {}
 
 bool VersionBuilder::advance() {
-  if (!is_classified_) {
-    const std::vector<ml::EvaluatedRow> rows = pass_.next();
-    for (const ml::EvaluatedRow& row : rows) {
-      if (row.predicted >= 0) {
-        ++counts_[{row.label, row.predicted}];
-      }
-    }
-    is_classified_ = rows.empty();
+  if (measurement_.advance()) {
     return true;
   }
   if (file_.empty()) {
@@ -182,13 +124,9 @@ bool VersionBuilder::advance() {
 }
 
 void VersionBuilder::begin_file() {
-  const JobSpecification& specification = *job_.specification;
-  formats::ModelFile file;
-  file.topology = specification.training().rule.topology;
-  file.precision = specification.training().rule.precision;
-  file.standardization = specification.training().rule.standardization;
-  file.metadata = model_metadata(specification, job_.job, job_.round, validation_error());
-  const std::string header = formats::encode_model_header(file);
+  metrics_ = measurement_.scores().metrics();
+  const std::string header = formats::encode_model_header(evaluation::model_frame(
+      *job_.specification, {job_.job, job_.round, validation_error(), metrics_}));
   file_size_ = header.size() + job_.weights.bytes->size();
   file_.reserve(file_size_);
   file_ += header;
@@ -206,21 +144,22 @@ std::optional<double> VersionBuilder::validation_error() const {
 }
 
 std::optional<Confusion> VersionBuilder::confusion() const {
-  if (counts_.empty() || counts_.size() > kCountsMax) {
+  const auto& counts = measurement_.scores().confusions();
+  if (counts.empty() || counts.size() > kCountsMax) {
     return std::nullopt;
   }
   Confusion confusion;
   confusion.classes = job_.specification->training().rule.topology.classes();
-  for (const auto& [key, rows] : counts_) {
-    confusion.counts.push_back(
-        {static_cast<std::uint32_t>(key.first), static_cast<std::uint32_t>(key.second), rows});
+  for (const auto& [key, rows] : counts) {
+    confusion.counts.push_back({key.first, key.second, rows});
   }
   return confusion;
 }
 
 ModelAdded VersionBuilder::take() {
   const JobSpecification& specification = *job_.specification;
-  const ml::TrainingRule& rule = specification.training().rule;
+  const TrainingPlan& plan = specification.training();
+  const ml::TrainingRule& rule = plan.rule;
   ModelAdded added;
   added.file.ref = {digest_.finish(), file_.size()};
   added.file.bytes = std::make_shared<const std::string>(std::move(file_));
@@ -233,9 +172,9 @@ ModelAdded VersionBuilder::take() {
   version.activation = rule.activation;
   version.precision = rule.precision;
   version.standardized = ml::changes_features(rule.standardization, rule.topology.features());
-  if (ml::has_classes(rule.objective)) {
-    version.labels = numbered_labels(rule.topology.classes());
-  }
+  version.labels = evaluation::labels_of(plan);
+  version.members = ml::network_count(rule);
+  version.has_encoder = !plan.table.encoder.empty();
   version.created_ms = job_.ended_ms;
   ModelLineage& lineage = version.lineage;
   lineage.job = job_.job;
@@ -247,6 +186,14 @@ ModelAdded VersionBuilder::take() {
   lineage.validation_error = validation_error();
   lineage.errors = thinned(job_.errors);
   lineage.confusion = confusion();
+  lineage.metrics = metrics_;
+  lineage.metric = plan.metric;
+  lineage.validation_rows = plan.table.validation_rows;
+  std::vector<double> errors;
+  for (const RoundError& round : job_.errors) {
+    errors.push_back(round.error);
+  }
+  lineage.doubt = evaluation::doubt_about(plan, measurement_.scores(), metrics_, errors);
   return added;
 }
 
@@ -263,11 +210,11 @@ ModelAdded imported_version(const std::string& model, const Blob& file, std::int
   version.activation = activation_of(decoded.metadata, decoded.topology);
   version.precision = decoded.precision;
   version.standardized = ml::changes_features(decoded.standardization, decoded.topology.features());
-  if (ml::has_classes(version.objective)) {
-    version.labels = labels_of(decoded.metadata, decoded.topology.classes());
-  }
+  version.labels = formats::labels_of(decoded);
+  version.members = decoded.members;
+  version.has_encoder = decoded.metadata.contains("encoder");
   check_length_of(version.labels);
-  version.lineage = lineage_of(decoded.metadata);
+  version.lineage = lineage_of(decoded);
   version.created_ms = now_ms;
   added.file = file;
   return added;

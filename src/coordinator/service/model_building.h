@@ -3,17 +3,15 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <map>
 #include <memory>
 #include <optional>
 #include <string>
-#include <utility>
 #include <vector>
 
 #include "base/blob.h"
 #include "coordinator/core/models/model.h"
 #include "coordinator/core/record.h"
-#include "coordinator/service/validation_rows.h"
+#include "evaluation/validation_rows.h"
 #include "protocol/job_specification.h"
 
 namespace gradmill::coordinator {
@@ -35,7 +33,7 @@ struct TrainedJob {
 /// throws whatever they throw.
 class VersionBuilder {
  public:
-  VersionBuilder(TrainedJob job, std::shared_ptr<ValidationRows> rows);
+  VersionBuilder(TrainedJob job, const std::shared_ptr<evaluation::ValidationRows>& rows);
 
   /// Does about a millisecond of it; whether there is more to do.
   [[nodiscard]] bool advance();
@@ -48,9 +46,8 @@ class VersionBuilder {
   [[nodiscard]] std::optional<Confusion> confusion() const;
 
   const TrainedJob job_;
-  ValidationPass pass_;
-  bool is_classified_ = false;
-  std::map<std::pair<std::int32_t, std::int32_t>, std::uint64_t> counts_;  // by label and class
+  evaluation::Measurement measurement_;
+  Metrics metrics_;            // once all rows are measured
   std::string file_;           // as far as it is written
   std::size_t file_size_ = 0;  // of all of it
   Sha256 digest_;              // of file_

@@ -52,6 +52,10 @@ std::optional<Blob> ModelKeeper::file(const BlobRef& ref) {
     if (found == nullptr) {
       return std::nullopt;
     }
+    std::erase_if(lent_, [](const auto& one) { return one.second.expired(); });
+    if (auto bytes = lent_[ref.digest].lock()) {
+      return Blob{ref, std::move(bytes)};
+    }
     version = *found;
   }
   std::optional<Blob> file = store_.model(*version);
@@ -60,6 +64,8 @@ std::optional<Blob> ModelKeeper::file(const BlobRef& ref) {
                 "the file of version " + std::to_string(version->version) + " of the model " +
                     version->model + " is damaged in the state folder");
   }
+  const std::lock_guard lock(mutex_);
+  lent_[ref.digest] = file->bytes;
   return file;
 }
 

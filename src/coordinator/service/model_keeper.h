@@ -74,8 +74,10 @@ class ModelKeeper {
   std::vector<LogEvent> news_;  // to be logged once next_ is durable
 
   mutable std::mutex mutex_;
-  ModelRegistry durable_;  // guarded by mutex_, as the next one
+  ModelRegistry durable_;  // guarded by mutex_, as the next ones
   std::map<std::string, std::shared_ptr<const ModelAdded>> made_;  // by job
+  // Files that somebody has in memory: many jobs of one model share one copy.
+  std::map<Digest, std::weak_ptr<const std::string>> lent_;
 };
 
 }  // namespace gradmill::coordinator

@@ -61,6 +61,11 @@ void fill(wire::ModelDetails& report, const ModelLineage& lineage) {
   if (lineage.job_digest != Digest{}) {
     report.__set_job_digest(wire::to_wire(lineage.job_digest));
   }
+  if (lineage.validation_rows != Digest{}) {
+    report.__set_validation_rows(wire::to_wire(lineage.validation_rows));
+  }
+  report.metrics = lineage.metrics;
+  report.doubt = lineage.doubt;
   if (lineage.data_digest != Digest{}) {
     report.__set_data_sha256(wire::to_wire(lineage.data_digest));
   }
@@ -123,6 +128,9 @@ wire::ModelDetails report_model(const ModelRegistry& registry, std::string_view 
   report.precision = gradmill::name_of(version.precision);
   report.standardized = version.standardized;
   report.labels = version.labels;
+  report.members = static_cast<std::int32_t>(version.members);
+  report.has_encoder = version.has_encoder;
+  report.metric = metric_called(version.lineage.metric, version.objective).name;
   report.file_sha256 = wire::to_wire(version.file.digest);
   report.file_bytes = static_cast<std::int64_t>(version.file.bytes);
   report.parameters_sha256 = wire::to_wire(version.parameters);

@@ -90,17 +90,29 @@ ModelVersion ModelService::import_version(const std::string& model,
   return added.version;
 }
 
+std::shared_ptr<const ModelVersion> ModelService::find(std::string_view reference) const try {
+  return resolve(reference);
+} catch (const Error&) {
+  return nullptr;
+}
+
+std::uint32_t ModelService::champion_of(const std::string& model) const {
+  const std::shared_ptr<const ModelVersion> champion = find(model + '@' + std::string(kChampion));
+  return champion == nullptr ? 0 : champion->version;
+}
+
 wire::AliasMove ModelService::promote(const std::string& reference,
                                       const std::string& alias,
                                       bool force,
-                                      const std::string& call) {
+                                      const std::string& call,
+                                      const std::optional<Remeasurement>& measured) {
   const std::string model = parse_model_reference(reference).model;
   AliasMove move;
   const std::int64_t now = wall_now_ms();
   change_(
       {call, now},
       [&](ModelRegistry& registry) -> std::vector<Record> {
-        move = registry.promote(reference, alias, force, now);
+        move = registry.promote(reference, alias, force, now, measured);
         if (move.from == move.to) {
           return {};
         }

@@ -51,11 +51,16 @@ class ModelService {
   ModelVersion import_version(const std::string& model,
                               const BlobRef& file,
                               const std::string& call = {});
+  /// As resolve(); null if there is no such version.
+  [[nodiscard]] std::shared_ptr<const ModelVersion> find(std::string_view reference) const;
+  /// Its version; 0 if the model has none.
+  [[nodiscard]] std::uint32_t champion_of(const std::string& model) const;
   /// See ModelRegistry.
   wire::AliasMove promote(const std::string& reference,
                           const std::string& alias,
                           bool force,
-                          const std::string& call = {});
+                          const std::string& call = {},
+                          const std::optional<Remeasurement>& measured = {});
   /// Only if the alias stands for `from`.
   wire::AliasMove roll_back(const std::string& model,
                             const std::string& alias,

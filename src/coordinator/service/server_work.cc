@@ -1,15 +1,18 @@
 #include "coordinator/service/server_work.h"
 
+#include <algorithm>
 #include <chrono>
 #include <exception>
 #include <string_view>
 #include <utility>
+#include <variant>
 #include <vector>
 
 #include "base/digest.h"
 #include "base/error.h"
 #include "base/event_log.h"
 #include "coordinator/service/model_building.h"
+#include "ml/ensemble.h"
 #include "ml/server_optimizer.h"
 
 namespace gradmill::coordinator {
@@ -31,23 +34,71 @@ std::vector<ml::WeightedDelta> weighted(const AggregateRound& round) {
   return deltas;
 }
 
+/// Puts the result of a fit into the weights of its ensemble, a part at a time as ml::ServerStep
+/// goes.
+class MemberStep {
+ public:
+  /// `round` must outlive it.
+  explicit MemberStep(const AggregateRound& round)
+      : weights_(*round.weights.bytes),
+        member_(weighted(round).at(0)),
+        place_(ml::place_of_fit(round.specification->training().rule, round.round - 1)) {}
+
+  [[nodiscard]] std::string_view advance() {
+    constexpr std::size_t kAtOnce = std::size_t{1} << 20U;
+    next_.reserve(weights_.size());
+    const std::size_t done = next_.size();
+    const std::size_t end = place_.offset + place_.bytes;
+    const std::size_t offset = done - std::min(done, place_.offset);
+    const std::size_t count = std::min(kAtOnce,
+                                       (done < place_.offset ? place_.offset
+                                        : done < end         ? end
+                                                             : weights_.size()) -
+                                           done);
+    if (done < place_.offset || done >= end) {
+      next_ += weights_.substr(done, count);
+    } else if (member_.read) {
+      next_.resize(done + count);
+      member_.read(offset, {&next_[done], count});
+    } else {
+      next_ += member_.delta.substr(offset, count);
+    }
+    return std::string_view(next_).substr(done);
+  }
+  [[nodiscard]] std::string take_weights() { return std::move(next_); }
+  [[nodiscard]] static ml::ServerState take_state() { return {}; }
+
+ private:
+  std::string_view weights_;
+  ml::WeightedDelta member_;
+  ml::ResultPlace place_;
+  std::string next_;
+};
+
+std::variant<ml::ServerStep, MemberStep> step_of(const AggregateRound& round) {
+  const TrainingPlan& plan = round.specification->training();
+  if (plan.is_ensemble()) {
+    return MemberStep(round);
+  }
+  return ml::ServerStep(*round.weights.bytes,
+                        weighted(round),
+                        plan.rule.precision,
+                        plan.server,
+                        round.round,
+                        *round.server);
+}
+
 /// Makes one step of the server, by which a round's deltas become the next round's weights, a part
 /// at a time.
 class ServerStepping {
  public:
   explicit ServerStepping(AggregateRound round)
-      : round_(std::move(round)),
-        step_(*round_.weights.bytes,
-              weighted(round_),
-              round_.specification->training().rule.precision,
-              round_.specification->training().server,
-              round_.round,
-              *round_.server) {}
+      : round_(std::move(round)), step_(step_of(round_)) {}
 
   /// Does about a millisecond of it; whether there is more to do.
   [[nodiscard]] bool advance() {
     const Clock::time_point start = Clock::now();
-    const std::string_view made = step_.advance();
+    const std::string_view made = std::visit([](auto& one) { return one.advance(); }, step_);
     is_finite_ =
         is_finite_ && ml::all_finite(made, round_.specification->training().rule.precision);
     digest_.add(made);
@@ -60,18 +111,19 @@ class ServerStepping {
     if (!is_finite_) {
       return std::nullopt;
     }
-    std::string weights = step_.take_weights();
+    std::string weights = std::visit([](auto& one) { return one.take_weights(); }, step_);
     Aggregation step;
     step.weights.ref = {digest_.finish(), weights.size()};
     step.weights.bytes = std::make_shared<const std::string>(std::move(weights));
-    step.server = std::make_shared<const ml::ServerState>(step_.take_state());
+    step.server = std::make_shared<const ml::ServerState>(
+        std::visit([](auto& one) { return one.take_state(); }, step_));
     step.seconds = seconds_;
     return step;
   }
 
  private:
   const AggregateRound round_;
-  ml::ServerStep step_;
+  std::variant<ml::ServerStep, MemberStep> step_;
   Sha256 digest_;
   bool is_finite_ = true;
   double seconds_ = 0;
@@ -87,7 +139,9 @@ TrainedJob trained(const Job& job) {
   trained.specification = job.specification;
   trained.round = last.best_round > 0 ? last.best_round : last.round;
   trained.weights = last.result();
-  trained.best_error = last.best_round > 0 ? std::optional(last.best_error) : std::nullopt;
+  if (last.best_round > 0 && job.specification->training().metric.empty()) {
+    trained.best_error = last.best_error;
+  }
   trained.ended_ms = job.move->ended_ms;
   const auto note = [&](const RoundReport& report) {
     if (report.validation_error) {
@@ -121,10 +175,10 @@ void ServerWork::stop() {
   checks_.stop();
 }
 
-std::shared_ptr<ValidationRows> ServerWork::rows_of(const Job& job) {
-  std::shared_ptr<ValidationRows>& rows = rows_[job.number];
+std::shared_ptr<evaluation::ValidationRows> ServerWork::rows_of(const Job& job) {
+  std::shared_ptr<evaluation::ValidationRows>& rows = rows_[job.number];
   if (rows == nullptr) {
-    rows = std::make_shared<ValidationRows>(job.specification, blobs_, row_room_);
+    rows = std::make_shared<evaluation::ValidationRows>(job.specification, blobs_, row_room_);
   }
   return rows;
 }
@@ -165,7 +219,8 @@ void ServerWork::add(const Job& job, AggregateRound round) {
 }
 
 void ServerWork::add(const Job& job, const ValidateRound& round) {
-  const auto validation = std::make_shared<Validator>(round, rows_of(job));
+  const auto validation =
+      std::make_shared<evaluation::Validator>(round.round, round.weights, rows_of(job));
   checks_.add(job.number, job.priority, [=, this, id = job.id, number = round.round] {
     return close_round<ValidationFailed>(id, number, [&]() -> std::optional<WorkNews> {
       const bool is_dropped = hooks_.is_needless(id, &TrainingWork::stale_validations);

@@ -10,11 +10,13 @@
 #include <string>
 
 #include "base/blob_cache.h"
+#include "coordinator/core/action.h"
 #include "coordinator/core/job/job.h"
 #include "coordinator/core/kinds/training.h"
+#include "coordinator/core/kinds/workload.h"
 #include "coordinator/service/model_keeper.h"
 #include "coordinator/service/sliced_work.h"
-#include "coordinator/service/validation_rows.h"
+#include "evaluation/validation_rows.h"
 
 namespace gradmill::coordinator {
 
@@ -53,7 +55,7 @@ class ServerWork {
   void forget(JobNumber job);
 
  private:
-  [[nodiscard]] std::shared_ptr<ValidationRows> rows_of(const Job& job);
+  [[nodiscard]] std::shared_ptr<evaluation::ValidationRows> rows_of(const Job& job);
   /// Does a part of what closes a round: `parts` has the answer once nothing is left. If that
   /// throws, the answer is a `Failed`.
   template <class Failed, class Parts>
@@ -62,8 +64,9 @@ class ServerWork {
   BlobCache& blobs_;
   ModelKeeper& models_;
   const Hooks hooks_;
-  RowRoom row_room_;                                           // of the thread of checks_
-  std::map<JobNumber, std::shared_ptr<ValidationRows>> rows_;  // of jobs that have not ended
+  evaluation::RowRoom row_room_;  // of the thread of checks_
+  std::map<JobNumber, std::shared_ptr<evaluation::ValidationRows>>
+      rows_;  // of jobs that have not ended
   SlicedWork steps_;
   SlicedWork checks_;  // validations, and what else goes over the validation rows
 };

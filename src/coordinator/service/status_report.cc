@@ -151,7 +151,8 @@ wire::JobStatus report_status(const Scheduler& scheduler, const Job& job, wire::
   report.ahead = static_cast<std::int32_t>(scheduler.jobs().ahead(job));
   const TrainingWork* const training = training_of(job);
   if (job.round) {
-    report.round = static_cast<std::int32_t>(job.round->number());
+    report.round = static_cast<std::int32_t>(training == nullptr ? job.round->number()
+                                                                 : training->rounds_advanced() + 1);
     report.shards_done = static_cast<std::int32_t>(job.round->done());
   } else if (job.state == JobState::kRunning || job.state == JobState::kRecovering) {
     // Nothing is left to do: the last of it waits to be validated, or durable.

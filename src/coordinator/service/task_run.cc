@@ -54,7 +54,8 @@ class TaskRun {
         case TaskState::kRefused:
           return TaskRefused{};
         case TaskState::kFailed:
-          return TaskFailed{LossReason::kNodeError, answer.message};
+          return TaskFailed{answer.too_large ? LossReason::kTooLarge : LossReason::kNodeError,
+                            answer.message};
         case TaskState::kDiverged:
           return offer_.rows ? TaskOutcome(TaskFailed{LossReason::kInvalidResult,
                                                       "says that a prediction diverged"})

@@ -52,7 +52,7 @@ std::uint64_t weights_bytes_of(const JobSpecification& job) {
   if (const PredictionPlan* const plan = job.prediction()) {
     return plan->model.file.bytes;
   }
-  return parameters_of(job) * ml::element_bytes(job.training().rule.precision);
+  return ml::weight_bytes(job.training().rule);
 }
 
 std::string_view bytes_of(const std::vector<double>& numbers) {

@@ -68,8 +68,9 @@ class ModelKeeperTest : public testing::Test {
   }
 
   ModelAdded build() {
-    VersionBuilder making(trained_,
-                          std::make_shared<ValidationRows>(trained_.specification, blobs_, room_));
+    VersionBuilder making(
+        trained_,
+        std::make_shared<evaluation::ValidationRows>(trained_.specification, blobs_, room_));
     while (making.advance()) {
     }
     return making.take();
@@ -92,7 +93,7 @@ class ModelKeeperTest : public testing::Test {
   TrainedJob trained_;
   MemoryStore store_;
   BlobCache blobs_{1U << 20U};
-  RowRoom room_{1U << 20U};
+  evaluation::RowRoom room_{1U << 20U};
   ModelKeeper keeper_{store_};
 };
 
@@ -103,12 +104,13 @@ TEST_F(ModelKeeperTest, ASuccessAndItsVersionAreOneCommit) {
   EXPECT_EQ(std::get<StateChanged>(records[0]).job, "a");
   EXPECT_EQ(std::get<StateChanged>(records[1]).job, "b");
   EXPECT_EQ(std::get<ModelAdded>(records[2]).version.lineage.job, "a");
-  EXPECT_EQ(std::get<ModelAliases>(records[3]).history.at(0).alias, "champion");
+  EXPECT_TRUE(std::get<ModelAliases>(records[3]).stations.empty()) << "it only guesses";
   EXPECT_EQ(models(), 0U) << "it is not durable yet";
   EXPECT_EQ(keeper_.registered("letters", "a", kEnded), "");
   store_.commit(std::vector<Record>{records[2], records[3]});
   keeper_.publish();
-  const auto version = keeper_.resolve("letters@champion");
+  const auto version = keeper_.resolve("letters");
+  EXPECT_EQ(keeper_.file(version->file)->bytes, keeper_.file(version->file)->bytes);
   EXPECT_EQ(version->version, 1U);
   EXPECT_EQ(keeper_.registered("letters", "a", kEnded), "letters@1");
   EXPECT_EQ(keeper_.registered("letters", "b", kEnded), "");

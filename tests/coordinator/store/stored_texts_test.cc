@@ -10,6 +10,7 @@
 #include <gtest/gtest.h>
 
 #include "coordinator/store/identity.h"
+#include "ml/ensemble.h"
 #include "ml/other_value.h"
 
 namespace gradmill::coordinator {
@@ -74,10 +75,14 @@ TEST(StoredTexts, HaveEveryHyperparameter) {
   for (const ml::Hyperparameter& one : ml::hyperparameters()) {
     Definition definition = by_batches();
     JobSpecification job = *definition.specification;
-    if (one.name == "epochs") {
-      job.training().rule.steps_per_round = 0;
+    ml::TrainingRule rule = job.training().rule;
+    ml::set_other_value(one, rule);
+    if (rule.members > 0) {
+      job.training() = {};
+      job.training().rounds = ml::fit_count(rule);
+      job.shards = std::vector(ml::fit_count(rule), job.shards.front());
     }
-    one.set(job.training().rule, ml::other_value(one));
+    job.training().rule = rule;
     definition.specification = std::make_shared<const JobSpecification>(job);
     if (one.is_of(job.training().rule.optimizer)) {
       EXPECT_EQ(definition_of(text_of(definition)).specification->training().rule,

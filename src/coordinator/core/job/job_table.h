@@ -119,9 +119,14 @@ class JobTable {
     GRADMILL_CHECK(is_new);
     place(added->second);
   }
-  /// The job, which waits, runs.
+  /// The job, which waits, runs. Those that it overtakes have one more ahead, and get a new
+  /// version.
   void start(Job& job, JobState state) {
-    line_.erase(std::find(line_.begin(), line_.end(), &job));
+    auto in_line = line_.begin();
+    for (; *in_line != &job; ++in_line) {
+      (*in_line)->version += (*in_line)->priority.level == job.priority.level ? 1U : 0U;
+    }
+    line_.erase(in_line);
     job.place = 0;
     job.state = state;
     ++job.version;

@@ -83,7 +83,7 @@ void TrainingWork::describe(const Job& /*job*/, std::uint32_t task, TaskOffer& o
 void TrainingWork::go_on(const WorkEvent& event) {
   Job& job = event.job;
   if (!job.round && !job.move && has_more() && !event.host.is_held_back(job, event.now)) {
-    event.host.begin_round(job, rounds_advanced() + 1, job.shard_rows.size(), event.now);
+    begin_tasks(event);
   }
   if (job.round) {
     end_late_round(event);
@@ -104,21 +104,39 @@ void TrainingWork::end_late_round(const WorkEvent& event) {
   }
 }
 
+void TrainingWork::begin_tasks(const WorkEvent& event) {
+  event.host.begin_round(event.job, rounds_advanced() + 1, event.job.shard_rows.size(), event.now);
+}
+
+std::vector<std::uint32_t> TrainingWork::tasks_of_step(const Round& round) const {
+  GRADMILL_CHECK(round.number() == rounds_advanced() + 1);
+  const bool are_in = round.complete() ||
+                      (planted("checkpoint-before-complete") && round.done() + 1 >= round.size());
+  return are_in ? round.shards_done() : std::vector<std::uint32_t>();
+}
+
+RoundReport TrainingWork::close_step(const WorkEvent& event) {
+  RoundReport report = event.job.round->report(event.host.nodes(), event.now);
+  event.job.round.reset();
+  return report;
+}
+
 void TrainingWork::complete_if_all_in(const WorkEvent& event) {
   const Job& job = event.job;
-  if (!job.round || advancing_ ||
-      !(job.round->complete() ||
-        (planted("checkpoint-before-complete") && job.round->done() + 1 >= job.round->size())) ||
-      awaiting_validation() >= kAwaitingMax) {
+  if (!job.round || advancing_ || awaiting_validation() >= kAwaitingMax) {
+    return;
+  }
+  const std::vector<std::uint32_t> tasks = tasks_of_step(*job.round);
+  if (tasks.empty()) {
     return;
   }
   advancing_ = true;
   AggregateRound advance;
   advance.job = job.id;
-  advance.round = job.round->number();
+  advance.round = rounds_advanced() + 1;
   advance.specification = specification_;
   advance.weights = round_weights_;
-  for (const std::uint32_t shard : job.round->shards_done()) {
+  for (const std::uint32_t shard : tasks) {
     const TaskResult& result = job.round->task(shard).result;
     advance.rows.push_back(job.shard_rows[shard]);
     advance.deltas.push_back(result.delta);
@@ -129,11 +147,15 @@ void TrainingWork::complete_if_all_in(const WorkEvent& event) {
 }
 
 void TrainingWork::task_diverged(const WorkEvent& event, std::uint32_t task) {
-  conclude(event,
-           {JobState::kFailed,
-            {"diverged",
-             "the loss of shard " + std::to_string(task + 1) + " is no longer finite in round " +
-                 std::to_string(event.job.round->number()) + kAgainstDivergence}});
+  conclude(
+      event,
+      {JobState::kFailed,
+       {"diverged",
+        (plan().is_ensemble()
+             ? "the loss of " + name_of(event.job, task) + " is no longer finite"
+             : "the loss of shard " + std::to_string(task + 1) + " is no longer finite in round " +
+                   std::to_string(event.job.round->number())) +
+            kAgainstDivergence}});
 }
 
 void TrainingWork::take(const WorkEvent& event, WorkNews news) {
@@ -146,17 +168,18 @@ bool TrainingWork::is_stale_validation() {
   return !planted("dropped-round-answered") && stale_validations_ > 0 && stale_validations_-- > 0;
 }
 
-bool TrainingWork::is_advancing(const Job& job, std::uint32_t round) const {
-  return advancing_ && job.round->number() == round;
+bool TrainingWork::is_advancing(std::uint32_t round) const {
+  return advancing_ && round == rounds_advanced() + 1;
 }
 
 void TrainingWork::hear(const WorkEvent& event, RoundAggregated news) {
   Job& job = event.job;
-  if (is_stale_step() || !is_advancing(job, news.round)) {
+  if (is_stale_step() || !is_advancing(news.round)) {
     return;
   }
+  RoundReport report = close_step(event);
   UnsavedRound& advanced = advanced_.emplace_back();
-  advanced.report = job.round->report(event.host.nodes(), event.now);
+  advanced.report = std::move(report);
   advanced.report.aggregate = news.step.seconds;
   advanced.weights = news.step.weights;
   advanced.server = news.step.server;
@@ -164,13 +187,13 @@ void TrainingWork::hear(const WorkEvent& event, RoundAggregated news) {
   round_weights_ = std::move(news.step.weights);
   server_ = std::move(news.step.server);
   advancing_ = false;
-  job.round.reset();
   ++job.version;
   event.actions.emplace_back(ValidateRound{job.id, news.round, specification_, round_weights_});
+  complete_if_all_in(event);
 }
 
 void TrainingWork::hear(const WorkEvent& event, const RoundDiverged& news) {
-  if (is_stale_step() || !is_advancing(event.job, news.round)) {
+  if (is_stale_step() || !is_advancing(news.round)) {
     return;
   }
   advancing_ = false;
@@ -217,7 +240,7 @@ void TrainingWork::hear(const WorkEvent& event, const RoundValidated& news) {
   advanced.validated = true;
   advanced.report.validation_error = news.validation.error;
   advanced.report.validate = news.validation.seconds;
-  save_round(event, advanced, news.validation.rows_left_out);
+  save_round(event, advanced, news.validation);
   end_if_over(event);
   end_if_concluded(event);
   if (!event.job.move) {
@@ -231,14 +254,14 @@ void TrainingWork::hear(const WorkEvent& /*event*/, const BatchRowsSet& /*news*/
 
 void TrainingWork::save_round(const WorkEvent& event,
                               UnsavedRound& round,
-                              std::uint64_t rows_left_out) {
+                              const ValidationResult& validation) {
   validated_.round = round.report.round;
   validated_.weights = round.weights;
   validated_.server = round.server;
   if (!planted("exact-flag-stays")) {
     validated_.exact = validated_.exact && round.report.missing.empty();
   }
-  compare(round, rows_left_out);
+  compare(round, validation);
   const std::uint64_t ticket = event.host.save_progress(
       event.job,
       RoundFinished{event.job.id, round.report, validated_, std::move(round.tallies)},
@@ -249,20 +272,21 @@ void TrainingWork::save_round(const WorkEvent& event,
   round.report.tasks.shrink_to_fit();
 }
 
-void TrainingWork::compare(const UnsavedRound& round, std::uint64_t rows_left_out) {
-  if (plan().early_stop == 0) {
-    if (round.report.validation_error) {
-      validated_.rows_left_out = rows_left_out;
-    }
+void TrainingWork::compare(const UnsavedRound& round, const ValidationResult& validation) {
+  if (!validation.error) {
     return;
   }
-  const std::pair found(rows_left_out, round.report.validation_error.value_or(0));
+  if (!plan().takes_best_round()) {
+    validated_.rows_left_out = validation.rows_left_out;
+    return;
+  }
+  const std::pair found = validation.rank();
   const std::pair best(validated_.rows_left_out, validated_.best_error);
   if (validated_.best_round == 0 || found < best ||
       (found == best && planted("tie-takes-later-round"))) {
     validated_.best_round = validated_.round;
     validated_.best_error = found.second;
-    validated_.rows_left_out = rows_left_out;
+    validated_.rows_left_out = found.first;
     validated_.best_weights = round.weights;
   }
 }
@@ -308,19 +332,19 @@ void TrainingWork::end_if_over(const WorkEvent& event) {
   const std::uint32_t patience = plan().early_stop;
   std::string message;
   if (validated_.round == plan().rounds) {
-    message = "all rounds are done";
+    message = plan().is_ensemble() ? "all members are trained" : "all rounds are done";
     if (validated_.best_round > 0) {
-      message +=
-          "; round " + std::to_string(validated_.best_round) + " has the lowest validation error";
+      message += "; round " + std::to_string(validated_.best_round) + " has the " +
+                 (plan().metric.empty() ? "lowest validation error" : "best " + plan().metric);
     }
   } else if (patience > 0 && validated_.round - validated_.best_round >= patience) {
-    message = "stopped early: " + rounds_in_words(patience) +
-              " without a lower validation error than that of round " +
-              std::to_string(validated_.best_round);
+    message = "stopped early: " + rounds_in_words(patience) + " without a " +
+              (plan().metric.empty() ? "lower validation error" : "better " + plan().metric) +
+              " than that of round " + std::to_string(validated_.best_round);
   } else {
     return;
   }
-  if (validated_.best_round > 0 && has_lower_error()) {
+  if (validated_.best_round > 0 && plan().metric.empty() && has_lower_error()) {
     message += " over as many rows";
   }
   std::string reason = "succeeded";
@@ -397,9 +421,9 @@ void TrainingWork::check_invariants(const Job& job) const {
   GRADMILL_CHECK(!job.round || (!conclusion_ && !job.move));
   GRADMILL_CHECK(!conclusion_ || (!advancing_ && awaiting_validation() > 0));
   if (job.round) {
-    GRADMILL_CHECK(job.round->number() == rounds_advanced() + 1);
-    GRADMILL_CHECK(!advancing_ || job.round->complete());
-    GRADMILL_CHECK(advancing_ || !job.round->complete() || awaiting_validation() == kAwaitingMax);
+    const bool are_in = !tasks_of_step(*job.round).empty();
+    GRADMILL_CHECK(!advancing_ || are_in);
+    GRADMILL_CHECK(advancing_ || !are_in || awaiting_validation() == kAwaitingMax);
   }
 }
 

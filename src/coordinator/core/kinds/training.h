@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "coordinator/core/kinds/workload.h"
+#include "coordinator/core/round/round.h"
 
 namespace gradmill::coordinator {
 
@@ -33,7 +34,7 @@ struct DecidedEnd {
 
 /// Each shard of a round is a task. Once all are in, the server makes its step and the next round
 /// begins; validation runs beside it, some rounds behind.
-class TrainingWork final : public Workload {
+class TrainingWork : public Workload {
  public:
   explicit TrainingWork(StoredJob& stored);
 
@@ -93,8 +94,19 @@ class TrainingWork final : public Workload {
   Blob release() override;
   void check_invariants(const Job& job) const override;
 
- private:
+ protected:
   [[nodiscard]] const TrainingPlan& plan() const { return specification_->training(); }
+  /// After the last advanced round.
+  [[nodiscard]] const Blob& weights() const { return round_weights_; }
+
+  /// Gives the job tasks, since it has none.
+  virtual void begin_tasks(const WorkEvent& event);
+  /// The tasks whose results make the next step of the server; none until all of them are in.
+  [[nodiscard]] virtual std::vector<std::uint32_t> tasks_of_step(const Round& round) const;
+  /// The step is made: returns its report, and takes the job's tasks away if none of them is left.
+  [[nodiscard]] virtual RoundReport close_step(const WorkEvent& event);
+
+ private:
   [[nodiscard]] std::size_t awaiting_validation() const {
     return rounds_advanced() - validated_.round;
   }
@@ -109,14 +121,13 @@ class TrainingWork final : public Workload {
   [[nodiscard]] bool is_stale_step();
   [[nodiscard]] bool is_stale_validation();
   /// Whether an AggregateRound of this round is out.
-  [[nodiscard]] bool is_advancing(const Job& job, std::uint32_t round) const;
+  [[nodiscard]] bool is_advancing(std::uint32_t round) const;
 
   void end_late_round(const WorkEvent& event);
   void complete_if_all_in(const WorkEvent& event);
-  void save_round(const WorkEvent& event, UnsavedRound& round, std::uint64_t rows_left_out);
-  /// Whether this round, which is validated_.round, is the best so far. The rows that are left out
-  /// are the hardest, so that a round that leaves out more of them is never better.
-  void compare(const UnsavedRound& round, std::uint64_t rows_left_out);
+  void save_round(const WorkEvent& event, UnsavedRound& round, const ValidationResult& validation);
+  /// Whether this round, which is validated_.round, is the best so far.
+  void compare(const UnsavedRound& round, const ValidationResult& validation);
   /// Whether a validated round has a lower error than the best one, over fewer rows.
   [[nodiscard]] bool has_lower_error() const;
   void finish_round(const WorkEvent& event, Checkpoint checkpoint);

@@ -16,6 +16,7 @@
 #include "coordinator/core/record.h"
 #include "coordinator/core/shares/fair_share.h"
 #include "coordinator/core/task.h"
+#include "protocol/validation_result.h"
 
 namespace gradmill::coordinator {
 
@@ -70,14 +71,6 @@ struct Aggregation {
   double seconds = 0;
 };
 
-/// What validating a round gave; no error if its job does without. One that is not finite says that
-/// the training diverged.
-struct ValidationResult {
-  std::optional<double> error;
-  double seconds = 0;
-  std::uint64_t rows_left_out = 0;  ///< Whose amounts, said or true, are too large for the model.
-};
-
 // Answers to what the work of a job asked for, and what users want of it.
 
 /// The answers to AggregateRound: the round has given the next one its weights; these would not be
@@ -122,7 +115,7 @@ class Workload {
   virtual ~Workload() = default;
 
   [[nodiscard]] virtual WorkKind kind() const = 0;
-  /// Of the kind: training or prediction.
+  /// Of the kind: training, ensemble, search or prediction.
   [[nodiscard]] virtual const char* name() const = 0;
   /// For people: what is to be done, and after what of it the job goes on.
   [[nodiscard]] virtual std::string in_words() const = 0;

@@ -13,6 +13,7 @@
 #include "base/blob.h"
 #include "ml/topology.h"
 #include "ml/training_rule.h"
+#include "protocol/metric.h"
 
 namespace gradmill::coordinator {
 
@@ -54,6 +55,10 @@ struct ModelLineage {
   // Of `round`, on the job's validation data.
   std::optional<double> validation_error;
   std::optional<Confusion> confusion;
+  Metrics metrics{};
+  std::string metric{};      ///< That decides, as in TrainingPlan.
+  Digest validation_rows{};  ///< As in TableOrigin.
+  std::string doubt{};  ///< For people: why it does not become champion by itself; mostly empty.
 
   friend bool operator==(const ModelLineage&, const ModelLineage&) = default;
 };
@@ -72,13 +77,22 @@ struct ModelVersion {
   std::vector<std::string> labels;  ///< Of the classes, if it tells these, in order of their index.
   ModelLineage lineage;
   std::int64_t created_ms = 0;  ///< Since 1970.
+  std::uint32_t members = 1;
+  bool has_encoder = false;  ///< In its file.
 
   friend bool operator==(const ModelVersion&, const ModelVersion&) = default;
 };
 
+/// Two versions measured on the same rows, by the metric of the one that is to be promoted.
+struct Remeasurement {
+  std::uint32_t against = 0;  ///< The version that the alias stands for.
+  double ours = 0;
+  double theirs = 0;
+};
+
 /// Why an alias moved.
 enum class AliasChange {
-  kRegistered,  ///< The first version became the champion.
+  kRegistered,  ///< The first version without a doubt became the champion.
   kPromoted,    ///< Its validation error is lower.
   kForced,      ///< Somebody wanted it whatever its validation error.
   kRolledBack,  ///< To where it pointed before.

@@ -35,6 +35,41 @@ std::string error_text(const std::optional<double>& error) {
   return error ? number_text(*error) : "none";
 }
 
+/// Throws unless `version` can stand in for the one that has the alias, and is better than that.
+void check_is_better(const ModelVersion& version,
+                     const ModelVersion& before,
+                     const std::string& alias,
+                     const std::optional<Remeasurement>& measured) {
+  const std::string name = version_reference(version.model, version.version);
+  const std::string other = version_reference(version.model, before.version);
+  const std::string ending = ", which is " + alias + "; --force promotes it all the same";
+  const bool takes_tables = version.has_encoder || before.has_encoder;
+  if (version.objective != before.objective || version.labels != before.labels ||
+      (!takes_tables && version.topology.features() != before.topology.features()) ||
+      version.topology.outputs() != before.topology.outputs()) {
+    throw invalid_input(name + " has other features or outputs than " + other + ending);
+  }
+  const bool is_by_error = version.lineage.metric.empty();
+  const Metric& metric = metric_called(version.lineage.metric, version.objective);
+  const auto recorded = [&](const ModelLineage& of) {
+    return is_by_error ? of.validation_error : value_of(metric, of.metrics);
+  };
+  std::optional<double> ours = recorded(version.lineage);
+  std::optional<double> theirs = recorded(before.lineage);
+  if (measured && measured->against == before.version) {
+    ours = measured->ours;
+    theirs = measured->theirs;
+  } else if (ours && theirs && version.lineage.validation_rows != before.lineage.validation_rows) {
+    throw invalid_input(name + " was measured on other rows than " + other + ending);
+  }
+  if (!ours || !theirs || !(metric.cost(*ours) < metric.cost(*theirs))) {
+    throw invalid_input("the " + (is_by_error ? "validation error" : version.lineage.metric) +
+                        " of " + name + " (" + error_text(ours) + ") is not " +
+                        (metric.higher_is_better ? "higher" : "lower") + " than that of " + other +
+                        " (" + error_text(theirs) + ")" + ending);
+  }
+}
+
 }  // namespace
 
 void ModelRegistry::restore(ModelVersion version) {
@@ -100,7 +135,7 @@ std::optional<AliasMove> ModelRegistry::add(ModelVersion& version) {
   Model& model = models_[version.model];
   version.version = ++model.last;
   put(model, version);
-  if (model.aliases.contains(std::string(kChampion))) {
+  if (model.aliases.contains(std::string(kChampion)) || !version.lineage.doubt.empty()) {
     return std::nullopt;
   }
   AliasMove move{
@@ -149,6 +184,9 @@ std::uint32_t ModelRegistry::alias_at(const Model& model,
 std::shared_ptr<const ModelVersion> ModelRegistry::share(std::string_view text) const {
   const ModelReference reference = parse_model_reference(text);
   const Model& model = at(reference.model);
+  if (text == reference.model && !model.aliases.contains(reference.alias)) {
+    return model.versions.rbegin()->second;
+  }
   return version_at(model,
                     reference.model,
                     reference.version > 0 ? reference.version
@@ -193,7 +231,8 @@ std::optional<std::uint32_t> ModelRegistry::version_by(const std::string& model,
 AliasMove ModelRegistry::promote(std::string_view reference,
                                  const std::string& alias,
                                  bool force,
-                                 std::int64_t now_ms) {
+                                 std::int64_t now_ms,
+                                 const std::optional<Remeasurement>& measured) {
   check_model_alias(alias);
   const ModelVersion& version = resolve(reference);
   Model& model = models_.at(version.model);
@@ -210,24 +249,7 @@ AliasMove ModelRegistry::promote(std::string_view reference,
                     " aliases; move one of them instead");
   }
   if (from > 0 && !force) {
-    const ModelVersion& before = *model.versions.at(from);
-    if (version.objective != before.objective || version.labels != before.labels ||
-        version.topology.features() != before.topology.features() ||
-        version.topology.outputs() != before.topology.outputs()) {
-      throw invalid_input(version_reference(version.model, version.version) +
-                          " has other features or outputs than " +
-                          version_reference(version.model, from) + ", which is " + alias +
-                          "; --force promotes it all the same");
-    }
-    const std::optional<double>& ours = version.lineage.validation_error;
-    const std::optional<double>& theirs = model.versions.at(from)->lineage.validation_error;
-    if (!ours || !theirs || !(*ours < *theirs)) {
-      throw invalid_input("the validation error of " +
-                          version_reference(version.model, version.version) + " (" +
-                          error_text(ours) + ") is not lower than that of " +
-                          version_reference(version.model, from) + " (" + error_text(theirs) +
-                          "), which is " + alias + "; --force promotes it all the same");
-    }
+    check_is_better(version, *model.versions.at(from), alias, measured);
   }
   apply(model, move);
   return move;
@@ -268,6 +290,10 @@ AliasMove ModelRegistry::remove_version(const std::string& name,
                           "; promote another version to that alias first, or delete the whole "
                           "model");
     }
+  }
+  if (model.versions.size() == 1) {
+    throw invalid_input("version " + std::to_string(number) + " of the model " + quoted_name(name) +
+                        " is its only one; delete the whole model");
   }
   model.versions.erase(number);
   for (auto& [alias, stations] : model.aliases) {

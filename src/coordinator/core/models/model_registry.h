@@ -23,8 +23,9 @@ inline constexpr std::size_t kModelsMax = 10'000;
 inline constexpr std::size_t kAliasesMax = 10'000;
 
 /// Keeps the names straight; where bytes are kept is no matter of it. References are NAME,
-/// NAME@VERSION or NAME@ALIAS. Every call may throw Error(kInvalidInput), or Error(kNotFound), with
-/// a line that names what is wrong or missing; then nothing has changed. Not thread-safe.
+/// NAME@VERSION or NAME@ALIAS; a name alone is its champion, or without one its newest version.
+/// Every call may throw Error(kInvalidInput), or Error(kNotFound), with a line that names what is
+/// wrong or missing; then nothing has changed. Not thread-safe.
 class ModelRegistry {
  public:
   struct Model {
@@ -42,7 +43,7 @@ class ModelRegistry {
   void restore(ModelAliases aliases);
 
   /// Gives `version` the number after the last ever given in its model. The first version of a
-  /// model becomes its champion: then the move is returned.
+  /// model that has no doubt becomes its champion: then the move is returned.
   std::optional<AliasMove> add(ModelVersion& version);
   /// Throws if add() could not take another version of this model.
   void check_room(const std::string& model) const;
@@ -67,13 +68,14 @@ class ModelRegistry {
                                                         const std::string& job,
                                                         std::int64_t ended_ms) const;
 
-  /// Points the alias at this version if the alias is new, or if the version's validation error is
-  /// lower than that of the version it points at now; always if `force`. If it points there
-  /// already, that is where the move comes from.
+  /// Points the alias at this version if the alias is new, or if the version is better on
+  /// the same rows than the one it points at now, by their records or as `measured`; always if
+  /// `force`. If it points there already, that is where the move comes from.
   AliasMove promote(std::string_view reference,
                     const std::string& alias,
                     bool force,
-                    std::int64_t now_ms);
+                    std::int64_t now_ms,
+                    const std::optional<Remeasurement>& measured = {});
   /// Points the alias, which stands for `from`, at the version, among those that are still there,
   /// that it stood for before.
   AliasMove roll_back(const std::string& model,

@@ -4,6 +4,7 @@
 
 #include "base/checksum.h"
 #include "base/error.h"
+#include "ml/ensemble.h"
 #include "ml/server_optimizer.h"
 #include "protocol/prediction.h"
 
@@ -44,8 +45,13 @@ std::optional<std::string> defect_of_predictions(const std::string& bytes, const
 }  // namespace
 
 std::uint64_t result_bytes(const TaskOffer& offer) {
-  return offer.rows ? offer.rows->count * offer.job->prediction()->model.layout.row_bytes()
-                    : offer.weights.ref.bytes;
+  if (offer.rows) {
+    return offer.rows->count * offer.job->prediction()->model.layout.row_bytes();
+  }
+  const TrainingPlan& plan = offer.job->training();
+  return plan.is_ensemble()
+             ? ml::place_of_fit(plan.rule, ml::fit_at(offer.id.round, offer.id.shard)).bytes
+             : offer.weights.ref.bytes;
 }
 
 std::optional<std::string> defect_of_size(const TaskAnswer& answer, const TaskOffer& offer) {

@@ -9,12 +9,15 @@ namespace {
 constexpr std::size_t kServedMax = 256;
 
 ServedModel served_of(const ModelVersion& version) {
+  const bool tells_all = version.members > 1 || version.has_encoder;  // As formats::network_of().
   return {.model = version.model,
           .version = version.version,
           .file = version.file,
           .features = version.topology.features(),
           .labels = version.labels,
-          .layout = {ml::amounts_of(version.objective, version.topology)}};
+          .layout = {ml::amounts_of(version.objective, version.topology),
+                     tells_all ? static_cast<std::uint32_t>(version.labels.size()) : 0},
+          .has_encoder = version.has_encoder};
 }
 
 }  // namespace

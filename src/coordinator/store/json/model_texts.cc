@@ -52,7 +52,11 @@ json lineage_json(const ModelLineage& lineage) {
                  {"rule", std::move(rule)},
                  {"seed", lineage.seed},
                  {"round", lineage.round},
-                 {"errors", std::move(errors)}};
+                 {"errors", std::move(errors)},
+                 {"metrics", lineage.metrics},
+                 {"metric", lineage.metric},
+                 {"validation_rows", lineage.validation_rows.hex()},
+                 {"doubt", lineage.doubt}};
   if (lineage.validation_error) {
     object["validation_error"] = number(*lineage.validation_error);
   }
@@ -85,6 +89,12 @@ ModelLineage lineage_of(const json& object) {
   if (object.contains("confusion")) {
     lineage.confusion = confusion_of(object.at("confusion"));
   }
+  if (object.contains("metrics")) {  // Older folders have none of these.
+    object.at("metrics").get_to(lineage.metrics);
+    get(object, "metric", lineage.metric);
+    lineage.validation_rows = digest_of(object.at("validation_rows"));
+    get(object, "doubt", lineage.doubt);
+  }
   return lineage;
 }
 
@@ -103,6 +113,8 @@ std::string text_of(const NumberedModel& model) {
                {"precision", gradmill::name_of(version.precision)},
                {"standardized", version.standardized},
                {"labels", version.labels},
+               {"members", version.members},
+               {"has_encoder", version.has_encoder},
                {"lineage", lineage_json(version.lineage)},
                {"created_ms", version.created_ms}});
 }
@@ -125,6 +137,10 @@ NumberedModel model_of(std::string_view text) {
     get_named(object, "precision", kPrecisionNames, version.precision);
     get(object, "standardized", version.standardized);
     get(object, "labels", version.labels);
+    if (object.contains("members")) {  // Older folders have neither.
+      get(object, "members", version.members);
+      get(object, "has_encoder", version.has_encoder);
+    }
     version.lineage = lineage_of(object.at("lineage"));
     get(object, "created_ms", version.created_ms);
     if (version.version == 0 || ml::parameter_count(version.topology) == 0 ||

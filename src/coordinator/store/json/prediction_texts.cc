@@ -31,6 +31,7 @@ json json_of(const PredictionPlan& plan) {
           {"features", plan.model.features},
           {"labels", plan.model.labels},
           {"amounts", plan.model.layout.amounts},
+          {"probabilities", plan.model.layout.probabilities},
           {"batch_rows", plan.batch_rows},
           {"labelled", plan.labelled}};
 }
@@ -50,6 +51,11 @@ PredictionPlan plan_of(const json& object) {
   if (object.contains("amounts")) {  // Older folders know classes alone.
     get(object, "amounts", model.layout.amounts);
   }
+  if (object.contains("probabilities")) {  // In older folders a row has one.
+    get(object, "probabilities", model.layout.probabilities);
+  }
+  require(model.layout.probabilities == 0 || model.layout.probabilities == model.labels.size(),
+          "other probabilities than classes");
   require(model.layout.amounts <= ml::kUnitsMax && model.labels.size() <= ml::kUnitsMax &&
               model.labels.empty() == (model.layout.amounts > 0),
           "no labels of a model");
@@ -76,9 +82,9 @@ PredictedRange range_of(std::string_view text) {
             "no range of rows");
     const std::uint64_t bytes = range.predictions.ref.bytes;
     const std::uint64_t of_row = bytes / range.rows;  // What exactly, the job's model says.
-    require(bytes % range.rows == 0 &&
-                (of_row == PredictionLayout{}.row_bytes() || of_row % sizeof(float) == 0),
-            "other predictions than rows");
+    require(
+        bytes % range.rows == 0 && of_row >= sizeof(float) && of_row % sizeof(std::uint16_t) == 0,
+        "other predictions than rows");
     return range;
   });
 }

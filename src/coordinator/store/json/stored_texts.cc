@@ -91,6 +91,11 @@ json specification_json(const JobSpecification& specification) {
                  {"rounds", plan.rounds},
                  {"validate_every", plan.validate_every},
                  {"early_stop", plan.early_stop},
+                 {"keep_best", plan.keep_best},
+                 {"metric", plan.metric},
+                 {"encoder", plan.table.encoder},
+                 {"labels", plan.table.labels},
+                 {"validation_rows", plan.table.validation_rows.hex()},
                  {"quorum", plan.quorum},
                  {"round_deadline_ms", plan.round_deadline.count()},
                  {"shards", refs_json(specification.shards)},
@@ -121,6 +126,13 @@ TrainingPlan training_plan_of(const json& object) {
   plan.validation = refs_of(object.at("validation"));
   if (object.contains("initial_weights")) {
     plan.initial_weights = ref_of(object.at("initial_weights"));
+  }
+  if (object.contains("keep_best")) {  // Older folders have none of these.
+    get(object, "keep_best", plan.keep_best);
+    get(object, "metric", plan.metric);
+    get(object, "encoder", plan.table.encoder);
+    get(object, "labels", plan.table.labels);
+    plan.table.validation_rows = digest_of(object.at("validation_rows"));
   }
   return plan;
 }

@@ -99,10 +99,12 @@ void mend_aliases(const std::vector<const ModelVersion*>& versions,
   }
   drop_missing(versions, aliases, notes);
   const std::string champion(kChampion);
-  if (aliases.stations.contains(champion)) {
+  std::vector<const ModelVersion*> trusted = versions;
+  std::erase_if(trusted, [](const ModelVersion* one) { return !one->lineage.doubt.empty(); });
+  if (aliases.stations.contains(champion) || trusted.empty()) {
     return;
   }
-  const std::vector<const ModelVersion*> possible = possible_champions(versions, aliases.history);
+  const std::vector<const ModelVersion*> possible = possible_champions(trusted, aliases.history);
   const std::uint32_t best = best_of(possible).version;
   aliases.stations[champion] = {best};
   if (possible.size() > 1) {

@@ -1,0 +1,129 @@
+#include "client/commands/model_source.h"
+
+#include <algorithm>
+#include <cstdint>
+#include <filesystem>
+#include <utility>
+
+#include "base/error.h"
+#include "client/link/lookups.h"
+#include "client/request/program_name.h"
+#include "exchange/model_format.h"
+#include "protocol/model_name.h"
+#include "table/read_table.h"
+#include "wire/wire_convert.h"
+
+namespace gradmill::client {
+namespace {
+
+bool is_file(const std::string& path) {
+  std::error_code failure;
+  return std::filesystem::is_regular_file(path, failure);
+}
+
+void tell_of_stand_in(const std::string& model, std::int64_t version, const Console& console) {
+  const std::string newest = version_reference(model, version);
+  console.err << program_name() << ": " << model
+              << " has no champion, and stands for its newest version; " << program_name()
+              << " model show " << newest << " says why, " << program_name() << " model promote "
+              << newest << " makes it one\n"
+              << std::flush;
+}
+
+}  // namespace
+
+std::string local_model_file(const std::string& name) {
+  for (const std::string& path :
+       {exchange::is_own_model(name) ? name : "", name + ".safetensors", name + ".npz", name}) {
+    if (is_file(path)) {
+      return path;
+    }
+  }
+  throw Error(ErrorCode::kNotFound,
+              "there is no model file " + quoted_name(name) +
+                  "; a registered model needs --coordinator HOST:PORT (or GRADMILL_COORDINATOR)");
+}
+
+std::optional<std::string> model_file_beside(CoordinatorClient& link, const std::string& name) {
+  if (is_file(name) && (exchange::names_format(name) || exchange::is_own_model(name))) {
+    return name;
+  }
+  if (!is_file(name + ".safetensors") && !is_file(name + ".npz")) {
+    return std::nullopt;
+  }
+  try {
+    static_cast<void>(parse_model_reference(name));
+    static_cast<void>(find_served_model(link, name));
+    return std::nullopt;
+  } catch (const Error& error) {
+    if (error.code() != ErrorCode::kNotFound && error.code() != ErrorCode::kInvalidInput) {
+      throw;
+    }
+    return local_model_file(name);
+  }
+}
+
+wire::ModelDetails use_model(CoordinatorClient& link,
+                             const std::string& reference,
+                             const Console& console) {
+  static_cast<void>(parse_model_reference(reference));
+  wire::ModelDetails model = find_model(link, reference);
+  if (reference == model.model &&
+      std::count(model.aliases.begin(), model.aliases.end(), kChampion) == 0) {
+    tell_of_stand_in(model.model, model.version, console);
+  }
+  return model;
+}
+
+ServedModel use_served_model(CoordinatorClient& link,
+                             const std::string& reference,
+                             const Console& console) {
+  ServedModel model = find_served_model(link, reference);
+  if (model.is_stand_in) {
+    tell_of_stand_in(model.model, model.version, console);
+  }
+  return model;
+}
+
+BlobRef file_of(const wire::ModelDetails& model) {
+  return {wire::digest_from(model.file_sha256, "the model file's digest"),
+          static_cast<std::uint64_t>(model.file_bytes)};
+}
+
+formats::ModelFile fetch_model(CoordinatorClient& link, const BlobRef& file) {
+  return formats::decode_model(*link.get_blob(file).bytes, "the model file");
+}
+
+engine::Signature signature_of(CoordinatorClient& link, const ServedModel& model) {
+  return model.has_encoder
+             ? engine::Signature::of(fetch_model(link, model.file), reference_of(model))
+             : engine::Signature::plain(model);
+}
+
+std::string reference_of(const ServedModel& model) {
+  return model.version == 0 ? model.model : version_reference(model.model, model.version);
+}
+
+table::Table read_rows_for(const engine::Signature& signature,
+                           const std::vector<std::string>& tables) {
+  std::vector<std::string> files;
+  for (const std::string& path : tables) {
+    for (std::string& file : table::files_of(path)) {
+      files.push_back(std::move(file));
+    }
+  }
+  table::Table table = table::read_table(files, signature.encoder.header().names);
+  signature.adopt(table, tables.front() == "-" ? "stdin" : tables.front());
+  return table;
+}
+
+std::string label_notice(const engine::Signature& signature, const table::Table& table) {
+  const table::Header& header = signature.encoder.header();
+  if ((table.has_names && header.has_names) || table.columns.size() != header.names.size()) {
+    return "";
+  }
+  return "column " + quoted_name(header.targets.front()) +
+         " is taken for the label, and left out; --labelled compares the answers with it";
+}
+
+}  // namespace gradmill::client

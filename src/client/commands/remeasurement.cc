@@ -1,0 +1,116 @@
+#include "client/commands/remeasurement.h"
+
+#include <string>
+#include <vector>
+
+#include "base/error.h"
+#include "base/processors.h"
+#include "client/commands/model_source.h"
+#include "client/link/lookups.h"
+#include "client/report/text.h"
+#include "engine/local_prediction.h"
+#include "formats/shard_blob.h"
+#include "protocol/model_name.h"
+#include "wire/job_convert.h"
+
+namespace gradmill::client {
+namespace {
+
+/// Those of the job that made the version, as a table again.
+table::Table validation_rows_of(const wire::ModelDetails& version,
+                                const engine::Signature& signature,
+                                CoordinatorClient& link) try {
+  if (version.job_id.empty()) {
+    throw invalid_input("it was imported, and has no validation rows");
+  }
+  const wire::GetJobResponse job = find_job(link, version.job_id);
+  if (job.status.job_digest != version.job_digest) {
+    throw Error(ErrorCode::kNotFound, "another job has its id");
+  }
+  const JobSpecification specification = wire::specification_from(job.specification);
+  std::vector<ml::Shard> shards;
+  for (const BlobRef& shard : specification.training().validation) {
+    shards.push_back(formats::decode_shard(*link.get_blob(shard).bytes));
+  }
+  if (shards.empty()) {
+    throw invalid_input(
+        "it was measured on the folds of its own table, which the other one may have learned from");
+  }
+  return signature.table_of(shards);
+} catch (const Error& error) {
+  if (error.code() == ErrorCode::kNotFound) {
+    throw invalid_input("its validation rows went with job " + version.job_id);
+  }
+  throw;
+}
+
+wire::Remeasurement measure_both(const wire::ModelDetails& ours,
+                                 const wire::ModelDetails& theirs,
+                                 const std::string& file,
+                                 CoordinatorClient& link) {
+  const engine::LocalModel newer(fetch_model(link, file_of(ours)),
+                                 version_reference(ours.model, ours.version));
+  const engine::LocalModel older(fetch_model(link, file_of(theirs)),
+                                 version_reference(theirs.model, theirs.version));
+  table::Table table = file.empty() ? validation_rows_of(ours, newer.signature(), link)
+                                    : read_rows_for(newer.signature(), {file});
+  const auto value = [&](const engine::LocalModel& model) {
+    const Metrics metrics = model.measure(table, usable_processors());
+    if (!metrics.contains(ours.metric)) {
+      throw invalid_input("the rows give no " + ours.metric);
+    }
+    return metrics.at(ours.metric);
+  };
+  wire::Remeasurement measured;
+  measured.against = theirs.version;
+  measured.ours = value(newer);
+  if (older.signature().encoder.header() != newer.signature().encoder.header()) {
+    older.signature().adopt(table, "the table of its rows");
+  }
+  measured.theirs = value(older);
+  return measured;
+}
+
+}  // namespace
+
+std::optional<wire::Remeasurement> remeasure(const PromoteModelRequest& request,
+                                             CoordinatorClient& link,
+                                             const Console& console) {
+  const wire::ModelDetails ours = find_model(link, request.model);
+  wire::ModelDetails theirs;
+  try {
+    theirs = find_model(link, ours.model + '@' + request.alias);
+  } catch (const Error& error) {
+    if (error.code() != ErrorCode::kNotFound) {
+      throw;
+    }
+    return std::nullopt;
+  }
+  const bool have_same_rows =
+      ours.__isset.validation_rows && ours.validation_rows == theirs.validation_rows;
+  if (ours.version == theirs.version || ours.labels != theirs.labels ||
+      (have_same_rows && request.validation.empty())) {
+    return std::nullopt;
+  }
+  const std::string newer = version_reference(ours.model, ours.version);
+  const std::string older = version_reference(theirs.model, theirs.version);
+  try {
+    wire::Remeasurement measured = measure_both(ours, theirs, request.validation, link);
+    console.err << "measured again on "
+                << (request.validation.empty() ? "the validation rows of " + newer
+                                               : request.validation)
+                << ": " << ours.metric << ' ' << error_text(measured.ours) << " of " << newer
+                << ", " << error_text(measured.theirs) << " of " << older << '\n'
+                << std::flush;
+    return measured;
+  } catch (const Error& error) {
+    if (error.code() != ErrorCode::kInvalidInput) {
+      throw;
+    }
+    throw invalid_input(newer + " cannot be compared with " + older +
+                        " on the same rows: " + error.what() +
+                        "; --validation FILE measures both, --force promotes it all the same");
+  }
+}
+
+}  // namespace gradmill::client

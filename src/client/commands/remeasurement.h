@@ -1,0 +1,20 @@
+// Two versions of a model on the same rows.
+#pragma once
+
+#include <optional>
+
+#include "client/link/coordinator_client.h"
+#include "client/report/console.h"
+#include "client/request/request.h"
+
+namespace gradmill::client {
+
+/// Measures the version to be promoted and the one that has the alias, in this process: on the
+/// table that the request names, else on the validation rows of the first. Nothing if their records
+/// are of the same rows, or there is nothing to compare. Throws Error(kInvalidInput) that says why
+/// it cannot.
+[[nodiscard]] std::optional<wire::Remeasurement> remeasure(const PromoteModelRequest& request,
+                                                           CoordinatorClient& link,
+                                                           const Console& console);
+
+}  // namespace gradmill::client

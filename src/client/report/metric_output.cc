@@ -1,0 +1,29 @@
+#include "client/report/metric_output.h"
+
+#include <cmath>
+#include <optional>
+
+#include "client/report/text.h"
+
+namespace gradmill::client {
+
+std::string metrics_text(const Metrics& metrics) {
+  std::string text;
+  for (const Metric& metric : kMetrics) {
+    if (const std::optional<double> value = value_of(metric, metrics)) {
+      text += (text.empty() ? "" : ", ") + std::string(metric.name) +
+              printed(std::abs(*value) < 1000 ? " %.4g" : " %.7g", *value);
+    }
+  }
+  return text;
+}
+
+nlohmann::ordered_json metrics_in_json(const Metrics& metrics) {
+  auto json = nlohmann::ordered_json::object();
+  for (const auto& [name, value] : metrics) {
+    (name.starts_with(kF1Of) ? json["f1_by_class"][name.substr(kF1Of.size())] : json[name]) = value;
+  }
+  return json;
+}
+
+}  // namespace gradmill::client

@@ -1,0 +1,19 @@
+// How large a search fits into a time. This is the one place where a clock decides.
+#pragma once
+
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+
+#include "ml/training_rule.h"
+
+namespace gradmill::engine {
+
+/// The candidates that one processor such as this gets through in `budget`, with the members that
+/// follow, for an ensemble of `rule` on so many rows; 0 if that is no search. It measures the
+/// kernel for some hundredths of a second, and counts on no training ending early.
+[[nodiscard]] std::uint32_t candidates_within(std::chrono::duration<double> budget,
+                                              const ml::TrainingRule& rule,
+                                              std::size_t rows);
+
+}  // namespace gradmill::engine

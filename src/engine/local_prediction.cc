@@ -1,0 +1,81 @@
+#include "engine/local_prediction.h"
+
+#include <algorithm>
+#include <cstring>
+#include <utility>
+#include <vector>
+
+#include "ml/parallel.h"
+
+namespace gradmill::engine {
+
+LocalModel::LocalModel(formats::ModelFile file, const std::string& name)
+    : signature_(Signature::of(file, name)) {
+  ml::Network network = formats::network_of(std::move(file));
+  network.tells_all = true;
+  layout_ = layout_of(network);
+  network_ = std::make_shared<const ml::PreparedNetwork>(std::move(network));
+}
+
+Predictions LocalModel::predict(const table::Table& table,
+                                std::span<const std::uint32_t> rows,
+                                int threads) const {
+  constexpr std::size_t kAtOnce = 1024;
+  std::vector<Predictions> parts((rows.size() + kAtOnce - 1) / kAtOnce);
+  ml::parallel_for(parts.size(), threads, [&](std::size_t n, int /*worker*/) {
+    const ml::Shard features = signature_.features(
+        table, rows.subspan(n * kAtOnce, std::min(kAtOnce, rows.size() - n * kAtOnce)));
+    ml::Predictor predictor(network_);
+    parts[n] = gradmill::predict(predictor, raw_rows(features), layout_);
+  });
+  Predictions all;
+  for (const Predictions& part : parts) {
+    all.classes += part.classes;
+    all.values += part.values;
+  }
+  return all;
+}
+
+Metrics LocalModel::measure(const table::Table& table, int threads) const {
+  const Rows rows = signature_.labelled_rows(table);
+  const ml::Shard truth = signature_.truth(table, rows);
+  const Predictions said = predict(table, rows, threads);
+  evaluation::Scores scores(signature_.labels, rows.size());
+  for (std::size_t row = 0; row < rows.size(); ++row) {
+    add_score(scores, truth, row, said.view(layout_).at(row));
+  }
+  return scores.metrics();
+}
+
+void add_score(evaluation::Scores& scores,
+               const ml::Shard& truth,
+               std::size_t row,
+               const std::optional<RowPrediction>& said) {
+  if (truth.amounts > 0 && said) {
+    scores.add({&truth.targets[row * truth.amounts], truth.amounts}, said->amounts);
+  } else if (said) {
+    scores.add(truth.labels[row],
+               said->index,
+               std::vector<double>(said->probabilities.begin(), said->probabilities.end()));
+  } else if (truth.amounts == 0) {
+    scores.add(truth.labels[row], ml::kUnitsMax, {});
+  }
+}
+
+void apply_threshold(Predictions& predictions,
+                     const PredictionLayout& layout,
+                     std::size_t label,
+                     double least) {
+  for (std::size_t row = 0; row < predictions.classes.size() / layout.class_bytes(); ++row) {
+    if (std::optional<RowPrediction> said = predictions.view(layout).at(row)) {
+      std::vector<float>& all = said->probabilities;
+      all[label] =
+          all[label] >= static_cast<float>(least) ? 2 : -1;  // Before all others, or behind them.
+      const auto index =
+          static_cast<std::uint16_t>(std::max_element(all.begin(), all.end()) - all.begin());
+      std::memcpy(&predictions.classes[row * sizeof index], &index, sizeof index);
+    }
+  }
+}
+
+}  // namespace gradmill::engine

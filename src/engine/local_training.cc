@@ -1,0 +1,188 @@
+#include "engine/local_training.h"
+
+#include <atomic>
+#include <chrono>
+#include <cmath>
+#include <cstddef>
+#include <limits>
+#include <memory>
+#include <mutex>
+#include <utility>
+#include <vector>
+
+#include "evaluation/validation_rows.h"
+#include "formats/shard_blob.h"
+#include "ml/ensemble.h"
+#include "ml/parallel.h"
+#include "ml/train_shard.h"
+#include "ml/trainer.h"
+
+namespace gradmill::engine {
+namespace {
+
+/// Bytes of training rows, and of validation rows, that stay laid out for the kernels.
+constexpr std::uint64_t kBytesLaidOut = std::uint64_t{1} << 30U;
+
+class LocalTraining {
+ public:
+  LocalTraining(const TrainingJob& job, const LocalOptions& options)
+      : specification_(std::make_shared<const JobSpecification>(job.specification)),
+        plan_(specification_->training()),
+        options_(options) {
+    for (const Blob& blob : job.blobs) {
+      blobs_.put(blob);
+    }
+    weights_ = plan_.initial_weights ? *blobs_.find(plan_.initial_weights->digest)->bytes
+                                     : ml::initial_parameter_bytes(plan_.rule);
+  }
+
+  LocalResult run() {
+    plan_.is_ensemble() ? train_members() : train_rounds();
+    if (result_.outcome.round > 0) {
+      evaluation::Measurement measurement =
+          validation_->measurement(result_.outcome.round, result_.weights);
+      while (measurement.advance()) {
+      }
+      result_.outcome.metrics = measurement.scores().metrics();
+      result_.doubt =
+          evaluation::doubt_about(plan_, measurement.scores(), result_.outcome.metrics, errors_);
+      result_.weights = make_blob(*result_.weights.bytes);
+    }
+    return std::move(result_);
+  }
+
+ private:
+  [[nodiscard]] const std::string& shard(std::size_t n) {
+    return *blobs_.find(specification_->shards[n].digest)->bytes;
+  }
+  [[nodiscard]] ml::Samples samples(std::size_t n) {
+    return ml::prepare_samples(formats::decode_shard(shard(n)), plan_.rule);
+  }
+
+  void train_members() {
+    const ml::Samples all = samples(0);
+    while (rounds_ < plan_.rounds && !result_.diverged && !options_.stop.stop_requested()) {
+      train_rung(all);
+    }
+  }
+
+  void train_rung(const ml::Samples& all) {
+    const std::string start = weights_;
+    std::vector<ml::TrainingResult> results(ml::end_of_rung(plan_.rule, rounds_));
+    std::mutex mutex;  // guards those, and what finish_round() changes
+    // The first ones begin first, since the model grows in their order.
+    std::atomic<std::uint32_t> next = rounds_;
+    ml::parallel_for(
+        results.size() - rounds_, options_.threads, [&](std::size_t /*task*/, int /*worker*/) {
+          const std::uint32_t fit = next++;
+          ml::TrainingResult trained =
+              ml::train_shard(plan_.rule, all, start, {1, plan_.rounds, fit}, 1, options_.stop);
+          const std::lock_guard lock(mutex);
+          result_.diverged = result_.diverged || trained.diverged;
+          // Half a training is better than no model, and makes any other one worse.
+          if (!trained.diverged &&
+              (!trained.cancelled || ml::networks_after(plan_.rule, fit + 1) == 1)) {
+            results[fit] = std::move(trained);
+          }
+          while (rounds_ < results.size() && !results[rounds_].delta.empty()) {
+            const ml::TrainingResult joined = std::exchange(results[rounds_], {});
+            weights_.replace(
+                ml::place_of_fit(plan_.rule, rounds_).offset, joined.delta.size(), joined.delta);
+            is_validated(plan_, rounds_ + 1)
+                ? finish_round()
+                : tell({.round = ++rounds_, .validation_error = {}, .loss = joined.loss});
+          }
+        });
+  }
+
+  void train_rounds() {
+    const std::size_t shards = specification_->shards.size();
+    std::vector<ml::Trainer> trainers;
+    while (std::ssize(trainers) < options_.threads) {
+      trainers.emplace_back(shards == 1 ? options_.threads : 1);
+    }
+    std::vector<std::optional<ml::Samples>> kept(shards);
+    std::vector<ml::TrainingResult> results(shards);
+    ml::ServerState server;
+    while (rounds_ < plan_.rounds && !result_.diverged &&
+           (plan_.early_stop == 0 || rounds_ - result_.outcome.round < plan_.early_stop)) {
+      ml::parallel_for(shards, options_.threads, [&](std::size_t n, int worker) {
+        if (!kept[n]) {
+          kept[n] = samples(n);
+        }
+        const ml::TaskPosition position = {
+            rounds_ + 1, plan_.rounds, static_cast<std::uint32_t>(n)};
+        results[n] = trainers[static_cast<std::size_t>(worker)].train(
+            plan_.rule, *kept[n], weights_, position, options_.stop);
+        if ((n + 1) * kept[n]->bytes() > kBytesLaidOut) {
+          kept[n].reset();
+        }
+      });
+      std::vector<ml::WeightedDelta> deltas;
+      for (std::size_t n = 0; n < shards; ++n) {
+        if (results[n].cancelled || results[n].diverged) {
+          result_.diverged = results[n].diverged;
+          return;
+        }
+        deltas.push_back({results[n].delta, formats::view_shard(shard(n)).rows});
+      }
+      weights_ = ml::server_step(
+          weights_, deltas, plan_.rule.precision, plan_.server, rounds_ + 1, server);
+      finish_round();
+    }
+  }
+
+  /// Validates the weights as those of the next round, and keeps them if they are the result so
+  /// far.
+  void finish_round() {
+    const Blob weights = {{}, std::make_shared<const std::string>(weights_)};
+    evaluation::Validator validator(rounds_ + 1, weights, validation_);
+    while (validator.advance()) {
+    }
+    const ValidationResult found = validator.result();
+    if (!ml::all_finite(weights_, plan_.rule.precision) ||
+        !std::isfinite(found.error.value_or(0))) {
+      result_.diverged = true;
+      return;
+    }
+    ++rounds_;
+    if (found.error) {
+      errors_.push_back(*found.error);
+    }
+    if (!plan_.takes_best_round() || !best_.error || (found.error && found.rank() < best_.rank())) {
+      best_ = found;
+      result_.outcome.round = rounds_;
+      result_.outcome.validation_error = found.error;
+      result_.weights = weights;
+    }
+    tell({rounds_, found.error});
+  }
+
+  void tell(LocalRound round) {
+    const auto now = std::chrono::steady_clock::now();
+    round.seconds = std::chrono::duration<double>(now - std::exchange(last_round_, now)).count();
+    options_.finished(round);
+  }
+
+  const std::shared_ptr<const JobSpecification> specification_;
+  const TrainingPlan& plan_;
+  const LocalOptions& options_;
+  BlobCache blobs_{std::numeric_limits<std::int64_t>::max()};
+  evaluation::RowRoom room_{kBytesLaidOut};
+  const std::shared_ptr<evaluation::ValidationRows> validation_ =
+      std::make_shared<evaluation::ValidationRows>(specification_, blobs_, room_);
+  std::string weights_;
+  std::uint32_t rounds_ = 0;  // that are finished
+  std::chrono::steady_clock::time_point last_round_ = std::chrono::steady_clock::now();
+  std::vector<double> errors_;
+  ValidationResult best_;
+  LocalResult result_;
+};
+
+}  // namespace
+
+LocalResult train_locally(const TrainingJob& job, const LocalOptions& options) {
+  return LocalTraining(job, options).run();
+}
+
+}  // namespace gradmill::engine

@@ -1,0 +1,47 @@
+#include "engine/row_split.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace gradmill::engine {
+
+Rows hold_out(Rows& rows) {
+  constexpr std::size_t kEnough = 50'000;
+  const std::size_t every = std::min(rows.size(), std::max<std::size_t>(5, rows.size() / kEnough));
+  Rows kept;
+  Rows held;
+  for (std::size_t n = 0; n < rows.size(); ++n) {
+    (n % every == every / 2 ? held : kept).push_back(rows[n]);
+  }
+  rows = std::move(kept);
+  return held;
+}
+
+std::size_t shard_count(std::size_t rows, std::size_t features) {
+  constexpr std::size_t kRows = 1500;    // Fewer cost more to send than to train.
+  constexpr std::size_t kAveraged = 16;  // The mean of more deltas is hardly better.
+  constexpr std::size_t kBytes = std::size_t{64} << 20U;
+  return std::max(std::min((rows + kRows / 2) / kRows, kAveraged),
+                  1 + rows * features * sizeof(float) / kBytes);
+}
+
+std::vector<Rows> dealt(const Rows& rows, std::size_t shards) {
+  std::vector<Rows> all(shards);
+  for (std::size_t n = 0; n < rows.size(); ++n) {
+    all[n % shards].push_back(rows[n]);
+  }
+  return all;
+}
+
+std::vector<Rows> by_file(Rows rows, const table::Table& table) {
+  std::sort(rows.begin(), rows.end());
+  std::vector<Rows> all;
+  auto first = rows.begin();
+  for (const std::size_t end : table.file_ends) {
+    const auto last = std::lower_bound(first, rows.end(), end);
+    all.emplace_back(std::exchange(first, last), last);
+  }
+  return all;
+}
+
+}  // namespace gradmill::engine

@@ -1,0 +1,265 @@
+#include "engine/signature.h"
+
+#include <algorithm>
+#include <map>
+#include <numeric>
+#include <unordered_map>
+#include <utility>
+
+#include "base/error.h"
+#include "formats/model_tensors.h"
+#include "formats/text.h"
+#include "table/cell_text.h"
+
+namespace gradmill::engine {
+namespace {
+
+const table::Column& target_in(const table::Table& table, const std::string& name) {
+  const auto found = std::find_if(table.columns.begin(), table.columns.end(), [&](const auto& one) {
+    return one.name == name;
+  });
+  if (found == table.columns.end()) {
+    throw invalid_input("the table has no column " + formats::in_quotes(name) +
+                        ", which the model tells");
+  }
+  return *found;
+}
+
+/// A label as it stands in a table that was read.
+std::string as_read(const std::string& label) {
+  table::Column column;
+  return column.in_words(table::cell_of(label, '.', column.texts));
+}
+
+/// A line if a tenth of the cells or more are such as no training row had; else empty.
+std::string news_in(const table::Column& column, const table::EncodedColumn& known) {
+  const auto* const words = std::get_if<table::CategoryInput>(&known.input);
+  if (words == nullptr && std::get<table::NumberInput>(known.input).has_gaps) {
+    return "";
+  }
+  const auto is_new = [&](table::Cell cell) {
+    return words == nullptr || cell.is_gap()
+               ? cell.is_gap() && (words == nullptr || !words->has_others)
+               : !std::binary_search(
+                     words->values.begin(), words->values.end(), column.in_words(cell));
+  };
+  const auto first = std::find_if(column.cells.begin(), column.cells.end(), is_new);
+  const auto count = static_cast<std::size_t>(std::count_if(first, column.cells.end(), is_new));
+  // Where training had rare words, many of them are no surprise.
+  const std::size_t tenths = words != nullptr && words->has_others ? 8 : 1;
+  if (count == 0 || 10 * count < tenths * column.cells.size()) {
+    return "";
+  }
+  return "column " + formats::in_quotes(column.name) + ": " + std::to_string(count) + " of " +
+         std::to_string(column.cells.size()) + " values are new to the model, as " +
+         (first->is_gap() ? "a gap" : formats::in_quotes(column.in_words(*first))) +
+         ", and tell it nothing" +
+         (words == nullptr || words->values.empty()
+              ? ""
+              : "; it knows such as " + formats::in_quotes(words->values.front()));
+}
+
+std::vector<std::uint16_t> classes_of(const table::Column& column,
+                                      std::span<const std::uint32_t> rows,
+                                      const std::vector<std::string>& labels) {
+  std::unordered_map<std::string, std::uint16_t> places;
+  for (std::size_t n = 0; n < labels.size(); ++n) {
+    places[labels[n]] = static_cast<std::uint16_t>(n);
+    places.emplace(as_read(labels[n]),
+                   static_cast<std::uint16_t>(n));  // An imported model may say 01.
+  }
+  std::vector<std::uint16_t> classes;
+  classes.reserve(rows.size());
+  for (const std::uint32_t row : rows) {
+    const auto found = places.find(column.in_words(column.cells[row]));
+    if (found == places.end() && labels.size() >= ml::kUnitsMax) {
+      throw invalid_input("row " + std::to_string(row + 1) +
+                          " has a label that the model does not know");
+    }
+    classes.push_back(found == places.end() ? static_cast<std::uint16_t>(labels.size())
+                                            : found->second);
+  }
+  return classes;
+}
+
+}  // namespace
+
+Rows rows_from(std::size_t first, std::size_t count) {
+  Rows rows(count);
+  std::iota(rows.begin(), rows.end(), static_cast<std::uint32_t>(first));
+  return rows;
+}
+
+Signature Signature::plain(const ServedModel& model) {
+  return {table::Encoder::plain(model.features, std::max(1U, model.layout.amounts)), model.labels};
+}
+
+Signature Signature::of(const formats::ModelFile& model, const std::string& name) try {
+  Signature signature;
+  signature.labels = formats::labels_of(model);
+  const std::size_t targets = signature.labels.empty() ? model.topology.outputs() : 1;
+  signature.encoder = model.metadata.contains("encoder")
+                          ? table::Encoder::from_text(model.said("encoder"))
+                          : table::Encoder::plain(model.topology.features(), targets);
+  if (signature.encoder.features() != model.topology.features() ||
+      signature.encoder.header().targets.size() != targets) {
+    throw invalid_input("its encoder does not suit its tensors");
+  }
+  return signature;
+} catch (const Error& error) {
+  throw formats::not_a_model(name, error.what());
+}
+
+void Signature::adopt(table::Table& table, const std::string& name) const try {
+  constexpr std::size_t kFeaturesAtOnce = 1U << 18U;
+  encoder.name_columns(table);
+  // A cell that does not suit is found now, before anything is sent or shown.
+  const std::size_t at_once = 64 + kFeaturesAtOnce / encoder.features();
+  for (std::size_t first = 0; first < table.rows(); first += at_once) {
+    static_cast<void>(
+        encoder.encode(table, rows_from(first, std::min(at_once, table.rows() - first))));
+  }
+  constexpr std::size_t kNotesMax = 5;
+  std::map<std::string_view, const table::Column*> by_name;
+  for (const table::Column& column : table.columns) {
+    by_name.emplace(column.name, &column);
+  }
+  for (const table::EncodedColumn& known : encoder.columns()) {
+    const auto column = by_name.find(known.name);
+    if (column == by_name.end() || table.notes.size() >= kNotesMax) {
+      continue;
+    }
+    if (std::string line = news_in(*column->second, known); !line.empty()) {
+      table.notes.push_back(std::move(line));
+    }
+  }
+} catch (const Error& error) {
+  throw invalid_input(name + ": " + error.what());
+}
+
+Rows Signature::labelled_rows(const table::Table& table) const {
+  Rows rows = rows_from(0, table.rows());
+  for (const std::string& name : encoder.header().targets) {
+    const table::Column& column = target_in(table, name);
+    std::erase_if(rows, [&](std::uint32_t row) {
+      return labels.empty() ? !column.cells[row].is_number() : column.cells[row].is_gap();
+    });
+  }
+  return rows;
+}
+
+ml::Shard Signature::features(const table::Table& table,
+                              std::span<const std::uint32_t> rows) const {
+  ml::Shard shard;
+  shard.rows = static_cast<std::uint32_t>(rows.size());
+  shard.features = static_cast<std::uint32_t>(encoder.features());
+  std::vector<float> values = encoder.encode(table, rows);
+  const auto is_byte = [](float one) {
+    return one >= 0 && one <= 255 && one == static_cast<float>(static_cast<int>(one));
+  };
+  if (std::all_of(values.begin(), values.end(), is_byte)) {
+    shard.values = std::vector<std::uint8_t>(values.begin(), values.end());
+  } else {
+    shard.values = std::move(values);
+  }
+  return shard;
+}
+
+ml::Shard Signature::truth(const table::Table& table, std::span<const std::uint32_t> rows) const {
+  const std::vector<std::string>& targets = encoder.header().targets;
+  ml::Shard shard;
+  shard.rows = static_cast<std::uint32_t>(rows.size());
+  if (!labels.empty()) {
+    shard.labels = classes_of(target_in(table, targets.front()), rows, labels);
+    shard.classes =
+        rows.empty() ? 0 : *std::max_element(shard.labels.begin(), shard.labels.end()) + 1U;
+    return shard;
+  }
+  shard.amounts = static_cast<std::uint32_t>(targets.size());
+  shard.targets.resize(rows.size() * targets.size());
+  for (std::size_t k = 0; k < targets.size(); ++k) {
+    const table::Column& column = target_in(table, targets[k]);
+    for (std::size_t n = 0; n < rows.size(); ++n) {
+      const table::Cell cell = column.cells[rows[n]];
+      if (!cell.is_number()) {
+        throw invalid_input("row " + std::to_string(rows[n] + 1) + ": the target " +
+                            formats::in_quotes(column.in_words(cell)) + " is not a number");
+      }
+      shard.targets[n * targets.size() + k] = cell.number();
+    }
+  }
+  return shard;
+}
+
+ml::Shard Signature::shard(const table::Table& table, std::span<const std::uint32_t> rows) const {
+  ml::Shard both = truth(table, rows);
+  both.features = static_cast<std::uint32_t>(encoder.features());
+  both.values = features(table, rows).values;
+  return both;
+}
+
+table::Table Signature::table_of(std::span<const ml::Shard> shards) const {
+  std::vector<float> all;
+  for (const ml::Shard& one : shards) {
+    std::visit([&](const auto& values) { all.insert(all.end(), values.begin(), values.end()); },
+               one.values);
+  }
+  table::Table table = encoder.decode(all);
+  const std::vector<std::string>& targets = encoder.header().targets;
+  for (std::size_t k = 0; k < targets.size(); ++k) {
+    table::Column& column = table.columns.emplace_back();
+    column.name = targets[k];
+    for (const ml::Shard& one : shards) {
+      for (const std::uint16_t label : one.labels) {
+        column.cells.push_back(table::Cell::of_text(
+            column.texts.place_of(label < labels.size() ? labels[label] : "")));
+      }
+      for (std::size_t n = k; n < one.targets.size(); n += targets.size()) {
+        column.cells.push_back(table::Cell::of_number(one.targets[n]));
+      }
+    }
+  }
+  return table;
+}
+
+std::string Signature::unknown_labels(const table::Table& table,
+                                      std::span<const std::uint32_t> rows) const {
+  const std::vector<std::uint16_t> classes = truth(table, rows).labels;
+  const auto first = std::find(classes.begin(), classes.end(), labels.size());
+  if (first == classes.end()) {
+    return "";
+  }
+  const std::uint32_t row = rows[static_cast<std::size_t>(first - classes.begin())];
+  const table::Column& column = target_in(table, encoder.header().targets.front());
+  return std::to_string(std::count(first, classes.end(), labels.size())) + " of " +
+         std::to_string(rows.size()) + ", as row " + std::to_string(row + 1) + " with " +
+         formats::in_quotes(column.in_words(column.cells[row])) + "; they count as wrong";
+}
+
+std::size_t place_of_label(const std::vector<std::string>& labels,
+                           const std::string& label,
+                           const std::string& option) {
+  for (const std::string& spelling : {label, as_read(label)}) {
+    if (const auto found = std::find(labels.begin(), labels.end(), spelling);
+        found != labels.end()) {
+      return static_cast<std::size_t>(found - labels.begin());
+    }
+  }
+  throw invalid_input(option + ": " + formats::in_quotes(label) + " is no label; these go from " +
+                      formats::in_quotes(labels.front()) + " to " +
+                      formats::in_quotes(labels.back()));
+}
+
+RawRows raw_rows(const ml::Shard& shard) {
+  return std::visit(
+      [&](const auto& values) {
+        return RawRows{.elements = sizeof values[0] == 1 ? ElementType::kByte : ElementType::kFloat,
+                       .rows = shard.rows,
+                       .features = shard.features,
+                       .values = {reinterpret_cast<const char*>(values.data()),
+                                  values.size() * sizeof values[0]}};
+      },
+      shard.values);
+}
+
+}  // namespace gradmill::engine

@@ -1,0 +1,457 @@
+#include "engine/training_job.h"
+
+#include <algorithm>
+#include <cmath>
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <set>
+#include <string>
+#include <utility>
+
+#include "base/error.h"
+#include "base/number.h"
+#include "engine/budget.h"
+#include "engine/recipe.h"
+#include "engine/row_split.h"
+#include "engine/split_warnings.h"
+#include "engine/warm_start.h"
+#include "formats/shard_blob.h"
+#include "formats/text.h"
+#include "ml/ensemble.h"
+#include "ml/parameter_bytes.h"
+#include "protocol/metric.h"
+#include "protocol/model_metadata.h"
+#include "protocol/specification_check.h"
+#include "table/row_order.h"
+
+namespace gradmill::engine {
+namespace {
+
+std::uint32_t quorum_of(const Quorum& quorum, std::size_t shards) {
+  if (quorum.shards > shards) {
+    throw invalid_input("--quorum: " + std::to_string(quorum.shards) + " is more than the " +
+                        std::to_string(shards) + " training shards");
+  }
+  if (quorum.shards > 0) {
+    return quorum.shards;
+  }
+  // A share such as 0.07 of 100 is a bit more than 7 as a product of binary numbers.
+  constexpr double kRounding = 1e-9;
+  const double least = std::ceil(quorum.share * static_cast<double>(shards) - kRounding);
+  return std::max(1U, static_cast<std::uint32_t>(least));
+}
+
+/// Training squares targets and adds that up.
+void check_targets(const ml::Shard& truth, const std::vector<std::string>& names) {
+  for (std::size_t k = 0; k < truth.amounts; ++k) {
+    double largest = 0;
+    for (std::size_t n = k; n < truth.targets.size(); n += truth.amounts) {
+      largest = std::max(largest, std::abs(truth.targets[n]));
+    }
+    if (largest > 1e100 || (largest > 0 && largest < 1e-100)) {
+      throw invalid_input("the largest target in column " + formats::in_quotes(names[k]) +
+                          " is not between 1e-100 and 1e100; give them in another unit");
+    }
+  }
+}
+
+RowKeys sorted_keys(const RowKeys& all, const Rows& rows) {
+  RowKeys keys;
+  for (const std::uint32_t row : rows) {
+    keys.push_back(all[row]);
+  }
+  std::sort(keys.begin(), keys.end());
+  return keys;
+}
+
+/// Makes a job, a step after the other.
+class JobMaker {
+ public:
+  JobMaker(DataSet data, TrainingWishes wishes)
+      : data_(std::move(data)), wishes_(std::move(wishes)) {}
+
+  TrainingJob make() {
+    if (!wishes_.init_from.empty()) {
+      start_.emplace(wishes_);
+      signature_ = start_->signature();
+      signature_.adopt(data_.training, data_.files.training.front());
+    }
+    understand();
+    choose_labels();
+    choose_plan();
+    weigh_rows();
+    add_training_rows();
+    add_validation_rows();
+    add_start();
+    describe();
+    check_specification(job_.specification);
+    return std::move(job_);
+  }
+
+ private:
+  [[nodiscard]] TrainingPlan& plan() { return job_.specification.training(); }
+  [[nodiscard]] bool has_classes() const {
+    return job_.schema.task == table::Task::kClassification;
+  }
+  void note(std::string line) { job_.schema.notes.push_back(std::move(line)); }
+  void warn(std::string line) {
+    if (!line.empty()) {
+      job_.schema.warnings.push_back(std::move(line));
+    }
+  }
+
+  void understand() {
+    const std::vector<table::Column>& columns = data_.training.columns;
+    table::SchemaWishes wishes = wishes_.columns;
+    wishes.keeps_numbers = !wishes_.follows_recipe();
+    for (std::size_t left = std::min<std::size_t>(wishes_.amounts, columns.size()); left > 0;
+         --left) {
+      wishes.label += columns[columns.size() - left].name + (left > 1 ? "," : "");
+    }
+    job_.schema = table::schema_of(data_.training, wishes);
+    rows_ = table::rows_in_order(data_.training, job_.schema);
+    std::vector<std::string> targets;
+    for (const std::size_t target : job_.schema.targets) {
+      targets.push_back(columns[target].name);
+    }
+    if (start_ && targets != signature_.encoder.header().targets) {
+      throw invalid_input("--init-from: " + wishes_.init_from + " tells column " +
+                          formats::in_quotes(signature_.encoder.header().targets.front()) +
+                          ", and the job has other targets");
+    }
+    const std::size_t classes = job_.schema.classes.size();
+    const bool is_hopeless = classes < 2 || (2 * classes > rows_.size() && !wishes.task);
+    const bool is_warning_enough =
+        start_ || wishes_.classes || (wishes_.keeps_files() && classes == 1);
+    if (has_classes() && is_hopeless && !is_warning_enough && !job_.schema.warnings.empty()) {
+      throw invalid_input(job_.schema.warnings.front());
+    }
+    const std::size_t fewest = wishes_.follows_recipe() || !data_.validation ? 4 : 1;
+    if (rows_.size() < fewest) {
+      throw invalid_input("rows with a label: " + std::to_string(rows_.size()) + "; at least " +
+                          std::to_string(fewest) +
+                          " are needed to learn from some and validate on others");
+    }
+  }
+
+  /// The course's labels are their own places, also where a number has no row.
+  [[nodiscard]] std::uint32_t numbered_classes() const {
+    std::uint32_t count = 0;
+    for (const table::ValueRows& one : job_.schema.classes) {
+      const std::optional<std::uint32_t> number = parse_integer<std::uint32_t>(one.value);
+      if (number && *number < wishes_.classes.value_or(formats::kClassesMax)) {
+        count = std::max(count, *number + 1);
+      } else if (wishes_.classes) {
+        throw invalid_input("the label " + formats::in_quotes(one.value) +
+                            " is no number below --classes " + std::to_string(*wishes_.classes));
+      } else {
+        return 0;
+      }
+    }
+    return wishes_.classes.value_or(count);
+  }
+
+  void choose_labels() {
+    std::vector<std::string>& labels = signature_.labels;
+    if (!start_ && (wishes_.classes || wishes_.keeps_files())) {
+      labels = formats::numbered_labels(numbered_classes());
+    }
+    const std::set<std::string> known(labels.begin(), labels.end());
+    for (const table::ValueRows& one : job_.schema.classes) {
+      if (!known.contains(one.value)) {
+        labels.push_back(one.value);
+      }
+    }
+    if (labels.size() > formats::kClassesMax) {
+      throw invalid_input("the label has " + std::to_string(labels.size()) +
+                          " values; a model tells at most " + std::to_string(formats::kClassesMax) +
+                          " classes");
+    }
+    if (start_ && labels.size() > known.size()) {
+      note("labels that are new to " + wishes_.init_from +
+           " and get a place: " + std::to_string(labels.size() - known.size()) + ", as " +
+           formats::in_quotes(labels.back()));
+    }
+  }
+
+  /// Fits the encoder, and the plan to that.
+  void fit() {
+    if (!start_) {
+      signature_.encoder = table::Encoder::fitted(
+          data_.training, job_.schema, rows_, encoder_options(job_.schema, wishes_));
+    }
+    const DataShape shape = {
+        .rows = rows_.size() + held_out_.size(),
+        .features = static_cast<std::uint32_t>(signature_.encoder.features()),
+        .outputs = static_cast<std::uint32_t>(has_classes() ? signature_.labels.size()
+                                                            : job_.schema.targets.size()),
+        .objective = has_classes() ? ml::Objective::kCrossEntropy : ml::Objective::kSquaredError};
+    if (shape.features > ml::kUnitsMax) {
+      throw invalid_input("the columns make " + std::to_string(shape.features) +
+                          " features, and a network takes " + std::to_string(ml::kUnitsMax) +
+                          "; --ignore leaves some out");
+    }
+    plan() = plan_for(shape, wishes_);
+    if (ml::parameter_count(plan().rule.topology) == 0) {
+      throw invalid_input("the hidden units, with " + std::to_string(shape.features) +
+                          " features and " + std::to_string(shape.outputs) +
+                          (has_classes() ? " classes" : " targets") + ", make more than " +
+                          std::to_string(ml::kParametersMax) + " parameters");
+    }
+  }
+
+  void spend_budget() {
+    const std::uint32_t candidates =
+        plan().is_ensemble() ? candidates_within(wishes_.budget, plan().rule, rows_.size()) : 0;
+    if (candidates == 0) {
+      note(
+          "the budget leaves no time for a search; the same command without --budget repeats this "
+          "run exactly");
+      return;
+    }
+    plan().rule.search = candidates;
+    plan().rounds = ml::fit_count(plan().rule);
+    note("the budget allows " + std::to_string(candidates) + " candidates; --search " +
+         std::to_string(candidates) + " repeats this run exactly");
+  }
+
+  void choose_plan() {
+    fit();
+    if (!plan().is_ensemble() && !data_.validation) {
+      held_out_ = hold_out(rows_);
+      fit();  // The encoder is to know nothing of those.
+    }
+    if (wishes_.budget.count() > 0) {
+      spend_budget();
+    }
+    const ml::Objective objective = plan().rule.objective;
+    const bool is_for_rare_classes =
+        wishes_.metric.empty() && has_classes() && !wishes_.class_weights.empty();
+    const Metric& metric =
+        metric_called(is_for_rare_classes ? "balanced_accuracy" : wishes_.metric, objective);
+    plan().metric = metric.name == metric_called("", objective).name ? "" : metric.name;
+    if (!signature_.encoder.is_plain()) {
+      plan().table.encoder = signature_.encoder.text();
+    }
+    if (signature_.labels != formats::numbered_labels(plan().rule.topology.outputs())) {
+      plan().table.labels = signature_.labels;
+    }
+  }
+
+  void weigh_rows() {
+    const std::optional<std::size_t> column = job_.schema.weight;
+    if (!column && wishes_.class_weights.empty()) {
+      return;
+    }
+    if (wishes_.keeps_files()) {
+      throw invalid_input(
+          "weights of rows and classes do not go with optimizer gd; take another --optimizer");
+    }
+    weights_.assign(data_.training.rows(), 0);
+    for (const std::uint32_t row : rows_) {
+      weights_[row] = column ? data_.training.columns[*column].cells[row].number() : 1;
+    }
+    scale_weights();
+    if (!wishes_.class_weights.empty()) {
+      weigh_classes();
+      scale_weights();
+    }
+  }
+
+  /// To at most 1, and no less than a float holds.
+  void scale_weights() {
+    const double largest = *std::max_element(weights_.begin(), weights_.end());
+    for (const std::uint32_t row : rows_) {
+      weights_[row] = std::max(weights_[row] / largest, 1e-30);
+    }
+  }
+
+  void weigh_classes() {
+    if (!has_classes()) {
+      throw invalid_input(
+          "--class-weight does not go with a regression; --task classification makes classes of "
+          "the label");
+    }
+    const std::vector<std::uint16_t> labels = signature_.truth(data_.training, rows_).labels;
+    std::vector<double> sums(signature_.labels.size());
+    for (std::size_t n = 0; n < rows_.size(); ++n) {
+      sums[labels[n]] += weights_[rows_[n]];
+    }
+    std::vector<double> factors(sums.size(), 1);
+    for (const auto& [label, factor] : wishes_.class_weights.by_label) {
+      factors[place_of_label(signature_.labels, label, "--class-weight")] = factor;
+    }
+    for (std::size_t n = 0; n < rows_.size(); ++n) {
+      weights_[rows_[n]] *=
+          wishes_.class_weights.balanced ? 1 / sums[labels[n]] : factors[labels[n]];
+    }
+  }
+
+  BlobRef add_shard(const ml::Shard& shard) {
+    return job_.blobs.emplace_back(make_blob(formats::encode_shard(shard))).ref;
+  }
+
+  void add_training_rows() {
+    if (wishes_.keeps_files()) {
+      shards_ = by_file(rows_, data_.training);
+      warn(uneven_labels_warning(data_, signature_, shards_));
+      std::erase(shards_, Rows());
+    } else {
+      shards_ = dealt(rows_,
+                      plan().is_ensemble() ? 1
+                                           : shard_count(rows_.size() + held_out_.size(),
+                                                         signature_.encoder.features()));
+    }
+    check_targets(signature_.truth(data_.training, rows_), signature_.encoder.header().targets);
+    bool are_bytes = true;
+    for (const Rows& rows : shards_) {
+      ml::Shard shard = signature_.shard(data_.training, rows);
+      are_bytes = are_bytes && std::holds_alternative<std::vector<std::uint8_t>>(shard.values);
+      for (std::size_t n = 0; n < rows.size() && !weights_.empty(); ++n) {
+        shard.weights.push_back(static_cast<float>(weights_[rows[n]]));
+      }
+      std::vector<BlobRef>& all = job_.specification.shards;
+      all.insert(all.end(), plan().is_ensemble() ? plan().rounds : 1, add_shard(shard));
+    }
+    // The default was found on small whole numbers as they are. On others the slow start of gd
+    // looks like its end.
+    if (wishes_.keeps_files() && !wishes_.given.contains("min-loss-change") &&
+        (!are_bytes || wishes_.standardize != Standardize::kNo)) {
+      plan().rule.min_loss_change = 0;
+    }
+    if (wishes_.quorum) {
+      plan().quorum = quorum_of(*wishes_.quorum, shards_.size());
+      plan().round_deadline = wishes_.round_deadline;
+    }
+  }
+
+  /// Those of the validation table that have a label.
+  [[nodiscard]] Rows validation_rows() {
+    const std::string& name = data_.files.validation.front();
+    signature_.adopt(*data_.validation, name);
+    for (const std::string& line : data_.validation->notes) {
+      note("of the validation rows: " + line);
+    }
+    try {
+      Rows rows = signature_.labelled_rows(*data_.validation);
+      if (rows.empty()) {
+        throw invalid_input("no row has a label");
+      }
+      if (rows.size() < data_.validation->rows()) {
+        warn("validation rows without a label: " +
+             std::to_string(data_.validation->rows() - rows.size()) + "; they are left out");
+      }
+      if (const std::string unknown = signature_.unknown_labels(*data_.validation, rows);
+          !unknown.empty()) {
+        warn("validation rows with a label that no training row has: " + unknown);
+      }
+      return rows;
+    } catch (const Error& error) {
+      throw invalid_input(name + ": " + error.what());
+    }
+  }
+
+  void add_validation_rows() {
+    Rows rows = data_.validation ? validation_rows() : held_out_;
+    const table::Table& table = data_.validation ? *data_.validation : data_.training;
+    std::vector<std::string> used = signature_.encoder.header().targets;
+    for (const table::EncodedColumn& column : signature_.encoder.columns()) {
+      used.push_back(column.name);
+    }
+    const RowKeys of_training = table::row_keys(data_.training, used);
+    const RowKeys keys = data_.validation ? table::row_keys(table, used) : of_training;
+    if (std::string same = same_files_warning(data_, of_training, keys); !same.empty()) {
+      warn(std::move(same));
+    } else {
+      const RowKeys learned = sorted_keys(of_training, rows_);
+      warn(data_.validation ? leak_warning(learned, sorted_keys(keys, rows))
+                            : copies_warning(learned));
+    }
+    const RowKeys whole = table::row_keys(table, signature_.encoder.header().names);
+    plan().table.validation_rows =
+        sha256(ml::bytes_from<std::uint64_t>(sorted_keys(whole, rows.empty() ? rows_ : rows)));
+    std::sort(rows.begin(), rows.end(), [&](std::uint32_t a, std::uint32_t b) {
+      return keys[a] < keys[b];
+    });
+    for (const Rows& part :
+         wishes_.keeps_files()
+             ? by_file(rows, table)
+             : dealt(rows, shard_count(rows.size(), signature_.encoder.features()))) {
+      if (!part.empty()) {
+        plan().validation.push_back(add_shard(signature_.shard(table, part)));
+      }
+    }
+  }
+
+  /// Weights mean nothing without the standardization that they were trained with, so a model
+  /// brings its own. Targets are always standardized, whatever their unit.
+  void add_start() {
+    ml::Standardization& all = plan().rule.standardization;
+    if (start_) {
+      all = start_->standardization();
+      plan().initial_weights = job_.blobs.emplace_back(start_->weights(plan().rule)).ref;
+      return;
+    }
+    const bool scales_features = wishes_.standardize != Standardize::kNo;
+    if (!scales_features && has_classes()) {
+      return;
+    }
+    std::vector<ml::Shard> shards;
+    for (std::size_t n = 0; n < shards_.size(); ++n) {
+      shards.push_back(scales_features ? formats::decode_shard(*job_.blobs[n].bytes)
+                                       : signature_.truth(data_.training, shards_[n]));
+    }
+    all = ml::standardization_of(shards);
+    const std::size_t unscaled = scales_features ? 0 : signature_.encoder.features();
+    all.mean.insert(all.mean.begin(), unscaled, 0);
+    all.deviation.insert(all.deviation.begin(), unscaled, 1);
+  }
+
+  void describe() {
+    if (const std::vector<std::string>& files = data_.files.left_out; !files.empty()) {
+      note("files that are left out, since others are called train: " +
+           std::to_string(files.size()) + ", as " + files.front());
+    }
+    if (!held_out_.empty()) {
+      note(std::to_string(held_out_.size()) +
+           " rows are held out for validation; --validation FILE names others");
+    }
+    if (start_ && !data_.validation) {
+      warn("if " + wishes_.init_from +
+           " has learned from these rows, the validation error looks better than it is; "
+           "--validation FILE names others");
+    }
+    const std::string topology = topology_text(plan().rule.topology);
+    if (plan().rule.search > 0) {
+      note("searching among " + std::to_string(plan().rule.search) + " candidates of up to " +
+           topology + ": " + std::to_string(plan().rounds) + " fits, of which the last " +
+           std::to_string(ml::network_count(plan().rule)) + " make the model");
+    } else if (plan().is_ensemble()) {
+      note("training " + std::to_string(plan().rule.members) + " networks of " + topology +
+           ", each without its share of the rows");
+    } else if (wishes_.follows_recipe()) {
+      note("the table is large: training one network of " + topology + " in " +
+           std::to_string(plan().rounds) + " rounds over " + std::to_string(shards_.size()) +
+           " shards; --members N makes an ensemble all the same");
+    }
+  }
+
+  DataSet data_;
+  TrainingWishes wishes_;
+  std::optional<WarmStart> start_;
+  Signature signature_;
+  Rows rows_;                    // to learn from
+  Rows held_out_;                // of the same table
+  std::vector<Rows> shards_;     // whose blobs are the job's first
+  std::vector<double> weights_;  // of all rows of the table, or none
+  TrainingJob job_;
+};
+
+}  // namespace
+
+TrainingJob make_training_job(DataSet data, TrainingWishes wishes) {
+  return JobMaker(std::move(data), std::move(wishes)).make();
+}
+
+}  // namespace gradmill::engine

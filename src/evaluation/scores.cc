@@ -1,0 +1,177 @@
+#include "evaluation/scores.h"
+
+#include <algorithm>
+#include <cmath>
+#include <cstddef>
+#include <limits>
+
+#include "ml/exact_math.h"
+
+namespace gradmill::evaluation {
+namespace {
+
+constexpr std::uint64_t kProbabilitiesKept = 1U << 20U;
+constexpr std::size_t kClassesNamed = 1000;
+
+/// The mean of some values; not a number of none.
+struct Mean {
+  double sum = 0;
+  double count = 0;
+
+  void add(double value) {
+    sum += value;
+    ++count;
+  }
+  [[nodiscard]] double value() const {
+    return count > 0 ? sum / count : std::numeric_limits<double>::quiet_NaN();
+  }
+};
+
+/// The share of all pairs in which `own` is the larger, ties counting half: Mann and Whitney's U.
+double area_under_roc(std::vector<float> own, const std::vector<float>& others) {
+  std::sort(own.begin(), own.end());
+  double pairs = 0;
+  for (const float other : others) {
+    const auto equal = other < own.front() ? std::pair(own.begin(), own.begin())
+                                           : std::equal_range(own.begin(), own.end(), other);
+    pairs += static_cast<double>((own.end() - equal.first) + (own.end() - equal.second)) / 2;
+  }
+  return pairs / static_cast<double>(own.size()) / static_cast<double>(others.size());
+}
+
+Metrics finite_ones(Metrics metrics) {
+  std::erase_if(metrics, [](const auto& one) { return !std::isfinite(one.second); });
+  return metrics;
+}
+
+}  // namespace
+
+Scores::Scores(std::vector<std::string> labels, std::uint64_t rows)
+    : labels_(std::move(labels)),
+      sampled_every_(1 + rows * labels_.size() / kProbabilitiesKept),
+      classes_(labels_.size()) {}
+
+void Scores::add(std::uint32_t label, std::uint32_t answer, std::span<const double> probabilities) {
+  constexpr double kLeast = 1e-15;
+  const bool is_known = label < classes_.size();
+  ++rows_;
+  if (is_known) {
+    ++classes_[label].rows;
+    classes_[label].right += label == answer ? 1 : 0;
+  }
+  if (answer < classes_.size()) {
+    ++classes_[answer].answers;
+    if (is_known) {
+      ++confusions_[{label, answer}];
+    }
+  }
+  if (probabilities.empty()) {
+    return;
+  }
+  const bool is_sampled = rows_with_probabilities_++ % sampled_every_ == 0;
+  log_loss_ -= ml::exact_log(is_known ? std::max(probabilities[label], kLeast) : kLeast);
+  for (std::size_t k = 0; k < classes_.size(); ++k) {
+    if (k == label || is_sampled) {
+      (k == label ? classes_[k].own : classes_[k].others)
+          .push_back(static_cast<float>(probabilities[k]));
+    }
+  }
+}
+
+void Scores::add(std::span<const double> targets, std::span<const double> amounts) {
+  targets_.resize(targets.size());
+  ++rows_;
+  for (std::size_t k = 0; k < targets.size(); ++k) {
+    OfTarget& sums = targets_[k];
+    const long double target = targets[k];
+    const long double from_mean = target - sums.mean;  // Welford, 1962.
+    sums.mean += from_mean / static_cast<long double>(rows_);
+    sums.spread += from_mean * (target - sums.mean);
+    sums.squares += (amounts[k] - target) * (amounts[k] - target);
+    sums.distances += std::abs(amounts[k] - target);
+  }
+}
+
+Metrics Scores::metrics() const {
+  return rows_ == 0 ? Metrics() : finite_ones(classes_.empty() ? of_amounts() : of_classes());
+}
+
+Metrics Scores::of_classes() const {
+  Metrics all;
+  double right = 0;
+  Mean recall;
+  Mean f1;
+  Mean auc;
+  for (std::size_t k = 0; k < classes_.size(); ++k) {
+    const OfClass& one = classes_[k];
+    right += one.right;
+    if (one.rows > 0) {
+      recall.add(one.right / one.rows);
+    }
+    if (one.rows + one.answers > 0) {
+      const double own_f1 = 2 * one.right / (one.rows + one.answers);
+      f1.add(own_f1);
+      if (classes_.size() <= kClassesNamed) {
+        all[std::string(kF1Of) + labels_[k]] = own_f1;
+      }
+    }
+    if (!one.own.empty() && !one.others.empty()) {
+      auc.add(area_under_roc(one.own, one.others));
+    }
+  }
+  const auto rows = static_cast<double>(rows_);
+  all["error"] = (rows - right) / rows;
+  all["accuracy"] = right / rows;
+  all["balanced_accuracy"] = recall.value();
+  all["f1"] = f1.value();
+  all["auc"] = auc.value();
+  all["log_loss"] = Mean{log_loss_, static_cast<double>(rows_with_probabilities_)}.value();
+  return all;
+}
+
+Metrics Scores::of_amounts() const {
+  const auto count = static_cast<long double>(rows_ * targets_.size());
+  long double squares = 0;
+  long double distances = 0;
+  Mean r2;
+  for (const OfTarget& one : targets_) {
+    squares += one.squares;
+    distances += one.distances;
+    r2.add(one.spread > 0 ? static_cast<double>(1 - one.squares / one.spread) : 0);
+  }
+  return {{"rmse", static_cast<double>(std::sqrt(squares / count))},
+          {"mae", static_cast<double>(distances / count)},
+          {"r2", r2.value()}};
+}
+
+Metrics Scores::baseline() const {
+  const auto rows = static_cast<double>(rows_);
+  if (!targets_.empty()) {
+    long double spread = 0;
+    for (const OfTarget& one : targets_) {
+      spread += one.spread / static_cast<long double>(targets_.size());
+    }
+    return finite_ones({{"rmse", static_cast<double>(std::sqrt(spread / rows))}, {"r2", 0}});
+  }
+  double commonest = 0;
+  double entropy = 0;
+  double classes = 0;
+  for (const OfClass& one : classes_) {
+    if (one.rows > 0) {
+      commonest = std::max(commonest, one.rows / rows);
+      entropy -= one.rows / rows * ml::exact_log(one.rows / rows);
+      ++classes;
+    }
+  }
+  if (classes == 0) {
+    return {};
+  }
+  return {{"error", 1 - commonest},
+          {"accuracy", commonest},
+          {"balanced_accuracy", 1 / classes},
+          {"f1", 2 * commonest / (1 + commonest) / classes},
+          {"auc", 0.5},
+          {"log_loss", entropy}};
+}
+
+}  // namespace gradmill::evaluation

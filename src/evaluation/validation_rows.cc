@@ -1,0 +1,125 @@
+#include "evaluation/validation_rows.h"
+
+#include <algorithm>
+#include <chrono>
+#include <cmath>
+#include <limits>
+#include <utility>
+
+#include "base/error.h"
+#include "formats/shard_blob.h"
+#include "ml/sample_blocks.h"
+#include "ml/topology.h"
+
+namespace gradmill::evaluation {
+namespace {
+
+// Multiplications that a thread does in about a millisecond.
+constexpr std::uint64_t kWork = 20'000'000;
+// Fewer rows would cost more for the weights, which pass through the cache once a piece.
+constexpr std::uint64_t kRowsMin = 16;
+
+/// Rows of a piece: whole blocks, if there are enough for one.
+std::uint32_t rows_at_once(const ml::Topology& topology) {
+  const std::uint64_t of_row = ml::parameter_count(topology) + topology.features();
+  const std::uint64_t rows = std::max(kRowsMin, kWork / of_row);
+  return static_cast<std::uint32_t>(rows < ml::kBlockRows ? rows
+                                                          : rows / ml::kBlockRows * ml::kBlockRows);
+}
+
+}  // namespace
+
+void ValidationRows::cut() {
+  const std::uint32_t at_once = rows_at_once(specification_->training().rule.topology);
+  for (const BlobRef& ref : specification_->training().validation) {
+    const std::optional<Blob> shard = blobs_.find(ref.digest);
+    if (!shard) {
+      throw Error(ErrorCode::kUnavailable, "the shard is no longer here");
+    }
+    const std::uint32_t rows = formats::view_shard(*shard->bytes).rows;
+    for (std::uint32_t first = 0; first < rows; first += std::min(at_once, rows - first)) {
+      pieces_.push_back({*shard, first, std::min(at_once, rows - first), nullptr});
+    }
+  }
+}
+
+std::shared_ptr<const ml::Samples> ValidationRows::piece(std::size_t number) {
+  if (pieces_.empty()) {
+    cut();
+  }
+  if (number >= pieces_.size()) {
+    return nullptr;
+  }
+  Piece& piece = pieces_[number];
+  if (piece.kept != nullptr) {
+    return piece.kept;
+  }
+  const formats::ShardView shard = formats::view_shard(*piece.shard.bytes);
+  auto samples = std::make_shared<const ml::Samples>(ml::prepare_samples(
+      formats::decode_rows(shard, piece.first, piece.count), specification_->training().rule));
+  if (room_.take(bytes_kept_, samples->bytes())) {
+    bytes_kept_ += samples->bytes();
+    piece.kept = samples;
+  }
+  return samples;
+}
+
+std::vector<ml::EvaluatedRow> ValidationPass::next() {
+  const std::shared_ptr<const ml::Samples> samples = rows_->piece(piece_++);
+  if (samples == nullptr) {
+    return {};
+  }
+  if (!network_) {
+    network_.emplace(rows_->specification().training().rule, *weights_.bytes, 1);
+  }
+  return network_->evaluate(*samples);
+}
+
+Validator::Validator(std::uint32_t round,
+                     const Blob& weights,
+                     const std::shared_ptr<ValidationRows>& rows)
+    : plan_(rows->specification().training()),
+      is_due_(is_validated(plan_, round)),
+      pass_(rows, weights),
+      measurement_(rows->measurement(round, weights)) {}
+
+bool Validator::advance() {
+  if (!is_due_) {
+    return false;
+  }
+  using Clock = std::chrono::steady_clock;
+  const Clock::time_point start = Clock::now();
+  const bool has_more = needs_outputs() ? measurement_.advance() : count_errors();
+  seconds_ += std::chrono::duration<double>(Clock::now() - start).count();
+  return has_more;
+}
+
+bool Validator::count_errors() {
+  std::vector<ml::EvaluatedRow> rows = pass_.next();
+  const bool has_more = !rows.empty();
+  rows_left_out_ += std::erase_if(rows, [](const auto& row) { return !std::isfinite(row.error); });
+  rows_ += rows.size();
+  errors_ += ml::errors_of(rows);
+  return has_more;
+}
+
+ValidationResult Validator::result() const {
+  if (!is_due_) {
+    return {};
+  }
+  if (needs_outputs()) {
+    const Metrics metrics = measurement_.scores().metrics();
+    const Metric& metric = metric_called(plan_.metric, plan_.rule.objective);
+    const std::optional<double> value = value_of(metric, metrics);
+    return {.error = value_of(metric_called("", plan_.rule.objective), metrics)
+                         .value_or(std::numeric_limits<double>::quiet_NaN()),
+            .seconds = seconds_,
+            .rows_left_out = measurement_.rows_left_out(),
+            .cost = value ? std::optional(metric.cost(*value)) : std::nullopt};
+  }
+  return {.error = ml::metric_of(plan_.rule.objective, errors_, rows_),
+          .seconds = seconds_,
+          .rows_left_out = rows_left_out_};
+}
+
+}  // namespace gradmill::evaluation

@@ -1,0 +1,158 @@
+#include "ml/ensemble.h"
+
+#include <algorithm>
+#include <cstddef>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "base/error.h"
+#include "ml/member.h"
+#include "ml/parameter_bytes.h"
+#include "ml/search.h"
+#include "ml/train_shard.h"
+
+namespace gradmill::ml {
+namespace {
+
+/// The features that a candidate takes. Those of bins are known by going from -1/2 to 1/2 exactly.
+template <class T>
+std::vector<std::uint32_t> features_for(const Candidate& candidate, const SampleRows<T>& samples) {
+  std::vector<T> least(samples.features());
+  std::vector<T> largest(samples.features());
+  for (std::size_t row = 0; row < samples.rows() && !candidate.takes_bins; ++row) {
+    for (std::size_t k = 0; k < least.size(); ++k) {
+      least[k] = std::min(least[k], samples.row(row)[k]);
+      largest[k] = std::max(largest[k], samples.row(row)[k]);
+    }
+  }
+  std::vector<std::uint32_t> features = {0};  // Bins follow their number, so the first is none.
+  for (std::uint32_t k = 1; k < least.size(); ++k) {
+    if (least[k] != T(-0.5) || largest[k] != T(0.5)) {
+      features.push_back(k);
+    }
+  }
+  return features;
+}
+
+/// The result has the parameters as those of `whole`.
+template <class T>
+FoldResult train_candidate(Candidate candidate,
+                           const Topology& whole,
+                           const SampleRows<T>& samples,
+                           const Fold& fold,
+                           int threads,
+                           const std::stop_token& stop) {
+  const std::vector<std::uint32_t> features = features_for(candidate, samples);
+  std::optional<SampleRows<T>> fewer;
+  if (features.size() < samples.features()) {
+    fewer.emplace(samples, features);
+  }
+  TrainingRule& rule = candidate.rule;
+  rule.topology.units.front() = static_cast<std::uint32_t>(features.size());
+  FoldResult result = train_member(
+      rule, fewer ? *fewer : samples, initial_parameter_bytes(rule), fold, threads, stop);
+  if (std::string& bytes = result.training.delta; !bytes.empty()) {
+    bytes = bytes_from<T>(embedded<T>(parameters_from<T>(bytes), rule.topology, features, whole));
+  }
+  return result;
+}
+
+/// A candidate that diverges loses, and does not end the job.
+template <class T>
+TrainingResult as_trial(FoldResult result) {
+  constexpr double kWorst = 1e30;
+  const auto score =
+      static_cast<T>(!result.training.diverged && result.score < kWorst ? result.score : kWorst);
+  result.training.diverged = false;
+  result.training.loss = score;
+  result.training.delta = bytes_from<T>({&score, 1});
+  return std::move(result.training);
+}
+
+}  // namespace
+
+std::uint32_t fit_count(const TrainingRule& rule) {
+  return trial_count(rule) + network_count(rule);
+}
+
+std::uint32_t end_of_rung(const TrainingRule& rule, std::uint32_t fit) {
+  return fit < rule.search         ? rule.search
+         : fit < trial_count(rule) ? trial_count(rule)
+                                   : fit_count(rule);
+}
+
+std::uint32_t networks_after(const TrainingRule& rule, std::uint32_t fits) {
+  return fits - std::min(fits, trial_count(rule));
+}
+
+ResultPlace place_of_fit(const TrainingRule& rule, std::uint32_t fit) {
+  const std::uint64_t network = network_bytes(rule);
+  const std::uint64_t score = element_bytes(rule.precision);
+  return fit < trial_count(rule) ? ResultPlace{weight_bytes(rule) - network + fit * score, score}
+                                 : ResultPlace{networks_after(rule, fit) * network, network};
+}
+
+template <class T>
+TrainingResult train_fit(const TrainingRule& rule,
+                         const SampleRows<T>& samples,
+                         std::string_view weights,
+                         std::uint32_t fit,
+                         int threads,
+                         const std::stop_token& stop) {
+  if (fit >= fit_count(rule) || samples.rows() < rule.members) {
+    throw invalid_input("the task is no fit of its ensemble, or has fewer rows than folds");
+  }
+  if (rule.search == 0) {
+    const ResultPlace place = place_of_fit(rule, fit);
+    return train_member(rule_of_member(rule, fit),
+                        samples,
+                        weights.substr(place.offset, place.bytes),
+                        {fit, rule.members},
+                        threads,
+                        stop)
+        .training;
+  }
+  const std::vector<T> stored = parameters_from<T>(
+      weights.substr(place_of_fit(rule, 0).offset, trial_count(rule) * sizeof(T)));
+  const std::vector<double> scores(stored.begin(), stored.end());
+  if (fit >= trial_count(rule)) {
+    const std::uint32_t member = networks_after(rule, fit);
+    const std::uint32_t number = finalists(rule, scores)[member % kFinalists];
+    return train_candidate(candidate_of(rule_of_member(rule, member), number),
+                           rule.topology,
+                           samples,
+                           {member / kFinalists, rule.members},
+                           threads,
+                           stop)
+        .training;
+  }
+  constexpr std::uint32_t kFoldsOfTrials = 4;  // A score on fewer rows would be mostly luck.
+  const std::uint32_t rung = fit < rule.search ? 0 : 1;
+  const TrialShare share = trial_share(rule, samples.rows(), rung);
+  Candidate candidate =
+      candidate_of(rule, rung == 0 ? fit : second_rung(rule, scores)[fit - rule.search]);
+  candidate.rule.epochs = share.epochs;
+  return as_trial<T>(train_candidate(std::move(candidate),
+                                     rule.topology,
+                                     samples,
+                                     {rung, std::min(kFoldsOfTrials, rule.members), share.rows_max},
+                                     threads,
+                                     stop));
+}
+
+template TrainingResult train_fit(const TrainingRule&,
+                                  const SampleRows<float>&,
+                                  std::string_view,
+                                  std::uint32_t,
+                                  int,
+                                  const std::stop_token&);
+template TrainingResult train_fit(const TrainingRule&,
+                                  const SampleRows<double>&,
+                                  std::string_view,
+                                  std::uint32_t,
+                                  int,
+                                  const std::stop_token&);
+
+}  // namespace gradmill::ml

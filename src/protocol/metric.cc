@@ -1,0 +1,28 @@
+#include "protocol/metric.h"
+
+#include "base/error.h"
+#include "protocol/model_name.h"
+
+namespace gradmill {
+
+const Metric& metric_called(std::string_view name, ml::Objective objective) {
+  std::string known;
+  for (const Metric& metric : kMetrics) {
+    if (metric.objective != objective) {
+      continue;
+    }
+    if (name.empty() || metric.name == name) {
+      return metric;
+    }
+    known += (known.empty() ? "" : ", ") + std::string(metric.name);
+  }
+  throw invalid_input("the metric " + quoted_name(name) + " is none of a " +
+                      (ml::has_classes(objective) ? "classification: " : "regression: ") + known);
+}
+
+std::optional<double> value_of(const Metric& metric, const Metrics& metrics) {
+  const auto found = metrics.find(std::string(metric.name));
+  return found == metrics.end() ? std::nullopt : std::optional(found->second);
+}
+
+}  // namespace gradmill

@@ -1,0 +1,44 @@
+#include "base/processors.h"
+
+#include <sched.h>
+#include <unistd.h>
+
+#include <cstddef>
+#include <filesystem>
+#include <fstream>
+#include <thread>
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+namespace gradmill {
+namespace {
+
+TEST(Processors, AreThoseOfTheAffinity) {
+  std::jthread([] {
+    cpu_set_t one;
+    CPU_ZERO(&one);
+    CPU_SET(static_cast<std::size_t>(::sched_getcpu()), &one);
+    ASSERT_EQ(::sched_setaffinity(0, sizeof one, &one), 0);
+    EXPECT_EQ(usable_processors(), 1);
+  }).join();
+}
+
+TEST(Processors, GoByTheLeastQuotaOfAGroupAndThoseAboveIt) {
+  const auto root =
+      std::filesystem::temp_directory_path() / ("gradmill-groups-" + std::to_string(::getpid()));
+  std::filesystem::create_directories(root / "a/b");
+  std::filesystem::create_directories(root / "cpu/old");
+  std::ofstream(root / "a/b/cpu.max") << "max 100000\n";
+  EXPECT_EQ(processor_quota(root, "/a/b"), std::nullopt);
+  std::ofstream(root / "a/cpu.max") << "250000 100000\n";
+  std::ofstream(root / "cpu.max") << "800000 100000\n";
+  EXPECT_EQ(processor_quota(root, "/a/b"), 3);
+  std::ofstream(root / "cpu/old/cpu.cfs_quota_us") << "200000\n";
+  std::ofstream(root / "cpu/old/cpu.cfs_period_us") << "100000\n";
+  EXPECT_EQ(processor_quota(root, "/old"), 2);
+  std::filesystem::remove_all(root);
+}
+
+}  // namespace
+}  // namespace gradmill

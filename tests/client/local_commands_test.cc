@@ -1,0 +1,154 @@
+#include <atomic>
+#include <filesystem>
+#include <fstream>
+#include <sstream>
+#include <string>
+#include <vector>
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+#include <nlohmann/json.hpp>
+
+#include "client/commands/commands.h"
+#include "client/fake_coordinator.h"
+
+namespace gradmill::client {
+namespace {
+
+using testing::HasSubstr;
+using testing::StartsWith;
+
+/// In a folder of its own, without a coordinator.
+class LocalCommandsTest : public testing::Test {
+ protected:
+  LocalCommandsTest() {
+    std::filesystem::create_directories(folder_);
+    std::ofstream file(path("trees.csv"));
+    file << "size,kind\n";
+    for (int n = 0; n < 60; ++n) {
+      file << n % 2 * 10 + n * 0.01 << (n % 2 == 0 ? ",elm\n" : ",ash\n");
+    }
+  }
+  ~LocalCommandsTest() override { std::filesystem::remove_all(folder_); }
+
+  [[nodiscard]] std::string path(const std::string& name) const { return folder_ / name; }
+
+  int run(std::vector<std::string> words) {
+    if (words.front() == "train") {
+      words.insert(words.end(), {"--hidden", "16"});
+    }
+    out_.str("");
+    err_.str("");
+    return client::run(parse_request(words).value(), link_.client(), {out_, err_, 0, interrupted_});
+  }
+  std::string refusal(const std::vector<std::string>& words) {
+    try {
+      static_cast<void>(run(words));
+    } catch (const Error& error) {
+      EXPECT_EQ(error.code(), ErrorCode::kInvalidInput);
+      return error.what();
+    }
+    return "no error";
+  }
+
+  FakeCoordinator link_;
+  std::ostringstream out_;
+  std::ostringstream err_;
+  std::atomic<bool> interrupted_ = false;
+  const std::filesystem::path folder_ =
+      std::filesystem::temp_directory_path() / ("gradmill-learn-" + std::to_string(::getpid()));
+};
+
+TEST_F(LocalCommandsTest, LearnsATableAndPredictsByItsFile) {
+  const std::string model = path("trees.safetensors");
+  EXPECT_EQ(run({"train", path("trees.csv"), "--output", model}), 0);
+  EXPECT_THAT(err_.str(), HasSubstr("learning column kind: 2 classes"));
+  EXPECT_THAT(out_.str(), StartsWith("final validation error: about 0.0"));
+
+  EXPECT_EQ(run({"predict", path("trees"), path("trees.csv"), "--labelled", "--format", "json"}),
+            0);
+  const nlohmann::json json = nlohmann::json::parse(out_.str());
+  EXPECT_EQ(json.at("metrics").at("error"), 0);
+  EXPECT_EQ(json.at("predictions").at(0).at("label"), "elm");
+  EXPECT_EQ(json.at("predictions").size(), 60U);
+
+  EXPECT_EQ(run({"predict", model, path("trees.csv"), "--output", path("out.csv")}), 0);
+  std::ifstream file(path("out.csv"));
+  std::string line;
+  std::getline(file, line);
+  EXPECT_EQ(line, "kind,probability of ash,probability of elm");
+}
+
+TEST_F(LocalCommandsTest, ShowsAndExportsAFileAndTakesAThreshold) {
+  ASSERT_EQ(run({"train", path("trees.csv"), "--output", path("m.npz")}), 0);
+  EXPECT_EQ(run({"model", "show", path("m")}), 0);
+  EXPECT_THAT(out_.str(), testing::ContainsRegex("size +number +17 +mean"));
+  EXPECT_EQ(run({"model", "export", path("m"), "--output", path("m.onnx")}), 0);
+  EXPECT_EQ(run({"train", path("trees.csv"), "--output", path("m.onnx")}), 0) << "which is ours";
+  EXPECT_EQ(run({"predict", path("m"), "--row", "10.3"}), 0);
+  EXPECT_THAT(out_.str(), StartsWith("0 ash 0."));
+  EXPECT_EQ(run({"predict", path("m"), "--row", "10.3", "--threshold", "0.001"}), 0);
+  EXPECT_THAT(out_.str(), StartsWith("1 elm 0.0"));
+  EXPECT_THAT(refusal({"predict", path("m"), "--row", "1", "--threshold", "oak=0.1"}),
+              HasSubstr("'oak' is no label"));
+}
+
+TEST_F(LocalCommandsTest, SaysThatABlankLineGetsNoAnswer) {
+  ASSERT_EQ(run({"train", path("trees.csv"), "--output", path("m")}), 0);
+  std::ofstream(path("new.csv")) << "size,kind\n1,elm\n\n10,ash\n";
+  EXPECT_EQ(run({"predict", path("m"), path("new.csv")}), 0);
+  EXPECT_THAT(err_.str(), HasSubstr("as line 3, are no rows"));
+}
+
+TEST_F(LocalCommandsTest, AnswersOddRowsAndKeepsTheirFile) {
+  ASSERT_EQ(run({"train", path("trees.csv"), "--output", path("m")}), 0);
+  std::ofstream(path("new.csv")) << "size,kind\n-1.7e308,elm\n1.7e308,\n";
+  EXPECT_EQ(run({"predict", path("m"), path("new.csv"), "--labelled"}), 0);
+  EXPECT_THAT(out_.str(), testing::MatchesRegex("1 elm 0.[0-9]+\n0 ash 0.[0-9]+\n"));
+  EXPECT_THAT(err_.str(), HasSubstr("1 of 1 rows were right"));
+  EXPECT_THAT(refusal({"predict", path("m"), folder_, "--output", path("new.csv")}),
+              HasSubstr("the table"));
+}
+
+TEST_F(LocalCommandsTest, WritesNoModelOverATableAndNoTableOverAModel) {
+  ASSERT_EQ(run({"train", path("trees.csv"), "--output", path("m")}), 0);
+  std::filesystem::copy(path("m"), path("other"));
+  std::ofstream(path("data.npz")) << "arrays";
+  EXPECT_THAT(refusal({"model", "export", path("m"), "--output", path("data.npz")}),
+              HasSubstr("is no model"));
+  EXPECT_THAT(refusal({"predict", path("m"), path("trees.csv"), "--output", path("other")}),
+              HasSubstr("is a model"));
+}
+
+TEST_F(LocalCommandsTest, ReplacesNothingButItsOwnModels) {
+  std::ofstream(path("mine")) << "something of somebody";
+  EXPECT_THAT(refusal({"train", path("trees.csv"), "--output", path("mine")}),
+              HasSubstr("is there, and is no model of gradmill"));
+  EXPECT_EQ(std::filesystem::file_size(path("mine")), 21U);
+  EXPECT_EQ(run({"train", path("trees.csv"), "--output", path("m")}), 0);
+  EXPECT_EQ(run({"train", path("trees.csv"), "--output", path("m"), "--seed", "2"}), 0);
+}
+
+TEST_F(LocalCommandsTest, KeepsWhatIsThereWhenSomebodyHasEnough) {
+  interrupted_ = true;
+  EXPECT_EQ(run({"train", path("trees.csv"), "--output", path("m")}), 130);
+  EXPECT_THAT(err_.str(), HasSubstr("ended early"));
+  EXPECT_EQ(run({"train", path("trees.csv"), "--output", path("m")}), 130);
+  EXPECT_THAT(err_.str(), HasSubstr("m.partial has the model"));
+  interrupted_ = false;
+  EXPECT_EQ(run({"predict", path("m"), path("trees.csv")}), 0);
+}
+
+TEST_F(LocalCommandsTest, SaysIfAModelIsGoodForNothing) {
+  std::ofstream file(path("noise.csv"));
+  file << "x,y\n";
+  for (int n = 0; n < 64; ++n) {
+    file << n % 4 + 0.5 << ',' << (n / 4 % 4 == 0 ? "rare\n" : "common\n");
+  }
+  file.close();
+  EXPECT_EQ(run({"train", path("noise.csv"), "--output", path("m")}), 0);
+  EXPECT_THAT(err_.str(), HasSubstr("no better than always guessing the commonest label"));
+}
+
+}  // namespace
+}  // namespace gradmill::client

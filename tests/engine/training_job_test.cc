@@ -1,0 +1,140 @@
+#include <algorithm>
+#include <cstddef>
+#include <random>
+#include <string>
+#include <vector>
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include "base/error.h"
+#include "engine/clouds.h"
+#include "engine/recipe.h"
+#include "engine/row_split.h"
+#include "formats/shard_blob.h"
+
+namespace gradmill::engine {
+namespace {
+
+using testing::Contains;
+using testing::HasSubstr;
+using testing::ThrowsMessage;
+
+std::vector<BlobRef> blobs_of(const std::vector<std::string>& files, const TrainingWishes& wishes) {
+  return job_of(files, wishes).specification.blobs();
+}
+
+TEST(TrainingJob, IsTheSameForAnyDialectOrderFilesAndNames) {
+  std::vector<std::string> rows = rows_of_kinds(2500);
+  std::mt19937 random(1);
+  for (const TrainingWishes& wishes : {small_recipe(), small_rounds()}) {
+    const std::vector<BlobRef> expected = blobs_of({text_of(rows)}, wishes);
+    for (const char delimiter : {',', ';', '\t', '|'}) {
+      std::shuffle(rows.begin(), rows.end(), random);
+      std::vector<std::string> files(1 + random() % 11, delimiter == '|' ? "" : "z,b,a,c\r\n");
+      for (const std::string& row : rows) {
+        files[random() % files.size()] += row + "\r\n";
+      }
+      for (std::string& file : files) {
+        std::replace(file.begin(), file.end(), ',', delimiter);
+        std::replace(file.begin(), file.end(), '.', delimiter == ';' ? ',' : '.');
+      }
+      EXPECT_EQ(blobs_of(files, wishes), expected) << delimiter;
+    }
+  }
+}
+
+TEST(TrainingJob, HasEvenShardsWithTheirShareOfEachClass) {
+  const TrainingJob job = job_of({text_of(rows_of_kinds(4500))}, small_rounds());
+  ASSERT_EQ(job.specification.shards.size(), 3U);
+  ASSERT_EQ(job.blobs.size(), 4U);
+  for (const Blob& blob : job.blobs) {
+    const ml::Shard shard = formats::decode_shard(*blob.bytes);
+    EXPECT_EQ(shard.rows, &blob == &job.blobs.back() ? 900U : 1200U);
+    EXPECT_EQ(std::count(shard.labels.begin(), shard.labels.end(), 1), shard.rows / 3);
+  }
+}
+
+TEST(TrainingJob, KnowsNothingOfTheValidationRowsAndSaysWhatIsWrongWithThem) {
+  const std::vector<std::string> rows = rows_of_kinds(60);
+  const TrainingJob job =
+      job_of({text_of(rows)}, small_recipe(), text_of({rows[0], "1e9,green,3,oak", "1,red,3,"}));
+  EXPECT_EQ(job.specification.shards, job_of({text_of(rows)}).specification.shards);
+  EXPECT_THAT(job.schema.warnings,
+              Contains(HasSubstr("1 of 2 validation rows are equal to training rows")));
+  EXPECT_THAT(job.schema.warnings,
+              Contains(HasSubstr("no training row has: 1 of 2, as row 2 with 'oak'")));
+  EXPECT_THAT(job.schema.warnings, Contains(HasSubstr("validation rows without a label: 1")));
+}
+
+TEST(TrainingJob, SaysIfValidationSpellsWordsAndLabelsOtherwise) {
+  const TrainingJob job = job_of(
+      {text_of(rows_of_kinds(60))}, small_recipe(), text_of({"1,Red,0,Elm", "20,Blue,4,Fir"}));
+  EXPECT_THAT(job.schema.notes,
+              Contains(HasSubstr("'colour': 2 of 2 values are new to the model, as 'Red'")));
+  EXPECT_THAT(train_locally(job, {}).doubt,
+              HasSubstr("no validation row has a label that the model knows"));
+}
+
+TEST(TrainingJob, LeavesOutAWordAmongAmountsAndWarnsOfATotal) {
+  std::vector<std::string> rows = rows_of_kinds(60);
+  rows.insert(rows.end(), {"1,red,unknown,elm", "600,red,100,elm"});
+  TrainingWishes wishes = small_recipe();
+  wishes.columns.label = "3";
+  const TrainingJob job = job_of({text_of(rows)}, wishes);
+  EXPECT_EQ(formats::view_shard(*job.blobs.front().bytes).rows, 61U);
+  EXPECT_THAT(job.schema.warnings, Contains(HasSubstr("that is a number: 1 of 62")));
+  EXPECT_THAT(job.schema.warnings, Contains(HasSubstr("has 100, far from all")));
+}
+
+TEST(TrainingJob, KeepsAFileAShardForGdAndWarnsOfSortedOnes) {
+  std::vector<std::string> files(3);
+  std::size_t n = 0;
+  for (const std::string& row : rows_of_kinds(90)) {
+    files[n++ % 3] += row + '\n';
+  }
+  TrainingWishes wishes;
+  wishes.rounds = wishes.rule.epochs = 1;
+  wishes.rule.eta = 0.1;
+  const TrainingJob job = job_of(files, wishes);
+  EXPECT_EQ(job.specification.shards.size(), 3U);
+  EXPECT_FALSE(job.specification.training().keep_best);
+  EXPECT_THAT(job.schema.warnings, Contains(HasSubstr("the shards differ in their labels")));
+}
+
+TEST(TrainingJob, RefusesWhatNobodyCouldLearnFrom) {
+  EXPECT_THAT([] { job_of({"x,y\n1.5,a\n2,a\n7,a\n4,a\n"}); },
+              ThrowsMessage<Error>(HasSubstr("all 4 rows have the label 'a'")));
+  EXPECT_THAT([] { job_of({"x,y\n1.5,a\n2,b\n7,c\n4,d\n"}); },
+              ThrowsMessage<Error>(HasSubstr("too many")));
+  EXPECT_THAT([] { job_of({"x,y\n1.5,0.5\n2,1\n"}); },
+              ThrowsMessage<Error>(HasSubstr("at least 4")));
+  EXPECT_THAT([] { job_of({"x,y\n1.5,0.5\n2,1e160\n7,2\n4,3\n"}); },
+              ThrowsMessage<Error>(HasSubstr("in another unit")));
+}
+
+TEST(TrainingJob, DecodesToTheRowsThatItWasMadeOf) {
+  const table::Table table = table::table_of(text_of(rows_of_kinds(60)));
+  const TrainingJob job = job_of({text_of(rows_of_kinds(60))});
+  const TableOrigin& origin = job.specification.training().table;
+  const Signature signature = {table::Encoder::from_text(origin.encoder), origin.labels};
+  const ml::Shard shard = signature.shard(table, rows_from(0, 60));
+  const table::Table again = signature.table_of({&shard, 1});
+  EXPECT_EQ(table::words_of(again, 1), table::words_of(table, 1));
+  EXPECT_EQ(table::words_of(again, 3), table::words_of(table, 3));
+  for (std::size_t row = 0; row < 60; ++row) {
+    EXPECT_THAT(again.columns[0].cells[row].number(),
+                testing::NanSensitiveDoubleNear(table.columns[0].cells[row].number(), 1e-5));
+  }
+}
+
+TEST(Recipe, TakesRoundsForLargeTablesUnlessMembersAreAskedFor) {
+  TrainingWishes wishes = small_recipe();
+  EXPECT_TRUE(plan_for({1'000'000, 150, 7}, wishes).is_ensemble());
+  wishes.given.clear();
+  EXPECT_FALSE(plan_for({1'000'000, 150, 7}, wishes).is_ensemble());
+  EXPECT_TRUE(plan_for({50'000, 150, 7}, wishes).is_ensemble());
+}
+
+}  // namespace
+}  // namespace gradmill::engine

@@ -1,0 +1,87 @@
+#include "evaluation/scores.h"
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include "evaluation/trained_model.h"
+
+namespace gradmill::evaluation {
+namespace {
+
+using testing::HasSubstr;
+
+// The figures are those of sklearn.metrics 1.2.1 for the same rows.
+TEST(Scores, OfClassesAreThoseOfScikitLearn) {
+  const std::vector<std::uint32_t> labels = {0, 0, 0, 1, 1, 2, 2, 2};
+  const std::vector<std::uint32_t> answers = {0, 1, 0, 1, 0, 2, 2, 2};
+  const std::vector<std::vector<double>> said = {{.5, .25, .25},
+                                                 {.25, .5, .25},
+                                                 {.75, .125, .125},
+                                                 {.25, .5, .25},
+                                                 {.5, .375, .125},
+                                                 {.125, .125, .75},
+                                                 {.25, .25, .5},
+                                                 {.25, .125, .625}};
+  Scores scores({"a", "b", "c"}, labels.size());
+  for (std::size_t n = 0; n < labels.size(); ++n) {
+    scores.add(labels[n], answers[n], said[n]);
+  }
+  const Metrics metrics = scores.metrics();
+  EXPECT_EQ(metrics.at("error"), 0.25);
+  EXPECT_NEAR(metrics.at("balanced_accuracy"), 0.7222222222222222, 1e-12);
+  EXPECT_NEAR(metrics.at("log_loss"), 0.6864916162450938, 1e-12);
+  EXPECT_NEAR(metrics.at("auc"), 0.8916666666666666, 1e-12);
+  EXPECT_NEAR(metrics.at("f1"), 0.7222222222222222, 1e-12);
+  EXPECT_EQ(metrics.at("f1 of b"), 0.5);
+  EXPECT_EQ(scores.baseline().at("error"), 0.625);
+}
+
+TEST(Scores, OfAmountsAreThoseOfScikitLearn) {
+  Scores scores({}, 3);
+  scores.add(std::vector{1.0, 10.0}, std::vector{1.5, 12.0});
+  scores.add(std::vector{2.0, 30.0}, std::vector{2.0, 25.0});
+  scores.add(std::vector{4.0, 20.0}, std::vector{3.0, 20.0});
+  EXPECT_NEAR(scores.metrics().at("rmse"), 2.2453655975512463, 1e-12);
+  EXPECT_NEAR(scores.metrics().at("mae"), 1.4166666666666667, 1e-12);
+  EXPECT_NEAR(scores.metrics().at("r2"), 0.7935714285714286, 1e-12);
+}
+
+TEST(Scores, LackWhatTheRowsDoNotTell) {
+  Scores scores({"a", "b"}, 2);
+  EXPECT_TRUE(scores.metrics().empty());
+  scores.add(0, 0, {});
+  scores.add(2, 0, {});
+  EXPECT_EQ(scores.metrics().at("error"), 0.5);
+  EXPECT_FALSE(scores.metrics().contains("auc") || scores.metrics().contains("log_loss"));
+}
+
+/// Of 100 rows, a tenth of them rare, all of which are found: with so many false alarms.
+std::string doubt_with(int alarms, const std::string& metric, const std::vector<double>& errors) {
+  Scores scores({"common", "rare"}, 100);
+  for (int n = 0; n < 100; ++n) {
+    scores.add(n < 10 ? 1 : 0, n < 10 + alarms ? 1 : 0, {});
+  }
+  TrainingPlan plan;
+  plan.metric = metric;
+  plan.rule.topology.units = {1, 2};
+  return doubt_about(plan, scores, scores.metrics(), errors);
+}
+
+TEST(Doubt, GoesByTheMetricThatDecides) {
+  EXPECT_EQ(doubt_with(2, "", {}), "");
+  EXPECT_THAT(doubt_with(9, "", {}), HasSubstr("no better than always guessing"));
+  EXPECT_EQ(doubt_with(20, "balanced_accuracy", {}), "");
+}
+
+TEST(Doubt, IsOfAnEndFarWorseThanTheBestAndNotOfNoise) {
+  EXPECT_THAT(doubt_with(2, "", {0.3, 0.02, 0.5}), HasSubstr("far worse than its best"));
+  EXPECT_EQ(doubt_with(2, "", {0.3, 0.02, 0.05}), "");
+}
+
+}  // namespace
+}  // namespace gradmill::evaluation

@@ -1,0 +1,144 @@
+#include "ml/ensemble.h"
+
+#include <cmath>
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <set>
+#include <string>
+#include <vector>
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include "ml/member.h"
+#include "ml/parameter_bytes.h"
+#include "ml/plain_forward.h"
+#include "ml/predictor.h"
+#include "ml/random_shard.h"
+#include "ml/row_order.h"
+#include "ml/search.h"
+#include "ml/train_shard.h"
+
+namespace gradmill::ml {
+namespace {
+
+TrainingRule rule_of_ensemble() {
+  TrainingRule rule;
+  rule.topology.units = {5, 16, 12, 3};
+  rule.precision = Precision::kDouble;
+  rule.optimizer = Optimizer::kAdam;
+  rule.eta = 0.01;
+  rule.batch_size = 8;
+  rule.epochs = 1;
+  rule.members = 4;
+  return rule;
+}
+
+TEST(Ensemble, AMemberIsAPlainTrainingWithoutItsFold) {
+  const TrainingRule rule = rule_of_ensemble();
+  const Shard all = random_shard(30, rule.topology, 1);
+  const std::vector<double> member = parameters_from<double>(
+      train_shard(rule, prepare_samples(all, rule), initial_parameter_bytes(rule), {2, 4, 1}, 1, {})
+          .delta);
+
+  TrainingRule plain = rule_of_member(rule, 2);
+  plain.members = 0;
+  std::vector<std::uint32_t> rows;
+  for (std::uint32_t row = 0; row < all.rows; ++row) {
+    if (row % 4 != 2) {
+      rows.push_back(row);
+    }
+  }
+  const std::string bytes = initial_parameter_bytes(plain);
+  const std::vector<double> start = parameters_from<double>(bytes);
+  const std::vector<double> delta = parameters_from<double>(
+      train_shard(plain, prepare_samples(shard_of_rows(all, rows), plain), bytes, {}, 1, {}).delta);
+  ASSERT_EQ(member.size(), delta.size());
+  for (std::size_t k = 0; k < delta.size(); ++k) {
+    ASSERT_EQ(member[k] - start[k], delta[k]) << k;
+  }
+}
+
+TEST(Ensemble, TellsTheMeanOfItsMembersProbabilities) {
+  const TrainingRule rule = rule_of_ensemble();
+  const Shard shard = random_shard(1, rule.topology, 2);
+  const std::string bytes = initial_parameter_bytes(rule);
+  std::vector<double> mean(3);
+  for (std::size_t at = 0; at < bytes.size(); at += network_bytes(rule)) {
+    const auto logits =
+        plain_forward(rule.topology,
+                      rule.activation,
+                      shard,
+                      0,
+                      parameters_from<double>(bytes.substr(at, network_bytes(rule))))
+            .logits;
+    for (std::size_t k = 0; k < 3; ++k) {
+      mean[k] += std::exp(logits[k]) /
+                 (std::exp(logits[0]) + std::exp(logits[1]) + std::exp(logits[2])) / 4;
+    }
+  }
+  RowsView view = {1, 5, {}};
+  std::visit([&](const auto& values) { view.values = values.data(); }, shard.values);
+  std::vector<double> said(3);
+  Predictor(std::make_shared<PreparedNetwork>(
+                Network{rule.topology, rule.objective, rule.activation, rule.precision, {}, bytes}))
+      .tell(view, said.data());
+  EXPECT_THAT(said, testing::Pointwise(testing::DoubleNear(1e-12), mean));
+}
+
+TEST(Search, EachCandidateIsTheSameFunctionInTheWholeTopology) {
+  const TrainingRule whole = rule_of_ensemble();
+  const Shard shard = random_shard(1, whole.topology, 3);
+  const std::vector<std::uint32_t> features = {0, 3, 4};
+  Shard fewer = shard;
+  fewer.features = 3;
+  fewer.values = std::vector{shard.value(0, 0), shard.value(0, 3), shard.value(0, 4)};
+  std::set<std::size_t> depths;
+  for (std::uint32_t number = 0; number < 32; ++number) {
+    Topology part = candidate_of(whole, number).rule.topology;
+    part.units.front() = 3;
+    depths.insert(part.layers());
+    std::vector<double> own(parameter_count(part));
+    for (std::size_t k = 0; k < own.size(); ++k) {
+      own[k] = std::sin(static_cast<double>(k * k + number));
+    }
+    EXPECT_THAT(plain_forward(whole.topology,
+                              Activation::kRelu,
+                              shard,
+                              0,
+                              embedded<double>(own, part, features, whole.topology))
+                    .logits,
+                testing::Pointwise(testing::DoubleNear(1e-12),
+                                   plain_forward(part, Activation::kRelu, fewer, 0, own).logits));
+  }
+  EXPECT_EQ(depths.size(), 3U);
+}
+
+TEST(Search, KeepsTheBestAndTheRuleItselfAndBreaksTiesByNumber) {
+  TrainingRule rule = rule_of_ensemble();
+  rule.search = 6;
+  const std::vector<double> scores = {9, 2, 2, 2, 8, 1, /* the second rung: */ 4, 4, 3};
+  EXPECT_THAT(second_rung(rule, scores), testing::ElementsAre(1, 2, 5));
+  EXPECT_THAT(finalists(rule, scores), testing::ElementsAre(0, 5, 1));
+  EXPECT_THAT((std::vector{end_of_rung(rule, 5), end_of_rung(rule, 6), end_of_rung(rule, 9)}),
+              testing::ElementsAre(6, 9, 21));
+}
+
+TEST(RowOrder, DrawsRowsAsOftenAsTheirWeightsSay) {
+  const std::vector<float> weights = {100, 0.5, 5, 1, 1.5};
+  const std::vector<std::uint32_t> rows = {1, 2, 3, 4};
+  constexpr int kEpochs = 10'000;
+  RowOrder order(1, 0, 4, 4, 0, {rows, weights});
+  std::vector<double> drawn(5);
+  for (int epoch = 0; epoch < kEpochs; ++epoch) {
+    for (const std::uint32_t row : order.next()) {
+      drawn[row] += 1.0 / kEpochs;
+    }
+  }
+  // An epoch is off by less than one draw, so that a deviation of the mean is at most 0.005.
+  EXPECT_THAT(drawn, testing::Pointwise(testing::DoubleNear(0.03), {0.0, 0.25, 2.5, 0.5, 0.75}));
+}
+
+}  // namespace
+}  // namespace gradmill::ml

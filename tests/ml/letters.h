@@ -1,0 +1,36 @@
+// The letters, for tests and benchmarks of the kernels, which need no reader of tables.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <fstream>
+#include <stdexcept>
+#include <string>
+#include <vector>
+
+#include "ml/shard.h"
+
+namespace gradmill::ml {
+
+/// A file of data/letters: rows of 16 integers and a label, with commas between.
+inline Shard read_letters(const std::string& path) {
+  Shard shard;
+  shard.features = 16;
+  shard.classes = 26;
+  auto& values = std::get<std::vector<std::uint8_t>>(shard.values);
+  std::ifstream file(path);
+  for (int number = 0; file >> number;) {
+    if (file.get() == ',') {
+      values.push_back(static_cast<std::uint8_t>(number));
+    } else {
+      shard.labels.push_back(static_cast<std::uint16_t>(number));
+    }
+  }
+  shard.rows = static_cast<std::uint32_t>(shard.labels.size());
+  if (shard.rows == 0 || values.size() != std::size_t{shard.rows} * shard.features) {
+    throw std::runtime_error("cannot read " + path);
+  }
+  return shard;
+}
+
+}  // namespace gradmill::ml

@@ -1,0 +1,309 @@
+// Tables as people have them, through real processes: each test is a kind of table that once
+// failed.
+#include <array>
+#include <chrono>
+#include <cmath>
+#include <csignal>
+#include <functional>
+#include <string>
+#include <vector>
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include "base/number_text.h"
+#include "system/cluster.h"
+
+namespace gradmill::system_test {
+namespace {
+
+using nlohmann::json;
+using testing::HasSubstr;
+
+class Tables : public testing::Test {
+ protected:
+  using Strings = std::vector<std::string>;
+  /// A row, by two numbers about 0 and whether their sum is above that.
+  using Spelling = std::function<std::string(double x, double y, int kind)>;
+
+  static std::string as_numbers(double x, double y, int kind) {
+    return number_text(x) + ',' + number_text(y) + ',' + std::to_string(kind);
+  }
+  static std::string as_people_do(double x, double y, int kind) {
+    return number_text(x) + (y > 0.99 ? ";?;" : ';' + number_text(y) + ';') +
+           (x > 0 ? "\"up; high\";" : "down;") + (kind == 1 ? "yes" : "no");
+  }
+
+  /// Writes a file of rows that no other one has, and returns its path.
+  std::string file(const std::string& name,
+                   int rows,
+                   const Spelling& spelling = as_numbers,
+                   std::string text = "") {
+    while (rows > 0) {
+      const double x = std::sin(++drawn_);
+      const double y = std::cos(drawn_ * 0.37);
+      if (std::abs(x + y) > 0.2) {
+        text += spelling(x, y, x + y > 0 ? 1 : 0) + '\n';
+        --rows;
+      }
+    }
+    folder_.write(name, text);
+    return folder_.path(name);
+  }
+  std::string people(const std::string& name, int rows) {
+    return file(name, rows, as_people_do, "a;b;side;kind\n");
+  }
+
+  static Strings rounds() {
+    return {"--standardize",
+            "--hidden",
+            "16",
+            "--optimizer",
+            "adam",
+            "--eta",
+            "0.02",
+            "--rounds",
+            "10",
+            "--epochs",
+            "3"};
+  }
+  static Strings gd(const std::string& eta) {
+    return {"--standardize", "--hidden", "24", "--eta", eta, "--rounds", "10", "--epochs", "75"};
+  }
+  Strings train(const std::string& table, const Strings& more) const {
+    return with({"train", table, "--model", "m", "--output", folder_.path("m.safetensors")}, more);
+  }
+  double error_of(const std::string& table, const Strings& more) const {
+    return cluster_.ask(train(table, more)).at("validation_error");
+  }
+  static json here(const Strings& words) {
+    const Ended ended = run("gradmill", with(words, {"--format", "json"}));
+    EXPECT_EQ(ended.code, 0) << ended.err;
+    return json::parse(ended.out);
+  }
+
+  Folder folder_;
+  Cluster cluster_;
+  int drawn_ = 0;
+};
+
+TEST_F(Tables, GiveTheSameBitsAndMetricsHereAndThere) {
+  const std::string table = people("t.csv", 3100);
+  const Strings small = {"--hidden", "8,8", "--members", "3", "--preset", "fast"};
+  for (const Strings& options :
+       {small,
+        with(small, {"--search", "5"}),
+        with(small,
+             {"--label", "a,b", "--precision", "double", "--validation", people("v.csv", 50)}),
+        with(rounds(), {"--class-weight", "yes=3", "--metric", "log_loss"}),
+        with(rounds(), {"--early-stop", "2"}),
+        gd("0.0001")}) {
+    const json local = here(train(table, options));
+    std::filesystem::remove(folder_.path("m.safetensors"));
+    const json there = cluster_.ask(train(table, options));
+    for (const char* const field : {"kind",
+                                    "parameters_sha256",
+                                    "job_digest",
+                                    "validation_error",
+                                    "best_round",
+                                    "metrics",
+                                    "table",
+                                    "candidates"}) {
+      EXPECT_EQ(local.value(field, json()), there.value(field, json()))
+          << field << " of " << json(options);
+    }
+    EXPECT_EQ(here({"model", "show", folder_.path("m")}).at("file_sha256"),
+              cluster_.ask({"model", "show", there.at("registered")}).at("file_sha256"));
+    EXPECT_EQ(cluster_.ask({"job", "show", "latest"}).value("candidates", json()),
+              there.value("candidates", json()));
+    std::filesystem::remove(folder_.path("m.safetensors"));
+  }
+}
+
+TEST_F(Tables, ArePredictedAlikeByTheFileByNodesAndByAJob) {
+  const json job = cluster_.ask({"job",
+                                 "submit",
+                                 "train",
+                                 "--data",
+                                 people("t.csv", 200),
+                                 "--hidden",
+                                 "8",
+                                 "--output",
+                                 folder_.path("m.npz")});
+  EXPECT_EQ(job.at("members").size(), 8U);
+  EXPECT_EQ(job.at("rounds"), json::array());
+  const std::string rows = people("new.csv", 40);
+  static_cast<void>(cluster_.ask(
+      {"job", "submit", "predict", "--model", "t", "--data", rows, "--batch-size", "7"}));
+  cluster_.restart_coordinator();
+  const json local = here({"predict", folder_.path("m"), rows, "--labelled"});
+  const json there = cluster_.ask({"predict", "t", rows, "--labelled"});
+  EXPECT_TRUE(local.at("predictions").at(0).at("probabilities").contains("yes"));
+  EXPECT_EQ(local.at("predictions"), there.at("predictions"));
+  EXPECT_EQ(local.at("metrics"), there.at("metrics"));
+  EXPECT_EQ(local.at("predictions"), cluster_.ask({"job", "output", "latest"}).at("predictions"));
+  EXPECT_EQ(cluster_.ask({"model", "stats", "t"}).at("requests").at("rows"), 40);
+  EXPECT_EQ(cluster_.ask({"model", "show", "t"}).at("metrics"), job.at("metrics"));
+}
+
+TEST_F(Tables, ASearchKeepsItsBitsAndItsFinishedFitsWhateverIsKilled) {
+  const Strings words =
+      train(people("t.csv", 200), {"--hidden", "8,8", "--members", "4", "--search", "8"});
+  Cluster::Options slow;
+  slow.policy = "round-robin";
+  slow.load = {"1", "1", "1"};
+  slow.node_options = {"--load-delay", "300ms"};
+  Cluster cluster(slow);
+  Process client(command(
+      "gradmill",
+      with(words,
+           {"--format", "json", "--coordinator", "127.0.0.1:" + std::to_string(cluster.port())})));
+  ASSERT_TRUE(eventually([&] {
+    const json jobs = cluster.ask({"job", "list"});
+    return !jobs.empty() && jobs.at(0).at("round") >= 2;
+  }));
+  cluster.node(0).signal(SIGKILL);
+  cluster.restart_coordinator();
+  ASSERT_TRUE(client.says("fit 13/23", std::chrono::seconds(60))) << client.err();
+  cluster.restart_coordinator();
+  EXPECT_GE(cluster.ask({"job", "list"}).at(0).at("round"), 13);
+  const std::string hash = finish(client);
+  EXPECT_EQ(hash, here(words).at("parameters_sha256"));
+}
+
+TEST_F(Tables, ALabelInFrontIsAskedFor) {
+  const std::string table = file("t.csv", 200, [](double x, double y, int kind) {
+    return std::to_string(kind) + ',' + as_numbers(x, y, 0);
+  });
+  const Ended refused = cluster_.client(train(table, rounds()));
+  EXPECT_EQ(refused.code, 2);
+  EXPECT_THAT(refused.err, HasSubstr("is the label in another column?"));
+  EXPECT_LT(error_of(table, with(rounds(), {"--label", "first"})), 0.03);
+}
+
+TEST_F(Tables, SmallOnesSuitEachPresetAndGd) {
+  const std::string table = file("t.csv", 180);
+  for (const Strings& options : {Strings{"--preset", "fast"},
+                                 {"--preset", "fast", "--rounds", "40"},
+                                 {"--preset", "accurate", "--rounds", "20"},
+                                 gd("0.0001")}) {
+    EXPECT_LT(error_of(table, options), 0.03) << json(options);
+  }
+}
+
+TEST_F(Tables, NumberedHeadersPaddedLabelsAndTimesAreReadAsMeant) {
+  const Spelling odd = [](double x, double y, int kind) {
+    return number_text(1.7e9 + std::round(50 * x)) + ',' + number_text(y) + ",0" +
+           std::to_string(kind);
+  };
+  file("train_1.txt", 300, odd, "0,1,2\n");
+  const std::string validation = file("validate_1.txt", 50, odd, "0,1,2\n");
+  EXPECT_EQ(error_of(folder_.path(), rounds()), 0);
+  EXPECT_EQ(cluster_.ask({"model", "show", "m"}).at("topology"), json({2, 16, 2}));
+  EXPECT_THAT(cluster_.client({"predict", "m", validation, "--labelled"}).err,
+              HasSubstr("50 of 50 rows were right"));
+}
+
+TEST_F(Tables, ACountIsAnAmount) {
+  const std::string table = file("t.csv", 400, [](double x, double y, int) {
+    return as_numbers(x, y, static_cast<int>(500 + 200 * x + 90 * y));
+  });
+  EXPECT_THAT(cluster_.client(train(table, rounds())).out, HasSubstr("RMSE of a regression"));
+  EXPECT_GT(cluster_.ask({"model", "show", "m"}).at("metrics").at("r2"), 0.99);
+}
+
+TEST_F(Tables, AnImportedModelOfOneOutputHasTwoClasses) {
+  std::string header = R"({"layers.0.weight":{"dtype":"F32","shape":[1,2],"data_offsets":[0,8]},)"
+                       R"("layers.0.bias":{"dtype":"F32","shape":[1],"data_offsets":[8,12]}})";
+  header.resize(256, ' ');
+  const std::array<float, 3> sum = {1, 1, 0};
+  folder_.write("one.safetensors",
+                std::string("\0\1\0\0\0\0\0\0", 8) + header +
+                    std::string(reinterpret_cast<const char*>(sum.data()), sizeof sum));
+  ASSERT_EQ(cluster_
+                .client({"model",
+                         "import",
+                         folder_.path("one.safetensors"),
+                         "--model",
+                         "m",
+                         "--activation",
+                         "relu"})
+                .code,
+            0);
+  EXPECT_THAT(cluster_.client({"predict", "m", "--row", "0.25,0.75"}).out,
+              testing::StartsWith("1 1 0.73105"));
+}
+
+TEST_F(Tables, TheBestRoundIsTheResult) {
+  const std::string table = file("t.csv", 400, [&](double x, double y, int kind) {
+    return as_numbers(x, y, drawn_ % 5 == 0 ? 1 - kind : kind);
+  });
+  const json job = cluster_.ask(train(
+      table,
+      {"--hidden", "16", "--optimizer", "adam", "--eta", "1", "--rounds", "30", "--epochs", "1"}));
+  for (const json& round : job.at("rounds")) {
+    EXPECT_LE(job.at("validation_error"), round.at("validation_error"));
+  }
+  EXPECT_LT(job.at("validation_error"), job.at("rounds").back().at("validation_error"));
+}
+
+TEST_F(Tables, AUselessModelIsNoChampionAlsoAfterARestart) {
+  const std::string noise = file("noise.csv", 400, [&](double x, double y, int) {
+    return as_numbers(x, y, drawn_ % 7 == 0 ? 1 : 0);
+  });
+  EXPECT_THAT(cluster_.client(train(noise, rounds())).err,
+              testing::ContainsRegex("no better than always guessing[^\n]*\n$"));
+  cluster_.restart_coordinator();
+  EXPECT_EQ(cluster_.client({"model", "show", "m@champion"}).code, 6);
+  EXPECT_EQ(cluster_.client({"model", "delete", "m@1"}).code, 2);
+  for (const Strings& use : {Strings{"predict", "m", "--row", "1,1"}, {"model", "show", "m"}}) {
+    const Ended used = cluster_.client(use);
+    EXPECT_EQ(used.code, 0);
+    EXPECT_THAT(used.err, HasSubstr("m has no champion"));
+  }
+  EXPECT_EQ(cluster_.ask(train(file("t.csv", 200), rounds())).at("champion"), 2);
+}
+
+TEST_F(Tables, AFileThatLiesAboutDoesNotAnswerForTheChampion) {
+  const Strings words = {"predict",
+                         "m",
+                         "--row",
+                         "1,1",
+                         "--format",
+                         "json",
+                         "--coordinator",
+                         "127.0.0.1:" + std::to_string(cluster_.port())};
+  const auto answering = [&] {
+    return json::parse(run("gradmill", words, std::chrono::seconds(60), folder_.path()).out)
+        .at("model");
+  };
+  const std::string table = file("t.csv", 50);
+  here(train(table, rounds()));
+  EXPECT_EQ(answering(), "m.safetensors");
+  static_cast<void>(error_of(table, rounds()));
+  EXPECT_EQ(answering(), "m");
+}
+
+TEST_F(Tables, VersionsAreComparedOnTheSameRows) {
+  // The first one makes no error on its own rows, where the label is something else.
+  const Spelling by_side = [](double x, double y, int) {
+    return as_people_do(x, y, x > 0 ? 1 : 0);
+  };
+  ASSERT_EQ(error_of(file("old.csv", 200, by_side, "a;b;side;kind\n"), rounds()), 0);
+  const std::string table = people("t.csv", 300);
+  const std::string validation = people("v.csv", 100);
+  static_cast<void>(error_of(table, {"--hidden", "16", "--validation", validation}));
+  static_cast<void>(error_of(table, {"--hidden", "16"}));
+  cluster_.restart_coordinator();
+
+  EXPECT_THAT(cluster_.client({"model", "promote", "m@3"}).err,
+              HasSubstr("cannot be compared with m@1 on the same rows"));
+  const Ended promoted = cluster_.client({"model", "promote", "m@2"});
+  EXPECT_EQ(promoted.code, 0);
+  EXPECT_THAT(promoted.err, HasSubstr("measured again on the validation rows of m@2"));
+  EXPECT_THAT(cluster_.client({"model", "promote", "m@1", "--validation", validation}).err,
+              HasSubstr("is not lower than that of m@2"));
+}
+
+}  // namespace
+}  // namespace gradmill::system_test
