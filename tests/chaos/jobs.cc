@@ -25,6 +25,15 @@ std::vector<std::string> client_words(const JobKind& kind,
                                       std::uint16_t port,
                                       const std::string& id) {
   std::vector<std::string> words = {"127.0.0.1", std::to_string(port), GRADMILL_LETTERS};
+  if (!kind.table.empty()) {
+    words = {"job",
+             "submit",
+             "train",
+             "--coordinator",
+             "127.0.0.1:" + std::to_string(port),
+             "--data",
+             kind.table};
+  }
   words.insert(words.end(), kind.words.begin(), kind.words.end());
   words.insert(words.end(), {"--format", "json", "--id", id});
   return system_test::command("client", words);
@@ -35,6 +44,10 @@ std::vector<std::string> client_words(const JobKind& kind,
 std::vector<JobKind> job_kinds() {
   return {
       {"full-batch", {"60", "20", "24", "0.0001", "--min-loss-change", "0"}, ""},
+      {"ensemble",
+       {"--members", "4", "--hidden", "16,16"},
+       "",
+       GRADMILL_LETTERS "/train_letters1.txt"},
       {"sgd", {"12", "2", "48", "0.01", "--optimizer", "sgd", "--standardize"}, ""},
       {"adam", {"8", "1", "64,32", "0.002", "--optimizer", "adam", "--standardize"}, ""},
       {"server-momentum",

@@ -18,6 +18,7 @@ struct JobKind {
   std::string name;
   std::vector<std::string> words;  ///< Of the client, after host and port.
   std::string hash;                ///< `parameters_sha256` of a run without faults.
+  std::string table{};  ///< The one file that it learns from; empty: all shards of the letters.
 };
 
 /// All of a second or two on two processors, each with another way of training.

@@ -1,9 +1,11 @@
 #include "simulation/arithmetic.h"
 
 #include <cstring>
+#include <numeric>
 #include <utility>
 
 #include "base/checksum.h"
+#include "ml/ensemble.h"
 #include "simulation/dice.h"
 
 namespace gradmill::simulation {
@@ -27,19 +29,53 @@ Blob number_blob(std::uint64_t number) {
 
 namespace {
 
-std::uint64_t number_of(const Blob& blob) {
+constexpr std::size_t kNumberBytes = sizeof(std::uint64_t);
+
+std::uint64_t number_at(const Blob& blob, std::size_t place) {
   std::uint64_t number = 0;
-  std::memcpy(&number, blob.bytes->data(), sizeof number);
+  std::memcpy(&number, &blob.bytes->at(place * kNumberBytes), kNumberBytes);
   return number;
+}
+
+std::uint64_t number_of(const Blob& blob) {
+  std::uint64_t sum = 0;
+  for (std::size_t place = 0; place < blob.bytes->size() / kNumberBytes; ++place) {
+    sum += number_at(blob, place);
+  }
+  return sum;
 }
 
 }  // namespace
 
-Blob delta_of(const Digest& job, std::uint32_t round, std::uint32_t shard, const Blob& weights) {
+bool is_ensemble(const JobSpecification& job) {
+  return job.prediction() == nullptr && job.training().is_ensemble();
+}
+
+Part part_of(const JobSpecification& job, std::uint32_t round, std::uint32_t task) {
+  if (!is_ensemble(job)) {
+    return {round, task};
+  }
+  ml::TaskPosition position;
+  position.round = round;
+  position.shard = task;
+  const std::uint32_t member = ml::fit_at(position.round, position.shard);
+  return {member + 1, member};
+}
+
+std::vector<std::uint32_t> shards_of(const JobSpecification& job, std::uint32_t round) {
+  if (is_ensemble(job)) {
+    return {round - 1};
+  }
+  std::vector<std::uint32_t> all(job.shards.size());
+  std::iota(all.begin(), all.end(), 0U);
+  return all;
+}
+
+Blob delta_of(const JobSpecification& job, const Digest& digest, Part part, const Blob& weights) {
   std::uint64_t key = 0;
-  std::memcpy(&key, job.bytes.data(), sizeof key);
-  key = mixed(key ^ number_of(weights));
-  return number_blob(mixed(key ^ (std::uint64_t{round} << 32U | shard)));
+  std::memcpy(&key, digest.bytes.data(), sizeof key);
+  key = mixed(key ^ number_at(weights, is_ensemble(job) ? part.shard : 0));
+  return number_blob(mixed(key ^ (std::uint64_t{part.round} << 32U | part.shard)));
 }
 
 Blob predictions_of(const Digest& job, std::uint32_t shard, const coordinator::RowRange& rows) {
@@ -66,16 +102,25 @@ std::uint32_t wrong_in(const Blob& predictions, std::uint32_t rows) {
   return wrong;
 }
 
-Aggregation step_of(const Blob& weights,
+Aggregation step_of(const JobSpecification& job,
+                    std::uint32_t round,
+                    const Blob& weights,
                     const std::vector<Blob>& deltas,
                     const std::vector<std::uint64_t>& rows,
                     const ml::ServerState& server) {
+  Aggregation step;
+  if (is_ensemble(job)) {
+    std::string members = *weights.bytes;
+    members.replace((round - 1) * kNumberBytes, kNumberBytes, *deltas.at(0).bytes);
+    step.weights = named(std::move(members));
+    step.server = std::make_shared<const ml::ServerState>();
+    return step;
+  }
   const double memory = server.first.empty() ? 0 : server.first.front();
   std::uint64_t sum = mixed(number_of(weights) ^ static_cast<std::uint64_t>(memory));
   for (std::size_t n = 0; n < deltas.size(); ++n) {
     sum = mixed(sum ^ number_of(deltas[n])) + rows.at(n);
   }
-  Aggregation step;
   step.weights = number_blob(sum);
   ml::ServerState next;
   next.first.push_back(static_cast<double>(mixed(sum) >> 40U));
@@ -111,16 +156,17 @@ FaultFree run_directly(const JobSpecification& job,
       break;
     }
     std::vector<Blob> deltas;
-    for (std::uint32_t shard = 0; shard < rows.size(); ++shard) {
-      deltas.push_back(delta_of(digest, round, shard, run.weights.back()));
+    for (const std::uint32_t shard : shards_of(job, round)) {
+      deltas.push_back(delta_of(job, digest, {round, shard}, run.weights.back()));
     }
-    Aggregation step = step_of(run.weights.back(), deltas, rows, *server);
+    Aggregation step = step_of(job, round, run.weights.back(), deltas, rows, *server);
     server = step.server;
     run.weights.push_back(std::move(step.weights));
     std::uint32_t best = run.bests.back();
-    const std::pair found(rows_left_out_by(run.weights.back()),
-                          error_of(job, round, run.weights.back()).value_or(0));
-    if (job.training().early_stop > 0 && (best == 0 || found < least)) {
+    const std::optional<double> error = error_of(job, round, run.weights.back());
+    const std::pair found(rows_left_out_by(run.weights.back()), error.value_or(0));
+    const bool keeps_best = job.training().keep_best || job.training().early_stop > 0;
+    if (keeps_best && error && (best == 0 || found < least)) {
       best = round;
       least = found;
     }

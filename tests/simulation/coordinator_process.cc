@@ -15,6 +15,9 @@ namespace {
 using namespace std::chrono_literals;
 using namespace coordinator;
 
+// For so long the room is kept for a newcomer of whom nothing more is heard.
+constexpr Duration kNewcomerAwaited = 20s;
+
 SchedulerOptions options_of(const Plan& plan, const Disk& disk, std::uint64_t epoch) {
   SchedulerOptions options = plan.options;
   options.scheduling = disk.scheduling();
@@ -108,7 +111,10 @@ void CoordinatorProcess::check(TimePoint now) {
 
 void CoordinatorProcess::check_durable() {
   if (scheduler_.tickets().last_settled() == scheduler_.tickets().last()) {
-    site_.jobs.settled(scheduler_, site_.disk);
+    // A restart forgets a newcomer, and starts the jobs that waited for it.
+    if (!awaits_newcomer()) {
+      site_.jobs.settled(scheduler_, site_.disk);
+    }
     NodeMonitor::check_members(scheduler_.nodes(), site_.disk.nodes());
     if (scheduler_.job_nodes().mode() != site_.disk.scheduling()) {
       throw Violation("mode_durable", "a restart would bring another mode of scheduling");
@@ -132,10 +138,25 @@ void CoordinatorProcess::keep_time(TimePoint now) {
   });
 }
 
+bool CoordinatorProcess::awaits_newcomer(std::int32_t priority) const {
+  return std::any_of(newcomers_.lower_bound(priority), newcomers_.end(), [&](const auto& one) {
+    return site_.around.queue.now() < one.second;
+  });
+}
+
+void CoordinatorProcess::ask_for_room(const NewcomerPlan& newcomer) {
+  site_.around.counts.add(Tally::kNewcomers);
+  newcomers_[newcomer.priority] = site_.around.queue.now() + kNewcomerAwaited;
+  tell("newcomer_found_no_room", [&](TimePoint now) {
+    return scheduler_.newcomer_found_no_room(newcomer.blobs, newcomer.priority, now);
+  });
+}
+
 void CoordinatorProcess::submit(const JobPlan& job) {
   if (scheduler_.find(job.id) != nullptr) {
     return;
   }
+  newcomers_.erase(newcomers_.begin(), newcomers_.upper_bound(job.priority.level));
   JobSubmission submission;
   submission.id = job.id;
   submission.specification = job.specification;
@@ -318,6 +339,7 @@ void CoordinatorProcess::enact(SendOffer& action) {
   if (without_data_.contains(action.offer.id.job)) {
     throw Violation("data_here", text_of(action.offer.id) + " is offered without the job's data");
   }
+  site_.rounds.offered(action.offer, site_.disk.rounds(action.offer.id.job));
   members_.offered(action.node, now);
   NodeMonitor::check_names(scheduler_.nodes(), action.node);
   offers_.offered(action, scheduler_.nodes().at(action.node));
@@ -378,7 +400,12 @@ void CoordinatorProcess::step_next() {
         return scheduler_.tell(round.job, coordinator::RoundDiverged{round.round}, now);
       });
     } else {
-      Aggregation step = step_of(round.weights, round.deltas, round.rows, *round.server);
+      Aggregation step = step_of(*round.specification,
+                                 round.round,
+                                 round.weights,
+                                 round.deltas,
+                                 round.rows,
+                                 *round.server);
       site_.rounds.advanced(round, step);
       tell("round_advanced", [&](TimePoint now) {
         return scheduler_.tell(
@@ -428,6 +455,9 @@ void CoordinatorProcess::enact(Save& action) {
 }
 
 void CoordinatorProcess::enact(const SaveStart& action) {
+  if (awaits_newcomer(site_.rounds.plan_of(action.job).priority.level)) {
+    throw Violation("room_kept", action.job + " starts, and takes the room of a newcomer");
+  }
   writer_.add({last_saved_, JobStarted{action.job}});
 }
 

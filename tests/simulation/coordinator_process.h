@@ -55,6 +55,7 @@ class CoordinatorProcess final : private TaskEvents, private HeartEvents {
   /// Whether nobody owes it an answer.
   [[nodiscard]] bool is_quiet() const { return calls_.empty() && !stepping_ && !validating_; }
 
+  void ask_for_room(const NewcomerPlan& newcomer);
   void submit(const JobPlan& job);
   void control(const std::string& job, JobCommand command);
   /// Does nothing to a job that is not there or has ended.
@@ -101,6 +102,8 @@ class CoordinatorProcess final : private TaskEvents, private HeartEvents {
   void check(TimePoint now);
   /// Of the nodes' books and the mode, what is durable; once all of it is.
   void check_durable();
+  /// Whether room is kept for one of this priority or a higher one.
+  [[nodiscard]] bool awaits_newcomer(std::int32_t priority = -kPriorityMax) const;
   void keep_time(TimePoint now);
   /// The oldest round of some job: jobs take turns, and their rounds stay in order.
   template <class Round>
@@ -127,7 +130,8 @@ class CoordinatorProcess final : private TaskEvents, private HeartEvents {
   bool stepping_ = false;
   bool validating_ = false;
   std::optional<TimePoint> wakeup_;
-  std::set<std::string> without_data_;  // jobs that were paused, until they are resumed
+  std::map<std::int32_t, TimePoint> newcomers_;  // by priority: until when one is awaited
+  std::set<std::string> without_data_;           // jobs that were paused, until they are resumed
   std::map<std::uint64_t, std::string> submissions_;  // by ticket
   std::uint64_t last_saved_ = 0;                      // the last ticket handed to the writer
 };

@@ -131,6 +131,12 @@ void Disk::keep(const NodeTakenOut& record) {
 
 void Disk::keep(const NodeRemoved& record) { nodes_.erase(record.address); }
 
+std::uint32_t Disk::rounds(const std::string& job) const {
+  const auto found = jobs_.find(job);
+  return found == jobs_.end() || has_ended(found->second.state) ? 0
+                                                                : found->second.checkpoint.round;
+}
+
 std::vector<StoredJob> Disk::jobs() const {
   std::vector<StoredJob> jobs;
   for (const std::string& job : order_) {

@@ -21,6 +21,8 @@ class Disk {
   void remove(const std::string& job) { keep(coordinator::JobRemoved{job}); }
   /// How many there were so far that say more than what the line of jobs says.
   [[nodiscard]] std::uint64_t records() const { return records_; }
+  /// The durable rounds of a job; 0 if it is not here, or has ended.
+  [[nodiscard]] std::uint32_t rounds(const std::string& job) const;
   /// What a new start finds.
   [[nodiscard]] std::vector<coordinator::StoredJob> jobs() const;
   [[nodiscard]] std::vector<coordinator::StoredNode> nodes() const;

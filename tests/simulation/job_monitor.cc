@@ -32,6 +32,16 @@ std::uint64_t rows_of(const StoredJob& job) {
   return job.predicted.empty() ? 0 : job.predicted.back().first_row + job.predicted.back().rows;
 }
 
+/// How a message that blames the job's poison begins.
+std::string poison_in_words(const JobPlan& plan) {
+  if (!plan.poison) {
+    return "nothing";
+  }
+  const std::string number = std::to_string(*plan.poison + 1);
+  return is_ensemble(*plan.specification) ? "member " + number + " "
+                                          : "shard " + number + " of round ";
+}
+
 }  // namespace
 
 void JobMonitor::restarted(const Disk& disk) {
@@ -141,8 +151,7 @@ void JobMonitor::removed(const std::string& job) {
 
 void JobMonitor::check_poison(const Job& job, const JobPlan& plan) const {
   const bool blames = job.end.reason == "poison_shard";
-  const std::string name =
-      plan.poison ? "shard " + std::to_string(*plan.poison + 1) + " of round " : "nothing";
+  const std::string name = poison_in_words(plan);
   if (blames && !job.end.message.starts_with(name)) {
     throw Violation("poison_named", job.id + " has poison in " + name + ": " + job.end.message);
   }

@@ -13,11 +13,15 @@ using coordinator::TaskOffer;
 
 constexpr Duration kPollMax = 1s;
 constexpr int kSlowness = 30;
+// A member takes as long as several rounds, so that as many faults meet its job.
+constexpr int kMemberLength = 3;
 constexpr unsigned kBeatsUnlistedMax = 2;
+
+Part part_in(const TaskOffer& offer) { return part_of(*offer.job, offer.id.round, offer.id.shard); }
 
 Blob result_of(const TaskOffer& offer) {
   if (!offer.rows) {
-    return delta_of(offer.job_digest, offer.id.round, offer.id.shard, offer.weights);
+    return delta_of(*offer.job, offer.job_digest, part_in(offer), offer.weights);
   }
   const std::vector<BlobRef>& shards = offer.job->shards;
   const auto shard = std::find(shards.begin(), shards.end(), offer.shard);
@@ -54,10 +58,13 @@ void Node::start() {
   started_at_ = around_.queue.now();
 }
 
-std::ptrdiff_t Node::deaths(const std::string& job, std::uint32_t shard) const {
+std::ptrdiff_t Node::deaths(const std::string& job,
+                            const JobSpecification& specification,
+                            std::uint32_t shard) const {
   std::ptrdiff_t sum = 0;
   for (const auto& [key, deaths] : deaths_) {
-    sum += std::get<0>(key) == job && std::get<2>(key) == shard ? deaths : 0;
+    const auto& [id, round, task] = key;
+    sum += id == job && part_of(specification, round, task).shard == shard ? deaths : 0;
   }
   return sum;
 }
@@ -121,6 +128,9 @@ void Node::begin(const TaskOffer& offer) {
     return id.job == offer.id.job && id.round < offer.id.round;
   });
   Duration needs = traits_.task_time / 2 + around_.dice.between(Duration{}, traits_.task_time);
+  if (is_ensemble(*offer.job)) {
+    needs *= kMemberLength;
+  }
   if (slow_until_ > around_.queue.now()) {
     needs *= kSlowness;
   }
@@ -128,7 +138,7 @@ void Node::begin(const TaskOffer& offer) {
   work.offer = offer;
   work.ends_at = around_.queue.now() + needs;
   work.fails = around_.faults.strikes(Fault::kNodeError);
-  const auto poison = poisons_.find({offer.id.job, offer.id.shard});
+  const auto poison = poisons_.find({offer.id.job, part_in(offer).shard});
   if (poison != poisons_.end()) {
     work.ends_at = TimePoint::max();
     const Duration lives = around_.dice.between(Duration{1ms}, Duration{400ms});
@@ -149,10 +159,11 @@ std::optional<Duration> Node::poll(const TaskId& task, std::uint64_t epoch) {
   return known == works_.end() ? Duration{} : until_end(known->second);
 }
 
-bool Node::diverges(const TaskId& task) const {
-  const auto found = divergences_.find(task.job);
-  return found != divergences_.end() && found->second.round == task.round &&
-         found->second.shard == task.shard;
+bool Node::diverges(const TaskOffer& offer) const {
+  const Part part = part_in(offer);
+  const auto found = divergences_.find(offer.id.job);
+  return found != divergences_.end() && found->second.round == part.round &&
+         found->second.shard == part.shard;
 }
 
 Answer Node::answer(const TaskId& task) {
@@ -173,7 +184,7 @@ Answer Node::answer(const TaskId& task) {
     said_begun_.insert(key_of(task));
   } else if (work.fails) {
     answer.state = TaskState::kFailed;
-  } else if (diverges(task)) {
+  } else if (diverges(work.offer)) {
     answer.state = TaskState::kDiverged;
   } else {
     answer.state = TaskState::kDone;

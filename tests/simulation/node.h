@@ -84,7 +84,9 @@ class Node {
     return found == deaths_.end() ? 0 : found->second;
   }
   /// Processes that have ended after they had said that they had begun the shard, in any round.
-  [[nodiscard]] std::ptrdiff_t deaths(const std::string& job, std::uint32_t shard) const;
+  [[nodiscard]] std::ptrdiff_t deaths(const std::string& job,
+                                      const JobSpecification& specification,
+                                      std::uint32_t shard) const;
 
   /// Takes an offer, or not; nothing if the coordinator's start is not the newest. Returns how long
   /// it takes until there is more to say than that it runs.
@@ -112,7 +114,7 @@ class Node {
   [[nodiscard]] bool admits(std::uint64_t epoch);
   [[nodiscard]] std::optional<TaskState> turns_away(const coordinator::TaskOffer& offer);
   void begin(const coordinator::TaskOffer& offer);
-  [[nodiscard]] bool diverges(const TaskId& task) const;
+  [[nodiscard]] bool diverges(const coordinator::TaskOffer& offer) const;
   [[nodiscard]] Duration until_end(const Work& work) const;
 
   Surroundings& around_;

@@ -110,7 +110,8 @@ void NodeMonitor::check_poison(const coordinator::Job& job,
   std::ptrdiff_t deaths = 0;
   int died = 0;
   for (const auto& node : nodes) {
-    const std::ptrdiff_t of_node = plan.poison ? node->deaths(job.id, *plan.poison) : 0;
+    const std::ptrdiff_t of_node =
+        plan.poison ? node->deaths(job.id, *plan.specification, *plan.poison) : 0;
     deaths += of_node;
     died += of_node > 0 ? 1 : 0;
   }

@@ -1,5 +1,6 @@
 #include "simulation/plan.h"
 
+#include <algorithm>
 #include <array>
 #include <chrono>
 #include <utility>
@@ -61,6 +62,41 @@ JobPlan draw_prediction(Dice& dice, std::size_t number) {
   return job;
 }
 
+/// Makes an ensemble of a job of rounds. What was wrong with that is wrong with one member.
+void make_ensemble(Dice& dice, JobPlan& job, JobSpecification& specification) {
+  const std::uint32_t members = dice.between(2U, 10U);
+  TrainingPlan& plan = specification.training();
+  plan.rule.members = plan.rounds = members;
+  plan.validate_every = 1;
+  plan.early_stop = plan.quorum = 0;
+  plan.round_deadline = {};
+  specification.shards = std::vector(members, specification.shards.front());
+  job.rows = std::vector(members, job.rows.front());
+  std::string weights;
+  for (std::uint32_t member = 0; member < members; ++member) {
+    weights += *number_blob(dice.next()).bytes;
+  }
+  job.weights = named(std::move(weights));
+  const std::uint32_t unlucky = dice.between(0U, members - 1);
+  if (job.divergence.round > 0) {
+    job.divergence = {unlucky + 1, unlucky};
+  }
+  if (job.poison) {
+    job.poison = unlucky;
+  }
+}
+
+/// Some trainings are ensembles, and some keep their best round. It has dice of its own, so that
+/// all else is as it would be.
+void draw_kind(JobPlan& job, JobSpecification& specification) {
+  Dice dice(specification.training().rule.seed);
+  if (dice.chance(0.25)) {
+    make_ensemble(dice, job, specification);
+  } else {
+    specification.training().keep_best = dice.chance(0.3);
+  }
+}
+
 JobPlan draw_job(Dice& dice, std::size_t number, bool closes_slowly) {
   if (dice.chance(0.3)) {
     return draw_prediction(dice, number);
@@ -88,6 +124,7 @@ JobPlan draw_job(Dice& dice, std::size_t number, bool closes_slowly) {
     job.poison = static_cast<std::uint32_t>(dice.below(shards));
   }
   job.model = dice.chance(0.5) ? "letters" : "";
+  draw_kind(job, *specification);
   job.expected = run_directly(*specification, job.weights, job.rows, job.divergence);
   job.specification = std::move(specification);
   return job;
@@ -178,6 +215,25 @@ void draw_turns(Plan& plan) {
   }
 }
 
+/// Some jobs ask for room before they are submitted, and a few that ask never come. Dice of its
+/// own, as above.
+void draw_newcomers(Plan& plan) {
+  Dice dice(plan.seed ^ 0x726f6f6dU);
+  for (std::size_t number = 1; number < plan.jobs.size(); ++number) {
+    const JobPlan& job = plan.jobs[number];
+    for (std::uint32_t asks = dice.chance(0.25) ? dice.between(1U, 3U) : 0; asks > 0; --asks) {
+      const Duration before = dice.between(Duration{}, std::min<Duration>(job.submit_at, 500ms));
+      plan.newcomers.push_back(
+          {job.submit_at - before, job.specification->blobs(), job.priority.level});
+    }
+  }
+  if (dice.chance(0.02)) {
+    plan.newcomers.push_back({dice.between(Duration{}, kFaultsUntil),
+                              {number_blob(dice.next()).ref},
+                              static_cast<std::int32_t>(dice.between(0U, 2U))});
+  }
+}
+
 }  // namespace
 
 Plan make_plan(std::uint64_t seed) {
@@ -219,6 +275,7 @@ Plan make_plan(std::uint64_t seed) {
   draw_switches(plan);
   draw_names(plan);
   draw_turns(plan);
+  draw_newcomers(plan);
   plan.storm = dice.chance(0.15) ? 0.05 * dice.between(1U, 5U) : 0;
   plan.has_broken_node = dice.chance(0.02);
   if (plan.has_broken_node) {

@@ -1,7 +1,7 @@
 #include "simulation/round_monitor.h"
 
 #include <algorithm>
-#include <numeric>
+#include <iterator>
 
 #include "coordinator/core/kinds/training.h"
 #include "simulation/arithmetic.h"
@@ -14,10 +14,9 @@ std::string text_of(const std::string& job, std::uint32_t round) {
   return "round " + std::to_string(round) + " of " + job;
 }
 
-/// Shards 0 to `count` - 1 that `some`, ascending, lacks.
-std::vector<std::uint32_t> others(const std::vector<std::uint32_t>& some, std::size_t count) {
-  std::vector<std::uint32_t> all(count);
-  std::iota(all.begin(), all.end(), 0U);
+/// The shards of `all` that `some` lacks; both ascend.
+std::vector<std::uint32_t> others(const std::vector<std::uint32_t>& some,
+                                  const std::vector<std::uint32_t>& all) {
   std::vector<std::uint32_t> rest;
   std::set_difference(all.begin(), all.end(), some.begin(), some.end(), std::back_inserter(rest));
   return rest;
@@ -50,11 +49,14 @@ std::vector<std::uint32_t> RoundMonitor::shards_in(const coordinator::AggregateR
   const JobPlan& job = plan_of(round.job);
   const Digest digest = job_digest(*job.specification);
   std::vector<std::uint32_t> shards;
-  for (std::uint32_t shard = 0; shard < job.rows.size() && shards.size() < round.deltas.size();
-       ++shard) {
+  for (const std::uint32_t shard : shards_of(*job.specification, round.round)) {
+    if (shards.size() == round.deltas.size()) {
+      break;
+    }
     const Blob& delta = round.deltas[shards.size()];
     if (plan_.has_broken_node ||
-        delta.ref == delta_of(digest, round.round, shard, round.weights).ref) {
+        delta.ref ==
+            delta_of(*job.specification, digest, {round.round, shard}, round.weights).ref) {
       shards.push_back(shard);
     }
   }
@@ -65,13 +67,26 @@ std::vector<std::uint32_t> RoundMonitor::shards_in(const coordinator::AggregateR
   return shards;
 }
 
+void RoundMonitor::offered(const coordinator::TaskOffer& offer, std::uint32_t durable) {
+  if (offer.job->prediction() != nullptr) {
+    return;
+  }
+  const std::uint32_t round = part_of(*offer.job, offer.id.round, offer.id.shard).round;
+  if (round <= durable) {
+    throw Violation("trained_once",
+                    text_of(offer.id.job, round) + " is durable, and is trained again");
+  }
+  counts_.add(Tally::kMembersAfterBreak, is_ensemble(*offer.job) && offer.id.round > 1 ? 1 : 0);
+}
+
 void RoundMonitor::advances(const coordinator::AggregateRound& round) {
   static_cast<void>(step_of(round.job, round.round - 1, round.weights.ref.digest));
   const JobPlan& job = plan_of(round.job);
   const std::vector<std::uint32_t> shards = shards_in(round);
   const JobSpecification& specification = *job.specification;
-  const std::size_t least = specification.training().quorum > 0 ? specification.training().quorum
-                                                                : specification.shards.size();
+  const std::size_t least = specification.training().quorum > 0
+                                ? specification.training().quorum
+                                : shards_of(specification, round.round).size();
   if (shards.size() < least) {
     throw Violation("rows_add_up", text_of(round.job, round.round) + " lacks shards");
   }
@@ -87,8 +102,9 @@ void RoundMonitor::advances(const coordinator::AggregateRound& round) {
 void RoundMonitor::advanced(const coordinator::AggregateRound& round,
                             const coordinator::Aggregation& step) {
   counts_.add(Tally::kRounds);
+  counts_.add(Tally::kMembers, is_ensemble(*round.specification) ? 1 : 0);
   Step next;
-  next.missing = others(shards_in(round), round.specification->shards.size());
+  next.missing = others(shards_in(round), shards_of(*round.specification, round.round));
   next.server = step.server->first;
   next.exact =
       step_of(round.job, round.round - 1, round.weights.ref.digest).exact && next.missing.empty();
@@ -117,9 +133,10 @@ void RoundMonitor::saves(const coordinator::RoundFinished& record) const {
   for (const coordinator::TaskReport& task : record.report.tasks) {
     shards.push_back(task.shard);
   }
-  const std::size_t all = plan_of(record.job).rows.size();
+  const JobPlan& job = plan_of(record.job);
+  const std::vector<std::uint32_t> all = shards_of(*job.specification, record.report.round);
   if (checkpoint.round != record.report.round || others(shards, all) != record.report.missing ||
-      shards.size() + record.report.missing.size() != all) {
+      shards.size() + record.report.missing.size() != all.size()) {
     throw Violation("checkpoint_complete", text + " is saved before it is complete");
   }
   if (!plan_.has_broken_node && record.report.missing != step.missing) {
@@ -129,14 +146,19 @@ void RoundMonitor::saves(const coordinator::RoundFinished& record) const {
     throw Violation("checkpoint_complete", text + " has the server's memory of another round");
   }
   if (record.report.validation_error !=
-      error_of(*plan_of(record.job).specification, checkpoint.round, checkpoint.weights)) {
+      error_of(*job.specification, checkpoint.round, checkpoint.weights)) {
     throw Violation("error_of_weights", text + " has an error that is not that of its weights");
   }
   if (!plan_.has_broken_node && checkpoint.exact != step.exact) {
     throw Violation("exact_flag", text + (step.exact ? " is exact" : " is not exact"));
   }
   if (step.exact) {
-    check_expected(plan_of(record.job), checkpoint.round, checkpoint.weights.ref.digest);
+    check_expected(job, checkpoint.round, checkpoint.weights.ref.digest);
+    if (!plan_.has_broken_node && checkpoint.best_round != job.expected.bests[checkpoint.round]) {
+      throw Violation(
+          "best_round",
+          text + " takes round " + std::to_string(checkpoint.best_round) + " for the best");
+    }
   }
 }
 
@@ -151,6 +173,10 @@ void RoundMonitor::ends(const coordinator::Job& job, const coordinator::ReleaseJ
   const Step& step = step_of(job.id, round, weights);
   if (step.exact) {
     check_expected(plan_of(job.id), round, weights);
+  }
+  if (job.end.reason == "diverged" &&
+      training_of(job)->durable().round + 1 != plan_of(job.id).divergence.round) {
+    throw Violation("final_hash", job.id + " diverged, and lacks some of the rounds before");
   }
   counts_.add(Tally::kJobs);
   if (job.state == JobState::kSucceeded) {

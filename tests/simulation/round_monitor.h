@@ -16,11 +16,13 @@ namespace gradmill::simulation {
 
 /// Follows the weights of all jobs through all starts of the coordinator. Invariants: rows_add_up,
 /// delta_in_place, weights_known, checkpoint_complete, error_of_weights, exact_flag, final_hash,
-/// justified_end.
+/// justified_end, best_round, trained_once.
 class RoundMonitor {
  public:
   RoundMonitor(const Plan& plan, Counts& counts);
 
+  /// A task is offered, and so many rounds of its job are durable.
+  void offered(const coordinator::TaskOffer& offer, std::uint32_t durable);
   /// The server is about to make this step.
   void advances(const coordinator::AggregateRound& round);
   /// It made it, and the core is about to be told.
