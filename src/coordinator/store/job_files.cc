@@ -174,8 +174,14 @@ std::optional<std::string> read_if_there(const std::string& path, std::uint64_t 
   if (!is_real_file(path) || std::filesystem::file_size(path, failure) > bytes_max) {
     return std::nullopt;
   }
-  // What cannot be read now may be well: taking it for damaged would throw good rounds away.
-  return read_file(path, bytes_max);
+  try {
+    return read_file(path, bytes_max);
+  } catch (const Error&) {
+    if (is_real_file(path)) {
+      throw;  // It may be well: taking it for damaged would throw good rounds away.
+    }
+    return std::nullopt;  // A commit has removed it since the look above.
+  }
 }
 
 bool is_stored(const StatePaths& paths, const Blob& blob) {
