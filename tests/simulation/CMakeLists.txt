@@ -25,6 +25,8 @@ add_test(NAME release.simulation.histories COMMAND simulation --histories 20000)
 add_test(NAME release.simulation.scale COMMAND simulation --scale)
 set_tests_properties(release.simulation.histories release.simulation.scale
                      PROPERTIES LABELS simulation PROCESSORS 2 COST 100 TIMEOUT 180)
+# It measures time, which doubles where other tests take turns with it in the processor's caches.
+set_tests_properties(release.simulation.scale PROPERTIES RUN_SERIAL ON)
 
 get_target_property(core gradmill_coordinator_core SOURCES)
 add_library(gradmill_faulty_core STATIC ${core} planted.cc)

@@ -45,7 +45,7 @@ struct Heartbeat {
 /// One node. Its state follows its heartbeats; a node that answers but whose tasks fail is set
 /// aside for a while, longer with each fault in a row.
 struct alignas(64) Node {
-  // What every look for a node reads comes first, in one line of the cache.
+  // What every look for a node reads comes first, in two neighbouring lines of the cache.
   NodeState state = NodeState::kFailed;
   std::uint32_t slots = 1;
   std::uint32_t in_flight = 0;  ///< Queued or offered.
@@ -54,8 +54,10 @@ struct alignas(64) Node {
   double seconds_per_task = 0;
   double refusal_share = 0;  ///< Moving average over its offers, in [0, 1].
   TimePoint measured_at{};
-  TimePoint aside_until{};  ///< After a fault.
-  TimePoint busy_until{};   ///< After it had no room for a task.
+  TimePoint aside_until{};            ///< After a fault.
+  TimePoint busy_until{};             ///< After it had no room for a task.
+  std::optional<JobNumber> reserved;  ///< For one task of the job alone, until that is answered.
+  std::optional<TaskKey> drained;     ///< Gets nothing else, so that this task can run alone.
 
   Address address;
   NodeSource source = NodeSource::kListed;
@@ -65,8 +67,6 @@ struct alignas(64) Node {
   TimePoint removed_at{};             ///< When it was.
   std::optional<TimePoint> added_at;  ///< When a client last asked for the node by this name.
   bool gone = false;                  ///< Nobody listens there: the process last heard of ended.
-  std::optional<JobNumber> reserved;  ///< For one task of the job alone, until that is answered.
-  std::optional<TaskKey> drained;     ///< Gets nothing else, so that this task can run alone.
   bool forgotten = false;             ///< No member any more; its id is not used again.
   /// The member that is the same process under another address, and has its tasks.
   std::optional<NodeId> first_name;

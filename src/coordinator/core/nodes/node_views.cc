@@ -30,10 +30,6 @@ std::string state_in_words(const Node& node, std::uint64_t refused) {
   return words.empty() ? "took no task" : words;
 }
 
-}  // namespace
-
-namespace {
-
 // Placing a task looks at all nodes, of which there may be thousands: these are to be inlined
 // there.
 
@@ -63,6 +59,21 @@ NodeView view_of(NodeId id, const Node& node, TimePoint now) {
           .refusal_share = node.refusal_share};
 }
 
+/// No node seems faster than the fastest one was: what fades would else say nothing of two nodes
+/// that were idle for long.
+void bound_fading(const std::vector<Node>& nodes, std::vector<NodeView>& views) {
+  double least = 0;
+  for (const Node& node : nodes) {
+    if (node.reachable() && node.seconds_per_row > 0) {
+      least = least == 0 ? node.seconds_per_row : std::min(least, node.seconds_per_row);
+    }
+  }
+  for (NodeView& view : views) {
+    view.seconds_per_row =
+        std::max(view.seconds_per_row, std::min(least, nodes[view.id].seconds_per_row));
+  }
+}
+
 }  // namespace
 
 bool NodeRegistry::usable(NodeId id, TimePoint now) const { return is_usable(nodes_.at(id), now); }
@@ -90,23 +101,23 @@ const std::vector<NodeView>& NodeRegistry::views(const std::set<NodeId>& refused
                                                  const std::vector<NodeId>& failed,
                                                  TimePoint now,
                                                  const std::set<NodeId>* only) const {
-  views_.clear();
-  double least = 0;
-  for (NodeId id = 0; id < nodes_.size(); ++id) {
-    const Node& node = nodes_[id];
-    if (node.reachable() && node.seconds_per_row > 0) {
-      least = least == 0 ? node.seconds_per_row : std::min(least, node.seconds_per_row);
+  views_.resize(nodes_.size());
+  auto end = views_.begin();
+  const bool are_all_open = only == nullptr && refused.empty();
+  bool is_any_idle = false;
+  NodeId id = 0;
+  for (const Node& node : nodes_) {
+    const bool is_open =
+        are_all_open || ((only == nullptr || only->contains(id)) && !refused.contains(id));
+    if (is_open && is_usable(node, now) && !node.drained) {
+      *end++ = view_of(id, node, now);
+      is_any_idle = is_any_idle || node.in_flight == 0;
     }
-    const bool is_open = only == nullptr || only->contains(id);
-    if (is_open && is_usable(node, now) && !node.drained &&
-        (refused.empty() || !refused.contains(id))) {
-      views_.push_back(view_of(id, node, now));
-    }
+    ++id;
   }
-  for (NodeView& view : views_) {
-    // What fades would say nothing of two nodes that were idle for long.
-    view.seconds_per_row =
-        std::max(view.seconds_per_row, std::min(least, nodes_[view.id].seconds_per_row));
+  views_.erase(end, views_.end());
+  if (is_any_idle) {
+    bound_fading(nodes_, views_);
   }
   const auto has_failed = [&](const NodeView& view) {
     return std::find(failed.begin(), failed.end(), view.id) != failed.end();
