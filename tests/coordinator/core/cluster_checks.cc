@@ -36,8 +36,14 @@ void Cluster::expect_progress(const Job& first) const {
     return;
   }
   EXPECT_TRUE(!offers_.empty() || scheduler_.wakeup(now_)) << "nothing will ever happen again";
-  // A task that no node has turned down stays behind only where no node is idle.
-  if (first.round->pending().size() > first.round->restricted().size()) {
+  // A task that no node has turned down stays behind only where no node is idle, or for the moment
+  // in which another job is awaited.
+  const auto& running = scheduler_.jobs().running();
+  const bool stands_back =
+      first.crowded_out && std::any_of(running.begin(), running.end(), [&](const auto& one) {
+        return one.second != &first && now_ < one.second->awaited_until;
+      });
+  if (!stands_back && first.round->pending().size() > first.round->restricted().size()) {
     std::vector<NodeView> views = scheduler_.nodes().views({}, {}, now_);
     std::erase_if(views, [&](const NodeView& view) { return !first.round->wants(view.id); });
     EXPECT_TRUE(views.empty() ||

@@ -139,6 +139,29 @@ TEST(SchedulerSharing, AHigherPriorityTakesEverySlot) {
   }
 }
 
+TEST(SchedulerSharing, NoLongTaskSlipsInBetweenShortRounds) {
+  for (const char* policy : kPolicies) {
+    for (const int level : {0, 5}) {
+      SCOPED_TRACE(policy + std::to_string(level));
+      Cluster cluster(policy, side_by_side());
+      cluster.add_node();
+      cluster.submit("long", 8);
+      cluster.set_priority({.level = level});
+      cluster.submit("short", 1, 20);
+      cluster.accept(cluster.only());
+      share_step(cluster, 30s);
+      for (int round = 0; round < 10; ++round) {
+        ASSERT_EQ(cluster.only().job, "short") << round;
+        share_step(cluster, 10ms);
+      }
+      cluster.complete(cluster.only());
+      EXPECT_TRUE(cluster.wanted().empty());
+      cluster.pass(2s);
+      EXPECT_EQ(cluster.only().job, "long") << "no slot is kept for a round that does not come";
+    }
+  }
+}
+
 TEST(SchedulerSharing, SlotsHeldByOthersAreNoLackOfCapacity) {
   for (const char* policy : kPolicies) {
     SCOPED_TRACE(policy);

@@ -22,6 +22,9 @@ void Scheduler::assign_pending(TimePoint now, Actions& actions) {
   std::map<JobNumber, Waiting> waiting;
   std::vector<JobNumber> jobs;
   for (const auto& [number, job] : jobs_.running()) {
+    if (job->round && job->round->queued() > 0 && stands_back(*job, now)) {
+      take_back_queued(*job);
+    }
     if (job->round && !job->round->pending().empty()) {
       waiting[number] = {.job = job,
                          .restricted = job->round->restricted().begin(),
@@ -78,7 +81,7 @@ bool Scheduler::assign(Job& job, std::uint32_t shard, TimePoint now) {
   if (!node && policy_->waits_for_slots() && !nodes_.has_free_slot()) {
     return false;
   }
-  if (!node) {
+  if (!node && !stands_back(job, now)) {
     node = task.is_suspect() ? pick_idle(job, shard, {}, now)
                              : policy_->pick(nodes_.views(job.round->closed_to(shard),
                                                           task.failed_on,

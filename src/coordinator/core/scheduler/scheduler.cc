@@ -115,7 +115,7 @@ std::string Scheduler::why_waiting(const Job& job, TimePoint now) const {
            "(--cache-bytes)";
   }
   const bool waits = job.round && !job.round->complete() && job.round->offered() == 0;
-  return waits && !is_crowded_out(job)
+  return waits && !is_crowded_out(job, now)
              ? "no node can take a task: " + nodes_.in_words(job.tallies, job.round->too_small())
              : "";
 }
@@ -175,7 +175,7 @@ void Scheduler::place_tasks(TimePoint now, Actions& actions) {
     }
   }
   for (const auto& [number, job] : jobs_.running()) {
-    job->crowded_out = is_crowded_out(*job);
+    job->crowded_out = is_crowded_out(*job, now);
   }
 }
 

@@ -283,8 +283,15 @@ class Scheduler final : private WorkHost {
   enum class SlotTime { kUsed, kWasted };
   void end_offer(NodeId node, const TaskId& task, SlotTime slot_time, TimePoint now);
   void measure(Job& job, NodeId node, std::uint32_t shard, Duration taken, TimePoint now);
+  /// Whether `job` has long tasks, and `other` short ones whose turn it is, and more of them soon.
+  /// Else a long task would take the slot between any two rounds (Iyer and Druschel, Anticipatory
+  /// Scheduling, 2001).
+  [[nodiscard]] bool awaits(const Job& job, const Job& other, TimePoint now) const;
+  /// Whether the free slots are kept from the job for one that it awaits: a slot for each task of a
+  /// more urgent one, else one slot.
+  [[nodiscard]] bool stands_back(const Job& job, TimePoint now) const;
   /// Whether the job waits for nothing but slots that other jobs hold: no lack of capacity.
-  [[nodiscard]] bool is_crowded_out(const Job& job) const;
+  [[nodiscard]] bool is_crowded_out(const Job& job, TimePoint now) const;
   /// Jobs of a priority take turns while more of them wait than may run: who has had his goes to
   /// the end of the line.
   void end_turns(TimePoint now, Actions& actions);

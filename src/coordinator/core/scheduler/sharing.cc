@@ -20,6 +20,10 @@ namespace {
 constexpr double kSecondsGuessed = 0.1;
 // A client that found no room asks again within a second or two, and then sends piece after piece.
 constexpr std::chrono::seconds kNewcomerSilence{20};
+// A slot stays free so long at most for the next task of a job. A task that takes longer, and so
+// many times that job's, is a long one.
+constexpr std::chrono::seconds kAnticipation{1};
+constexpr double kTimesOfLongTask = 8;
 
 double seconds(Duration duration) { return std::chrono::duration<double>(duration).count(); }
 
@@ -29,6 +33,18 @@ bool is_held_by_others(const Node& node, const Job& job) {
   return (node.drained && node.drained->job != job.number) ||
          (node.offers.size() >= node.open_slots() &&
           std::any_of(node.offers.begin(), node.offers.end(), is_other));
+}
+
+/// Those that are free, or have a task of the job.
+std::size_t slots_left_to(const Job& job, const NodeRegistry& nodes, TimePoint now) {
+  const auto is_own = [&](const TaskId& task) { return task.job == job.id; };
+  std::size_t slots = 0;
+  for (const NodeView& view : nodes.views({}, {}, now)) {
+    const std::set<TaskId>& offers = nodes.at(view.id).offers;
+    slots += view.slots - std::min(view.slots, view.in_flight) +
+             static_cast<std::size_t>(std::count_if(offers.begin(), offers.end(), is_own));
+  }
+  return slots;
 }
 
 /// Jobs on the same nodes compete, and no others do.
@@ -116,10 +132,32 @@ void Scheduler::measure(Job& job, NodeId node, std::uint32_t shard, Duration tak
   const double work = rows * job.work->work_per_row();
   nodes_.finished(node, taken, work, now);
   job.seconds_per_row = moved(job.seconds_per_row, seconds(taken) / rows);
+  job.last_task_seconds = seconds(taken);
+  job.awaited_until = now + kAnticipation;
   seconds_per_work_ = moved(seconds_per_work_, seconds(taken) / work);
 }
 
-bool Scheduler::is_crowded_out(const Job& job) const {
+bool Scheduler::awaits(const Job& job, const Job& other, TimePoint now) const {
+  if (&other == &job || now >= other.awaited_until || other.move || !other.work->has_more() ||
+      job_nodes_.mode() != SchedulingMode::kGlobal || !job.round || job.round->complete()) {
+    return false;
+  }
+  const auto last = static_cast<std::uint32_t>(job.round->size() - 1);
+  return expected_cost(job, last).seconds >
+             std::max(seconds(kAnticipation), kTimesOfLongTask * other.last_task_seconds) &&
+         shares_.precedes(other.number, job.number);
+}
+
+bool Scheduler::stands_back(const Job& job, TimePoint now) const {
+  return std::any_of(jobs_.running().begin(), jobs_.running().end(), [&](const auto& one) {
+    const Job& other = *one.second;
+    return awaits(job, other, now) &&
+           slots_left_to(other, nodes_, now) <=
+               (other.priority.level > job.priority.level ? other.shard_rows.size() : 1);
+  });
+}
+
+bool Scheduler::is_crowded_out(const Job& job, TimePoint now) const {
   if (!job.round || job.round->complete() || job.round->has_takers()) {
     return false;
   }
@@ -133,7 +171,7 @@ bool Scheduler::is_crowded_out(const Job& job) const {
       return true;
     }
   }
-  return false;
+  return stands_back(job, now);
 }
 
 void Scheduler::end_turns(TimePoint now, Actions& actions) {
