@@ -75,6 +75,12 @@ Blob delta_of(const JobSpecification& job, const Digest& digest, Part part, cons
   std::uint64_t key = 0;
   std::memcpy(&key, digest.bytes.data(), sizeof key);
   key = mixed(key ^ number_at(weights, is_ensemble(job) ? part.shard : 0));
+  // A fit of a search depends on the results of the rungs before its own.
+  for (std::uint32_t fit = 0;
+       is_ensemble(job) && ml::end_of_rung(job.training().rule, fit) <= part.shard;
+       ++fit) {
+    key = mixed(key ^ number_at(weights, fit));
+  }
   return number_blob(mixed(key ^ (std::uint64_t{part.round} << 32U | part.shard)));
 }
 

@@ -38,8 +38,10 @@ std::string poison_in_words(const JobPlan& plan) {
     return "nothing";
   }
   const std::string number = std::to_string(*plan.poison + 1);
-  return is_ensemble(*plan.specification) ? "member " + number + " "
-                                          : "shard " + number + " of round ";
+  if (!is_ensemble(*plan.specification)) {
+    return "shard " + number + " of round ";
+  }
+  return (plan.specification->training().rule.search > 0 ? "fit " : "member ") + number + " ";
 }
 
 }  // namespace

@@ -62,22 +62,24 @@ JobPlan draw_prediction(Dice& dice, std::size_t number) {
   return job;
 }
 
-/// Makes an ensemble of a job of rounds. What was wrong with that is wrong with one member.
+/// Makes an ensemble or a search of a job of rounds. What was wrong with that is wrong with one
+/// fit.
 void make_ensemble(Dice& dice, JobPlan& job, JobSpecification& specification) {
-  const std::uint32_t members = dice.between(2U, 10U);
   TrainingPlan& plan = specification.training();
-  plan.rule.members = plan.rounds = members;
+  plan.rule.search = dice.chance(0.3) ? dice.between(ml::kFinalists, 5U) : 0;
+  plan.rule.members = plan.rule.search > 0 ? 2 : dice.between(2U, 10U);
+  const std::uint32_t fits = plan.rounds = ml::fit_count(plan.rule);
   plan.validate_every = 1;
   plan.early_stop = plan.quorum = 0;
   plan.round_deadline = {};
-  specification.shards = std::vector(members, specification.shards.front());
-  job.rows = std::vector(members, job.rows.front());
+  specification.shards = std::vector(fits, specification.shards.front());
+  job.rows = std::vector(fits, job.rows.front());
   std::string weights;
-  for (std::uint32_t member = 0; member < members; ++member) {
+  for (std::uint32_t fit = 0; fit < fits; ++fit) {
     weights += *number_blob(dice.next()).bytes;
   }
   job.weights = named(std::move(weights));
-  const std::uint32_t unlucky = dice.between(0U, members - 1);
+  const std::uint32_t unlucky = dice.between(0U, fits - 1);
   if (job.divergence.round > 0) {
     job.divergence = {unlucky + 1, unlucky};
   }

@@ -51,8 +51,9 @@ void EnsembleWork::begin_tasks(const WorkEvent& event) {
   offered_ = weights();
   last_step_ = event.now;
   const std::uint32_t joined = planted("member-trained-again") ? 0 : rounds_advanced();
-  const std::uint32_t end =
-      joined < before_diverged_ ? before_diverged_ : ml::end_of_rung(plan().rule, joined);
+  const std::uint32_t end_of_rung =
+      planted("rung-begins-early") ? plan().rounds : ml::end_of_rung(plan().rule, joined);
+  const std::uint32_t end = joined < before_diverged_ ? before_diverged_ : end_of_rung;
   event.host.begin_round(event.job, joined + 1, end - joined, event.now);
 }
 
