@@ -39,6 +39,15 @@ T* panel_of(const UnitPanels<T>& panels, std::size_t unit) {
   return panels.at + unit / kPanelUnits<std::remove_const_t<T>> * panels.panel;
 }
 
+/// to[k] = from[k] - from[k + 1], with a zero after the last.
+template <class T>
+void write_differences(const T* __restrict from, std::size_t count, T* __restrict to) {
+  for (std::size_t k = 0; k + 1 < count; ++k) {
+    to[k] = from[k] - from[k + 1];
+  }
+  to[count - 1] = from[count - 1];
+}
+
 }  // namespace
 
 template <class T>
@@ -61,6 +70,7 @@ BatchKernel<T>::BatchKernel(const Topology& topology,
     plan_work(layers_.size() - 1);
   }
   outputs_.resize(layers_.size());
+  nonzero_inputs_.resize(layers_.size());
   whole_outputs_.resize(layers_.size() - 1);
 }
 
@@ -206,13 +216,15 @@ double BatchKernel<T>::batch(const SampleRows<T>& samples,
   GRADMILL_CHECK(samples.features() == topology_.features() && !rows.empty());
   GRADMILL_CHECK(descent != nullptr || rows.size() <= kRowsAtOnce);
   reserve_way_back();
+  skips_zeros_ = descent == nullptr;
+  sums_by_parts_ = skips_zeros_ && samples.has_bins();
   double loss = 0;
   for (std::size_t first = 0; first < rows.size() && !this->is_stopped(); first += kRowsAtOnce) {
     const std::size_t count = std::min(kRowsAtOnce, rows.size() - first);
     const bool is_last = first + count == rows.size();
     reserve(count);
     const Dropout dropout_here = dropout.after(first);
-    if (!dropout.is_none()) {
+    if (keeps_whole(dropout)) {
       reserve_whole_outputs();
     }
     gather(samples, rows.subspan(first, count));
@@ -236,11 +248,17 @@ template <class T>
 void BatchKernel<T>::gather(const SampleRows<T>& samples, std::span<const std::uint32_t> rows) {
   const UnitPanels<T> to = panels(features_, topology_.features());
   const std::size_t padded = padded_units<T>(topology_.features());
+  const FlushSubnormals flush;
   for (std::size_t k = 0; k < rows.size(); ++k) {
     const T* const from = samples.row(rows[k]);
-    for (std::size_t unit = 0; unit < padded; unit += kLanes<T>) {
-      T* const panel = panel_of(to, unit);
-      std::memcpy(panel + k * to.row + unit % kPanelUnits<T>, from + unit, kLaneBytes);
+    const std::size_t at_once = sums_by_parts_ ? kPanelUnits<T> : kLanes<T>;
+    for (std::size_t unit = 0; unit < padded; unit += at_once) {
+      T* const target = panel_of(to, unit) + k * to.row + unit % kPanelUnits<T>;
+      if (sums_by_parts_) {
+        write_differences(from + unit, std::min(at_once, padded - unit), target);
+      } else {
+        std::memcpy(target, from + unit, kLaneBytes);
+      }
     }
     if (samples.amounts() == 0) {
       labels_[k] = samples.labels()[rows[k]];
@@ -258,33 +276,76 @@ template <class T>
 void BatchKernel<T>::forward(const UnitPanels<const T>& features,
                              const T* parameters,
                              std::size_t first,
-                             std::size_t rows,
-                             const Dropout& dropout) {
+                             std::size_t rows) {
   UnitPanels<const T> source = features;
   for (std::size_t n = 0; n < layers_.size(); ++n) {
     const Layer& layer = layers_[n];
     const UnitPanels<T> target = from_row(outputs(n), first);
-    table_.unit_forward(n + 1 < layers_.size() ? function_ : UnitFunction::kIdentity,
+    table_.unit_forward(function_of(n),
                         target,
                         source,
                         parameters + layer.weight,
                         parameters + layer.bias,
                         {layer.vectors, layer.in, rows});
-    if (!dropout.is_none() && n + 1 < layers_.size()) {
-      keep_whole(n, first, rows);
-      leave_out(dropout, n, first, rows);
-    }
     source = read_only(target);
   }
+}
+
+/// Looks at the left side of a product, unless that is too small to gain by it.
+template <class T>
+void BatchKernel<T>::find_nonzeros(Nonzeros& nonzeros,
+                                   const UnitPanels<const T>& matrix,
+                                   const LayerSize& size) {
+  if (skips_zeros_ && size.in >= kPanelUnits<T> / 2 && size.vectors * kLanes<T> >= kPanelUnits<T>) {
+    nonzeros.find(table_, matrix, size.in, size.rows);
+  } else {
+    nonzeros.forget();
+  }
+}
+
+/// The weights that layer 0 takes for differences of its inputs.
+template <class T>
+const T* BatchKernel<T>::running_sums(const T* parameters) {
+  if (running_sums_.size() == 0) {
+    running_sums_ = AlignedArray<T>(layers_[0].bias);
+  }
+  const FlushSubnormals flush;
+  for (const Work& work : work_[0]) {
+    if (work.piece.is_weight) {
+      table_.running_sums(running_sums_.data() + work.piece.offset,
+                          parameters + work.piece.offset,
+                          static_cast<std::ptrdiff_t>(work.width),
+                          work.width,
+                          work.inputs);
+    }
+  }
+  return running_sums_.data();
 }
 
 template <class T>
 double BatchKernel<T>::forward_and_loss(const T* parameters,
                                         std::size_t rows,
                                         const Dropout& dropout) {
-  for_each_slice(rows, [&](std::size_t first, std::size_t count) {
-    forward(from_row(inputs(0), first), parameters, first, count, dropout);
-  });
+  for (std::size_t n = 0; n < layers_.size(); ++n) {
+    const Layer& layer = layers_[n];
+    const T* const weights =
+        n == 0 && sums_by_parts_ ? running_sums(parameters) : parameters + layer.weight;
+    find_nonzeros(nonzero_inputs_[n], inputs(n), {layer.vectors, layer.in, rows});
+    for_each_slice(rows, [&](std::size_t first, std::size_t count) {
+      table_.unit_forward(function_of(n),
+                          from_row(outputs(n), first),
+                          from_row(inputs(n), first),
+                          weights,
+                          parameters + layer.bias,
+                          {layer.vectors, layer.in, count, nonzero_inputs_[n].rows_from(first)});
+      if (!dropout.is_none() && n + 1 < layers_.size()) {
+        if (keeps_whole(dropout)) {
+          keep_whole(n, first, count);
+        }
+        leave_out(dropout, n, first, count);
+      }
+    });
+  }
   const FlushSubnormals flush;
   if (!targets_of_rows_.empty()) {
     return squared_error<T>(
@@ -303,22 +364,14 @@ void BatchKernel<T>::gradient(
     std::size_t n, T* descent, std::size_t rows, bool resume, const Step* step) {
   const Layer& layer = layers_[n];
   const UnitPanels<const T> delta = read_only(outputs(n));
-  const UnitPanels<const T> source = inputs(n);
+  nonzero_inputs_[n].transpose();
   parallel_for(work_[n].size(), threads_for(rows), [&](std::size_t k, int worker) {
     const Work& work = work_[n][k];
     T* const target = descent != nullptr
                           ? descent + work.piece.offset
                           : pieces_.data() + static_cast<std::size_t>(worker) * largest_piece_;
     if (work.piece.is_weight) {
-      table_.unit_gradient(target,
-                           work.width,
-                           panel_of(delta, work.unit),
-                           delta.row,
-                           panel_of(source, work.first_in),
-                           source.row,
-                           work.inputs,
-                           rows,
-                           resume);
+      weight_gradient(n, work, target, rows, resume);
     } else {
       table_.unit_bias_gradient(target, delta, layer.vectors, rows, resume);
     }
@@ -330,21 +383,44 @@ void BatchKernel<T>::gradient(
   });
 }
 
+template <class T>
+void BatchKernel<T>::weight_gradient(
+    std::size_t n, const Work& work, T* target, std::size_t rows, bool resume) {
+  const T* const delta = panel_of(outputs(n), work.unit);
+  const T* const source = panel_of(inputs(n), work.first_in);
+  const std::size_t ldd = outputs(n).row;
+  const std::size_t lds = inputs(n).row;
+  if (const Mask* nonzeros = nonzero_inputs_[n].columns_of(work.first_in / kPanelUnits<T>)) {
+    table_.sparse_gradient(
+        target, work.width, delta, ldd, source, lds, work.inputs, rows, nonzeros);
+  } else {
+    table_.unit_gradient(target, work.width, delta, ldd, source, lds, work.inputs, rows, resume);
+  }
+  if (n == 0 && sums_by_parts_) {  // An input is the sum of the differences from its own on.
+    T* const last = target + (work.inputs - 1) * work.width;
+    table_.running_sums(
+        last, last, -static_cast<std::ptrdiff_t>(work.width), work.width, work.inputs);
+  }
+}
+
 /// Turns the outputs of layer n - 1 into its deltas.
 template <class T>
 void BatchKernel<T>::backward(std::size_t n, std::size_t rows, const Dropout& dropout) {
-  if (!dropout.is_none()) {
+  if (keeps_whole(dropout)) {
     // The derivative is read off the outputs as the units gave them.
     std::swap(outputs_[n - 1], whole_outputs_[n - 1]);
   }
   const UnitPanels<T> before = outputs(n - 1);
+  find_nonzeros(
+      nonzero_deltas_, read_only(outputs(n)), {layers_[n - 1].vectors, layers_[n].out, rows});
   for_each_slice(rows, [&](std::size_t first, std::size_t count) {
-    table_.unit_backward(function_,
-                         from_row(before, first),
-                         scratch_.data() + first * before.row,
-                         from_row(read_only(outputs(n)), first),
-                         back_[n].data(),
-                         {layers_[n - 1].vectors, layers_[n].out, count});
+    table_.unit_backward(
+        function_,
+        from_row(before, first),
+        scratch_.data() + first * before.row,
+        from_row(read_only(outputs(n)), first),
+        back_[n].data(),
+        {layers_[n - 1].vectors, layers_[n].out, count, nonzero_deltas_.rows_from(first)});
     if (!dropout.is_none()) {
       leave_out(dropout, n - 1, first, count);
     }

@@ -10,6 +10,7 @@
 #include "ml/dropout.h"
 #include "ml/gradient_kernel.h"
 #include "ml/kernel/kernels.h"
+#include "ml/nonzeros.h"
 #include "ml/sample_rows.h"
 #include "ml/topology.h"
 #include "ml/training_rule.h"
@@ -19,6 +20,10 @@ namespace gradmill::ml {
 /// Units run along SIMD lanes. Each element of the gradient is one chain of additions in the order
 /// of the rows, so neither tiles nor threads change its bits. gradient_naive.h is the twin to read
 /// and to test against.
+///
+/// A batch without a whole descent skips zeros where they are many, and makes more of them for bins
+/// by summation by parts: sum x[k] w[k] = sum (x[k] - x[k + 1]) (w[0] + ... + w[k]), in each panel.
+/// Of the 17 inputs of a column 4 are left.
 template <class T>
 class BatchKernel final : public GradientKernel<T> {
  public:
@@ -88,8 +93,10 @@ class BatchKernel final : public GradientKernel<T> {
   void forward(const UnitPanels<const T>& features,
                const T* parameters,
                std::size_t first,
-               std::size_t rows,
-               const Dropout& dropout = {});
+               std::size_t rows);
+  void find_nonzeros(Nonzeros& nonzeros, const UnitPanels<const T>& matrix, const LayerSize& size);
+  [[nodiscard]] const T* running_sums(const T* parameters);
+  void weight_gradient(std::size_t n, const Work& work, T* target, std::size_t rows, bool resume);
   double forward_and_loss(const T* parameters, std::size_t rows, const Dropout& dropout);
   void gradient(std::size_t n, T* descent, std::size_t rows, bool resume, const Step* step);
   void backward(std::size_t n, std::size_t rows, const Dropout& dropout);
@@ -99,6 +106,13 @@ class BatchKernel final : public GradientKernel<T> {
   [[nodiscard]] UnitPanels<T> panels(AlignedArray<T>& of, std::size_t units) const;
   [[nodiscard]] UnitPanels<T> outputs(std::size_t n);
   [[nodiscard]] UnitPanels<const T> inputs(std::size_t n);
+  [[nodiscard]] UnitFunction function_of(std::size_t n) const {
+    return n + 1 < layers_.size() ? function_ : UnitFunction::kIdentity;
+  }
+  /// The derivative of ReLU is in the sign of its output, which dropout leaves as it is.
+  [[nodiscard]] bool keeps_whole(const Dropout& dropout) const {
+    return !dropout.is_none() && function_ != UnitFunction::kRelu;
+  }
   [[nodiscard]] int threads_for(std::size_t rows) const;
   template <class F>
   void for_each_slice(std::size_t rows, const F& f) const;
@@ -117,7 +131,12 @@ class BatchKernel final : public GradientKernel<T> {
   std::vector<T> targets_of_rows_;              // [rows, amounts]
   std::vector<AlignedArray<T>> outputs_;        // one a layer, in panels; then its deltas
   std::vector<AlignedArray<T>> whole_outputs_;  // of hidden layers, with what dropout leaves out
-  std::vector<AlignedArray<T>> back_;  // weights for the way back, of layer 1 on; of batch()
+  std::vector<AlignedArray<T>> back_;     // weights for the way back, of layer 1 on; of batch()
+  bool skips_zeros_ = false;              // in this batch
+  bool sums_by_parts_ = false;            // in this batch: features_ are differences
+  AlignedArray<T> running_sums_;          // of the weights of layer 0, for those differences
+  std::vector<Nonzeros> nonzero_inputs_;  // of each layer
+  Nonzeros nonzero_deltas_;
   std::size_t largest_piece_ = 0;
   AlignedArray<T> pieces_;   // of the descent, one a thread; of batch()
   AlignedArray<T> scratch_;  // a panel, or softmax's columns

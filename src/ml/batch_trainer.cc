@@ -92,7 +92,6 @@ TrainingResult BatchTrainer<T>::step_by_batch(const TrainingRule& rule,
   T* const descent = batch_size > GradientKernel<T>::kRowsAtOnce ? whole_descent() : nullptr;
   TrainingResult result;
   std::uint64_t seen = 0;
-  std::vector<T> now(watch.after_epoch ? parameter_count(rule.topology) : 0);
   bool goes_on = true;
   for (; result.steps < steps && goes_on; ++result.steps) {
     if (stop.stop_requested()) {
@@ -111,9 +110,9 @@ TrainingResult BatchTrainer<T>::step_by_batch(const TrainingRule& rule,
       return result;
     }
     if (watch.after_epoch && (result.steps + 1) % steps_per_epoch == 0 && !stop.stop_requested()) {
-      kernel_->export_parameters(block_.data(), now);
-      goes_on =
-          watch.after_epoch(static_cast<std::uint32_t>((result.steps + 1) / steps_per_epoch), now);
+      goes_on = watch.after_epoch(static_cast<std::uint32_t>((result.steps + 1) / steps_per_epoch),
+                                  *kernel_,
+                                  block_.data());
     }
   }
   result.loss *= static_cast<double>(rows) / static_cast<double>(seen);

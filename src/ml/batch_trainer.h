@@ -31,8 +31,10 @@ class BatchTrainer {
   /// For one who holds rows out, and watches how the training does on them.
   struct Watch {
     std::span<const std::uint32_t> rows;  ///< To learn from; empty: all.
-    /// Looks at the parameters after the first pass, the second, ...; false ends the training.
-    std::function<bool(std::uint32_t epoch, std::span<const T> parameters)> after_epoch;
+    /// Looks at the parameters, a block of `kernel`, after the first pass, the second, ...; false
+    /// ends the training.
+    std::function<bool(std::uint32_t epoch, GradientKernel<T>& kernel, const T* parameters)>
+        after_epoch;
   };
 
   /// See train_shard(). Training in full batches cannot be watched.
@@ -42,6 +44,8 @@ class BatchTrainer {
                                      const TaskPosition& position,
                                      const std::stop_token& stop,
                                      const Watch& watch = {});
+
+  [[nodiscard]] const GradientKernel<T>& kernel() const { return *kernel_; }
 
  private:
   TrainingResult descend(const TrainingRule& rule,

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <cstddef>
 #include <limits>
-#include <memory>
 #include <span>
 #include <utility>
 #include <vector>
@@ -20,15 +19,11 @@ template <class T>
 class FoldLoss {
  public:
   FoldLoss(const TrainingRule& rule, const SampleRows<T>& samples, const Fold& fold)
-      : rule_(rule),
-        samples_(samples),
-        fold_(fold),
-        kernel_(make_gradient_kernel<T>(rule, 1)),
-        block_(kernel_->size()) {}
+      : rule_(rule), samples_(samples), fold_(fold) {}
 
-  [[nodiscard]] std::pair<double, double> operator()(std::span<const T> parameters) {
+  [[nodiscard]] std::pair<double, double> operator()(GradientKernel<T>& kernel,
+                                                     const T* parameters) const {
     constexpr std::size_t kAtOnce = GradientKernel<T>::kRowsAtOnce;
-    kernel_->import_parameters(parameters, block_.data());
     const std::size_t outputs = rule_.topology.outputs();
     const std::size_t apart = fold_.apart;
     std::vector<T> said;
@@ -39,8 +34,7 @@ class FoldLoss {
     for (std::size_t row = fold_.first; row < samples_.rows();) {
       const std::size_t rows = std::min(kAtOnce, (samples_.rows() - row + apart - 1) / apart);
       said.resize(rows * outputs);
-      kernel_->amounts(
-          samples_.row(row), apart * samples_.stride(), rows, block_.data(), said.data());
+      kernel.amounts(samples_.row(row), apart * samples_.stride(), rows, parameters, said.data());
       for (std::size_t n = 0; n < rows; ++n, row += apart) {
         std::copy_n(&said[n * outputs], outputs, of_row.begin());
         const double weight = samples_.weights().empty() ? 1 : samples_.weights()[row];
@@ -84,8 +78,6 @@ class FoldLoss {
   const TrainingRule& rule_;
   const SampleRows<T>& samples_;
   Fold fold_;
-  std::unique_ptr<GradientKernel<T>> kernel_;
-  AlignedArray<T> block_;
 };
 
 std::vector<std::uint32_t> rows_outside(const Fold& fold, std::size_t all) {
@@ -117,23 +109,29 @@ FoldResult train_member(const TrainingRule& rule,
                         int threads,
                         const std::stop_token& stop) {
   const std::vector<std::uint32_t> rows = rows_outside(fold, samples.rows());
-  FoldLoss<T> of_fold(rule, samples, fold);
-  const std::function<std::pair<double, double>(std::span<const T>)> loss_of = std::ref(of_fold);
+  const std::function<std::pair<double, double>(GradientKernel<T>&, const T*)> loss_of =
+      FoldLoss<T>(rule, samples, fold);
+  std::vector<T> best_block;
   FoldResult result;
   TrainingResult& best = result.training;
   best.loss = std::numeric_limits<double>::infinity();
   const std::uint32_t patience = std::max(1U, rule.epochs / 3);
-  const auto look = [&](std::uint32_t epoch, std::span<const T> parameters) {
-    if (const auto [loss, score] = loss_of(parameters); loss < best.loss) {
+  const auto look = [&](std::uint32_t epoch, GradientKernel<T>& kernel, const T* parameters) {
+    if (const auto [loss, score] = loss_of(kernel, parameters); loss < best.loss) {
       result.score = score;
       best.loss = loss;
       best.epochs = epoch;
-      best.delta = bytes_from<T>(parameters);
+      best_block.assign(parameters, parameters + kernel.size());
     }
     return epoch < best.epochs + patience;
   };
-  const TrainingResult last =
-      BatchTrainer<T>(rule, threads).train(rule, samples, start, {}, stop, {rows, look});
+  BatchTrainer<T> trainer(rule, threads);
+  const TrainingResult last = trainer.train(rule, samples, start, {}, stop, {rows, look});
+  if (!best_block.empty()) {
+    std::vector<T> parameters(parameter_count(rule.topology));
+    trainer.kernel().export_parameters(best_block.data(), parameters);
+    best.delta = bytes_from<T>(parameters);
+  }
   best.steps = last.steps;
   best.cancelled = last.cancelled;
   best.diverged =

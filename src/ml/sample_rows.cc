@@ -1,6 +1,7 @@
 #include "ml/sample_rows.h"
 
 #include <algorithm>
+#include <cmath>
 
 namespace gradmill::ml {
 
@@ -21,6 +22,7 @@ SampleRows<T>::SampleRows(const Shard& shard, const Standardization& standardiza
   for (std::size_t n = 0; n < targets_.size(); ++n) {
     targets_[n] = standardized<T>(shard.targets[n], standardization, features_ + n % amounts_);
   }
+  has_bins_ = find_bins();
 }
 
 template <class T>
@@ -38,6 +40,21 @@ SampleRows<T>::SampleRows(const SampleRows& all, std::span<const std::uint32_t> 
     }
   }
   std::copy_n(all.labels_.data(), labels_.size(), labels_.data());
+  has_bins_ = find_bins();
+}
+
+template <class T>
+bool SampleRows<T>::find_bins() const {
+  constexpr T kLarge = 4;
+  std::size_t halves = 0;
+  std::size_t large = 0;
+  for (std::size_t n = 0; n < rows_ && large == 0; ++n) {
+    for (const T value : std::span(row(n), features_)) {
+      halves += std::abs(value) == T(0.5) ? 1U : 0U;
+      large += std::abs(value) <= kLarge ? 0U : 1U;
+    }
+  }
+  return large == 0 && 2 * halves > rows_ * features_;
 }
 
 template class SampleRows<float>;

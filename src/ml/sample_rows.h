@@ -38,6 +38,9 @@ class SampleRows {
   [[nodiscard]] std::size_t amounts() const { return amounts_; }
   /// The targets of a row, standardized.
   [[nodiscard]] const T* targets(std::size_t row) const { return targets_.data() + row * amounts_; }
+  /// Whether most features are bins of a piecewise-linear encoding, which are 1/2 up to some place
+  /// and -1/2 after it, and no other one is much larger.
+  [[nodiscard]] bool has_bins() const { return has_bins_; }
   /// As Shard::weights.
   [[nodiscard]] std::span<const float> weights() const { return weights_; }
   [[nodiscard]] std::size_t bytes() const {
@@ -46,6 +49,8 @@ class SampleRows {
   }
 
  private:
+  [[nodiscard]] bool find_bins() const;
+
   std::size_t rows_;
   std::size_t features_;
   std::size_t amounts_;
@@ -53,6 +58,7 @@ class SampleRows {
   AlignedArray<std::int32_t> labels_;
   std::vector<T> targets_;
   std::vector<float> weights_;
+  bool has_bins_ = false;
 };
 
 extern template class SampleRows<float>;

@@ -2,7 +2,7 @@ gradmill_optimise_tests()
 
 # With real threads, for a thread sanitizer to judge as well.
 gradmill_test(ml_threads_test unit
-  SOURCES batch_kernel_test.cc block_kernel_test.cc parallel_test.cc LINK gradmill_ml)
+  SOURCES batch_kernel_test.cc block_kernel_test.cc parallel_test.cc sparse_tiles_test.cc LINK gradmill_ml)
 if(GRADMILL_TESTS STREQUAL "threads")
   return()
 endif()

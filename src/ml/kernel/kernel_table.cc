@@ -4,6 +4,7 @@
 #include "ml/kernel/optimizer_steps.h"
 #include "ml/kernel/sample_softmax.h"
 #include "ml/kernel/sample_tiles.h"
+#include "ml/kernel/sparse_tiles.h"
 #include "ml/kernel/transpose.h"
 #include "ml/kernel/unit_tiles.h"
 
@@ -102,6 +103,9 @@ constexpr KernelTable<T> table_of() {
       .unit_softmax = unit_softmax<T>,
       .unit_largest_classes = unit_largest_classes<T>,
       .unit_most_probable = unit_most_probable<T>,
+      .find_nonzeros = find_nonzeros<T>,
+      .sparse_gradient = sparse_gradient<T>,
+      .running_sums = running_sums<T>,
       .sgd_step = sgd_step<T>,
       .momentum_step = momentum_step<T>,
       .adam_step = adam_step<T>,

@@ -45,11 +45,17 @@ struct UnitPanels {
   std::size_t panel;
 };
 
+/// A bit for each unit of a panel, or for each of so many rows.
+using Mask = std::uint64_t;
+inline constexpr std::size_t kMaskBits = 64;
+
 /// A product of `rows` samples with a layer from `in` inputs to `vectors` vectors of units.
 struct LayerSize {
   std::size_t vectors;
   std::size_t in;
   std::size_t rows;
+  /// [rows][panels of inputs]: the inputs that are not zero. Null: the product takes them all.
+  const Mask* nonzeros = nullptr;
 };
 
 template <class T>
@@ -159,6 +165,23 @@ struct KernelTable {
                              T* scratch,
                              std::size_t classes,
                              std::size_t rows);
+
+  // Without zeros; see sparse_tiles.h.
+  std::size_t (*find_nonzeros)(Mask* masks,
+                               const UnitPanels<const T>& matrix,
+                               std::size_t units,
+                               std::size_t rows);
+  void (*sparse_gradient)(T* gradient,
+                          std::size_t units,
+                          const T* delta,
+                          std::size_t ldd,
+                          const T* source,
+                          std::size_t lds,
+                          std::size_t inputs,
+                          std::size_t rows,
+                          const Mask* nonzeros);
+  void (*running_sums)(
+      T* to, const T* from, std::ptrdiff_t ld, std::size_t units, std::size_t rows);
 
   // Optimisers; see optimizer_steps.h.
   void (*sgd_step)(T* p, const T* descent, std::size_t size, T step, T keep);

@@ -9,6 +9,7 @@
 #pragma once
 
 #include "ml/kernel/sample_softmax.h"
+#include "ml/kernel/sparse_tiles.h"
 #include "ml/kernel/tile_loops.h"
 #include "ml/kernel/transpose.h"
 #include "ml/kernel/unit_function.h"
@@ -16,9 +17,7 @@
 namespace gradmill::ml {
 inline namespace GRADMILL_ISA {
 
-/// Vectors of a tile and of a panel of kPanelUnits. Accumulators, a row of weights and an input
-/// fill the registers.
-inline constexpr std::size_t kPanelVectors = 4;
+/// Vectors of a tile. Accumulators, a row of weights and an input fill the registers.
 inline constexpr std::size_t kTileVectors = kRegisterBytes == 64 ? 4 : 1;
 inline constexpr std::size_t kTileAccumulators = kRegisterBytes == 64   ? 24
                                                  : kRegisterBytes == 32 ? 6
@@ -199,14 +198,13 @@ template <class T, class Finish>
                                                   const Finish& finish) {
   for_each_panel<T>(size.vectors, [&](std::size_t unit, std::size_t width) {
     T* const panel = target.at + unit / kPanelUnits<T> * target.panel;
-    one_panel_product(panel,
-                      target.row,
-                      source,
-                      weights + unit * size.in,
-                      bias != nullptr ? bias + unit : nullptr,
-                      width,
-                      size.in,
-                      size.rows);
+    const T* const of_panel = weights + unit * size.in;
+    const T* const start = bias != nullptr ? bias + unit : nullptr;
+    if (size.nonzeros != nullptr) {
+      sparse_panel_product(panel, target.row, source, of_panel, start, width, size);
+    } else {
+      one_panel_product(panel, target.row, source, of_panel, start, width, size.in, size.rows);
+    }
     finish(panel, width);
   });
 }
