@@ -1,5 +1,7 @@
 // Prints how fast one core reads tables of 54 columns of numbers, by its time in the program and
-// with that in the kernel, and how long their schema takes. usage: table_bench [ROWS]
+// with that in the kernel, their memory, and how long their schema takes.
+// usage: table_bench [ROWS]
+#include <malloc.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -65,6 +67,7 @@ void measure(const Style& style, std::size_t rows) {
   const int file = ::memfd_create("table", 0);
   write_rows(file, style, rows);
   const double megabytes = 1e-6 * static_cast<double>(::lseek(file, 0, SEEK_CUR));
+  ::malloc_trim(0);  // The pages of the last table would spare this one its faults.
   const CpuSeconds start = cpu_seconds();
   const Table table = read_table(std::array{"/proc/self/fd/" + std::to_string(file)});
   const CpuSeconds read = cpu_seconds();
@@ -72,10 +75,11 @@ void measure(const Style& style, std::size_t rows) {
   const Schema schema = schema_of(table, {});
   GRADMILL_CHECK(schema.rows == rows && schema.columns.size() == kColumns);
   GRADMILL_CHECK(schema.columns[0].type == ColumnType::kNumber && schema.columns[0].gaps == 0);
-  std::printf("%-16s %5.0f MB/s, with the kernel %5.0f MB/s; schema %.2f s\n",
+  std::printf("%-16s %5.0f MB/s, with the kernel %5.0f MB/s; %.1f bytes a cell; schema %.2f s\n",
               style.name,
               megabytes / (read.user - start.user),
               megabytes / (read.all - start.all),
+              static_cast<double>(table.columns[0].cells.bytes()) / static_cast<double>(rows),
               cpu_seconds().user - read.user);
 }
 

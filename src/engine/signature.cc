@@ -52,7 +52,7 @@ std::string news_in(const table::Column& column, const table::EncodedColumn& kno
   }
   return "column " + formats::in_quotes(column.name) + ": " + std::to_string(count) + " of " +
          std::to_string(column.cells.size()) + " values are new to the model, as " +
-         (first->is_gap() ? "a gap" : formats::in_quotes(column.in_words(*first))) +
+         ((*first).is_gap() ? "a gap" : formats::in_quotes(column.in_words(*first))) +
          ", and tell it nothing" +
          (words == nullptr || words->values.empty()
               ? ""

@@ -182,18 +182,27 @@ NpyArray parse_npy(std::string bytes, const std::string& what, NpyOrder order) {
           .is_fortran_order = *dict->fortran_order};
 }
 
-void check_elements(const NpyArray& array, std::uint64_t element_bytes, const std::string& what) {
-  const std::uint64_t held = array.data().size();
+std::uint64_t bytes_of_shape(const NpyArray& array,
+                             std::uint64_t element_bytes,
+                             const std::string& what) {
   std::uint64_t needed = element_bytes;
   for (const std::uint64_t size : array.shape) {
     if (__builtin_mul_overflow(needed, size, &needed)) {
       throw invalid_input(what + " has a shape that no file can hold");
     }
   }
+  return needed;
+}
+
+void check_data_bytes(std::uint64_t held, std::uint64_t needed, const std::string& what) {
   if (needed != held) {
     throw invalid_input(what + " has " + std::to_string(held) +
                         " bytes of data; its shape asks for " + std::to_string(needed));
   }
+}
+
+void check_elements(const NpyArray& array, std::uint64_t element_bytes, const std::string& what) {
+  check_data_bytes(array.data().size(), bytes_of_shape(array, element_bytes, what), what);
 }
 
 }  // namespace gradmill::formats

@@ -11,7 +11,7 @@ namespace gradmill::formats {
 
 /// An array as it was read; its elements are not looked at.
 struct NpyArray {
-  std::string bytes;                 ///< The whole file.
+  std::string bytes;                 ///< The file, as far as it was given.
   std::size_t header_bytes = 0;      ///< Where the elements begin.
   std::string dtype;                 ///< As NumPy names it: "<f4".
   std::vector<std::uint64_t> shape;  ///< Empty for a scalar.
@@ -35,6 +35,14 @@ enum class NpyOrder { kC, kAny };
 [[nodiscard]] NpyArray parse_npy(std::string bytes,
                                  const std::string& what,
                                  NpyOrder order = NpyOrder::kC);
+
+/// The bytes that the shape asks for. Throws as parse_npy() if no file can hold them.
+[[nodiscard]] std::uint64_t bytes_of_shape(const NpyArray& array,
+                                           std::uint64_t element_bytes,
+                                           const std::string& what);
+
+/// Throws as parse_npy() unless a file holds as many bytes of elements as its shape needs.
+void check_data_bytes(std::uint64_t held, std::uint64_t needed, const std::string& what);
 
 /// Throws as parse_npy() unless the elements, of `element_bytes` each, fill the file exactly.
 void check_elements(const NpyArray& array, std::uint64_t element_bytes, const std::string& what);

@@ -4,6 +4,8 @@
 #include <bit>
 #include <cmath>
 #include <cstdint>
+#include <span>
+#include <utility>
 
 #include "base/error.h"
 #include "base/number.h"
@@ -76,44 +78,107 @@ Cell string_at(const char* at, const ElementType& type, TextPool& texts) {
   return cell_of(text, '.', texts);
 }
 
-/// The place of a column among those of an array in Fortran order, where first axes run fastest.
-std::size_t fortran_place(std::size_t column, const std::vector<std::uint64_t>& shape) {
-  std::size_t place = 0;
-  for (std::size_t axis = shape.size() - 1; axis > 0; --axis) {
-    place = place * shape[axis] + column % shape[axis];
-    column /= shape[axis];
+/// The column at a place of an array in Fortran order, where first axes run fastest.
+std::size_t fortran_column(std::size_t place, const std::vector<std::uint64_t>& shape) {
+  std::size_t column = 0;
+  for (std::size_t axis = 1; axis < shape.size(); ++axis) {
+    column = column * shape[axis] + place % shape[axis];
+    place /= shape[axis];
   }
-  return place;
+  return column;
 }
 
-}  // namespace
+/// Reads the elements of an array in the order of its file. It takes memory for what has come, and
+/// never for what the header claims.
+class ArrayReader {
+ public:
+  ArrayReader(formats::NpyArray array, ByteInput* rest, const std::string& what)
+      : array_(std::move(array)),
+        rest_(rest),
+        what_(what),
+        type_(element_type_of(array_.dtype, what)),
+        needed_(formats::bytes_of_shape(array_, type_.bytes, what)),
+        held_(array_.data().size()),
+        taken_(array_.header_bytes) {}
 
-std::vector<Column> columns_of_array(const formats::NpyArray& array, const std::string& what) {
-  const ElementType type = element_type_of(array.dtype, what);
-  formats::check_elements(array, type.bytes, what);
-  const std::string_view data = array.data();
-  if (array.shape.empty() || data.empty()) {
-    throw invalid_input(what + " has no rows");
+  std::vector<Column> read() {
+    if (array_.shape.empty() || needed_ == 0) {
+      check_end();
+      throw invalid_input(what_ + " has no rows");
+    }
+    std::vector<Column> columns =
+        numbered_columns(needed_ / type_.bytes / array_.shape.front(), what_);
+    if (array_.is_fortran_order) {
+      for (std::size_t place = 0; place < columns.size(); ++place) {
+        read_rows({&columns[fortran_column(place, array_.shape)], 1});
+      }
+    } else {
+      read_rows(columns);
+    }
+    check_end();
+    return columns;
   }
-  const std::size_t rows = array.shape.front();
-  std::vector<Column> columns = numbered_columns(data.size() / type.bytes / rows, what);
-  const std::size_t stride = array.is_fortran_order ? 1 : columns.size();
-  const bool has_strings = type.kind == 'U' || type.kind == 'S';
-  constexpr std::size_t kRowsAtOnce = 256;  // They stay in the cache from column to column.
-  for (std::size_t begin = 0; begin < rows; begin += kRowsAtOnce) {
-    const std::size_t end = std::min(begin + kRowsAtOnce, rows);
-    for (std::size_t n = 0; n < columns.size(); ++n) {
-      Column& column = columns[n];
-      column.cells.reserve(rows);
-      column.cells.resize(end);
-      const std::size_t first = array.is_fortran_order ? fortran_place(n, array.shape) * rows : n;
-      for (std::size_t row = begin; row < end; ++row) {
-        const char* const at = data.data() + (first + row * stride) * type.bytes;
-        column.cells[row] = has_strings ? string_at(at, type, column.texts) : number_at(at, type);
+
+ private:
+  /// All rows of columns that lie side by side.
+  void read_rows(std::span<Column> columns) {
+    constexpr std::size_t kRowsAtOnce = 128;  // They stay in the cache from column to column.
+    const bool has_strings = type_.kind == 'U' || type_.kind == 'S';
+    const std::size_t row_bytes = columns.size() * type_.bytes;
+    std::vector<Cell> run;
+    for (std::size_t left = array_.shape.front(); left > 0; left -= run.size()) {
+      run.resize(std::min(left, kRowsAtOnce));
+      const char* const block = take(run.size() * row_bytes);
+      for (std::size_t n = 0; n < columns.size(); ++n) {
+        for (std::size_t row = 0; row < run.size(); ++row) {
+          const char* const at = block + row * row_bytes + n * type_.bytes;
+          run[row] = has_strings ? string_at(at, type_, columns[n].texts) : number_at(at, type_);
+        }
+        columns[n].cells.append(run);
       }
     }
   }
-  return columns;
+
+  /// The next bytes, which stay until the next call. Throws if the file ends before.
+  const char* take(std::size_t bytes) {
+    while (array_.bytes.size() - taken_ < bytes) {
+      if (!read_more()) {
+        formats::check_data_bytes(held_, needed_, what_);
+      }
+    }
+    return array_.bytes.data() + std::exchange(taken_, taken_ + bytes);
+  }
+
+  bool read_more() {
+    array_.bytes.erase(0, std::exchange(taken_, 0));
+    const std::size_t before = array_.bytes.size();
+    const bool is_there = rest_ != nullptr && rest_->read(array_.bytes);
+    held_ += array_.bytes.size() - before;
+    return is_there;
+  }
+
+  void check_end() {
+    while (read_more()) {
+      taken_ = array_.bytes.size();
+    }
+    formats::check_data_bytes(held_, needed_, what_);
+  }
+
+  formats::NpyArray array_;  // Its bytes are a window that moves along the file.
+  ByteInput* rest_;
+  const std::string& what_;
+  ElementType type_;
+  std::uint64_t needed_;  // bytes of elements, by the shape
+  std::uint64_t held_;    // by the file, so far
+  std::size_t taken_;     // of the window
+};
+
+}  // namespace
+
+std::vector<Column> columns_of_array(formats::NpyArray array,
+                                     ByteInput* rest,
+                                     const std::string& what) {
+  return ArrayReader(std::move(array), rest, what).read();
 }
 
 }  // namespace gradmill::table

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "formats/npy_array.h"
+#include "table/byte_input.h"
 #include "table/table.h"
 
 namespace gradmill::table {
@@ -12,7 +13,9 @@ namespace gradmill::table {
 /// The columns of an array whose first axis is the rows; further axes, as of images, are flattened
 /// with the last one running fastest. Elements are Booleans, integers, floats or strings, in either
 /// byte order. Throws Error(kInvalidInput) starting with `what` for others, and if there are none.
-[[nodiscard]] std::vector<Column> columns_of_array(const formats::NpyArray& array,
+/// What `array` lacks of its file is read from `rest`, a block at a time, unless that is null.
+[[nodiscard]] std::vector<Column> columns_of_array(formats::NpyArray array,
+                                                   ByteInput* rest,
                                                    const std::string& what);
 
 }  // namespace gradmill::table

@@ -41,30 +41,34 @@ bool begins_as_npz(std::string_view start) {
          start.substr(kNameAt, static_cast<unsigned char>(start[kLengthAt])).ends_with(kNpyEnding);
 }
 
-std::vector<Column> read_array(std::string bytes, const std::string& what) {
+formats::NpyArray parse_array(std::string bytes, const std::string& what) {
   if (formats::begins_as_idx(bytes)) {
-    return columns_of_array(formats::parse_idx(std::move(bytes), what), what);
+    return formats::parse_idx(std::move(bytes), what);
   }
-  return columns_of_array(formats::parse_npy(std::move(bytes), what, formats::NpyOrder::kAny),
-                          what);
+  return formats::parse_npy(std::move(bytes), what, formats::NpyOrder::kAny);
+}
+
+std::vector<Column> read_array(ByteInput& input) {
+  std::string start;
+  input.read(start);  // A piece is longer than any header.
+  return columns_of_array(parse_array(std::move(start), input.name()), &input, input.name());
 }
 
 /// The place of the 1 in each row, if the columns are one-hot.
-std::optional<Column> one_hot_classes(const std::vector<Column>& columns) {
-  Column classes;
-  classes.cells.resize(columns.front().cells.size());
+std::optional<Cells> one_hot_classes(const std::vector<Column>& columns) {
+  std::vector<Cell> classes(columns.front().cells.size());
   for (std::size_t n = 0; n < columns.size(); ++n) {
-    for (std::size_t row = 0; row < classes.cells.size(); ++row) {
+    for (std::size_t row = 0; row < classes.size(); ++row) {
       const Cell cell = columns[n].cells[row];
-      if (cell == Cell::of_number(1) && classes.cells[row].is_gap()) {
-        classes.cells[row] = Cell::of_number(static_cast<double>(n));
+      if (cell == Cell::of_number(1) && classes[row].is_gap()) {
+        classes[row] = Cell::of_number(static_cast<double>(n));
       } else if (cell != Cell::of_number(0)) {
         return std::nullopt;
       }
     }
   }
-  const bool is_whole = std::count(classes.cells.begin(), classes.cells.end(), Cell()) == 0;
-  return is_whole ? std::optional(std::move(classes)) : std::nullopt;
+  const bool is_whole = std::count(classes.begin(), classes.end(), Cell()) == 0;
+  return is_whole ? std::optional(Cells(classes)) : std::nullopt;
 }
 
 void append_labels(Table& table, std::vector<Column> labels, const std::string& what) {
@@ -75,7 +79,7 @@ void append_labels(Table& table, std::vector<Column> labels, const std::string& 
   }
   if (auto classes = labels.size() > 1 ? one_hot_classes(labels) : std::nullopt) {
     labels.resize(1);
-    labels.front() = std::move(*classes);
+    labels.front().cells = std::move(*classes);
   }
   std::string names;
   for (Column& label : labels) {
@@ -136,7 +140,7 @@ class NpzReader {
   }
 
   [[nodiscard]] std::vector<Column> columns(std::size_t n) const {
-    return read_array(zip_.read(n), what(n));
+    return columns_of_array(parse_array(zip_.read(n), what(n)), nullptr, what(n));
   }
 
   [[nodiscard]] Table read_pair(std::size_t x, std::size_t y) const {
@@ -210,10 +214,10 @@ Table read_array_table(ByteInput& input, const std::string& path, bool needs_lab
     return NpzReader(input.read_all(), input.name()).read();
   }
   const bool is_idx = formats::begins_as_idx(input.start());
-  Table table = {.columns = read_array(input.read_all(), input.name())};
+  Table table = {.columns = read_array(input)};
   if (const std::optional<std::string> file = labels_file_of(path)) {
     ByteInput labels(*file);
-    append_labels(table, read_array(labels.read_all(), labels.name()), labels.name());
+    append_labels(table, read_array(labels), labels.name());
   } else if (is_idx && table.columns.size() == 1) {
     throw invalid_input(input.name() + ": has labels alone; name the file of their images");
   } else if (is_idx && needs_labels) {

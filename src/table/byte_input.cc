@@ -9,8 +9,6 @@
 #include <system_error>
 #include <utility>
 
-#include <sys/stat.h>
-
 #include "base/error.h"
 #include "base/plain_text.h"
 
@@ -38,8 +36,6 @@ ByteInput::ByteInput(const std::string& path) : name_(path == "-" ? "stdin" : pl
     ::close(descriptor);
     throw unreadable(name_, ENOMEM);
   }
-  struct stat status {};
-  file_bytes_ = ::fstat(descriptor, &status) == 0 ? status.st_size : 0;
   ::gzbuffer(file_.get(), kPieceBytes / 4);
   read(start_);
 }
@@ -76,12 +72,6 @@ std::string ByteInput::read_all() {
   while (read(bytes)) {
   }
   return bytes;
-}
-
-double ByteInput::progress() const {
-  return file_bytes_ > 0
-             ? static_cast<double>(::gzoffset(file_.get())) / static_cast<double>(file_bytes_)
-             : 0;
 }
 
 }  // namespace gradmill::table

@@ -1,7 +1,6 @@
 // The bytes of tables, from wherever people keep them.
 #pragma once
 
-#include <cstdint>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -26,8 +25,6 @@ class ByteInput {
   /// All pieces that are left.
   [[nodiscard]] std::string read_all();
 
-  /// The share of the file that has been read; 0 if nobody knows, as of a pipe.
-  [[nodiscard]] double progress() const;
   /// What messages call the file.
   [[nodiscard]] const std::string& name() const noexcept { return name_; }
 
@@ -38,7 +35,6 @@ class ByteInput {
 
   std::string name_;
   std::unique_ptr<gzFile_s, Close> file_;  // zlib passes on what is not packed.
-  std::int64_t file_bytes_ = 0;
   std::string start_;
 };
 

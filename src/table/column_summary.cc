@@ -82,6 +82,15 @@ void add_range(const std::vector<std::string_view>& texts, ColumnSummary& summar
 
 }  // namespace
 
+ValueOutline outline_of(const ValueCounts& counts) {
+  return {.values = counts.values.size(),
+          .numbers = counts.numbers,
+          .gaps = counts.gaps,
+          .first = counts.values.empty() ? Cell() : counts.values.front().value,
+          .last = counts.values.empty() ? Cell() : counts.values.back().value,
+          .has_whole_numbers = has_whole_numbers(counts)};
+}
+
 bool is_identifier_name(const std::string& name) {
   const std::string word = in_lower_case(name);
   const bool is_camel_case = name.size() > 2 && name[name.size() - 3] >= 'a' &&

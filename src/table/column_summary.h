@@ -45,6 +45,18 @@ struct ColumnSummary {
   bool is_used = false;              ///< As a feature, or as what is to be learnt.
 };
 
+/// What is kept of the counts of a column, which may be several times as large as its cells.
+struct ValueOutline {
+  std::uint64_t values = 0;   ///< Different ones.
+  std::uint64_t numbers = 0;  ///< Of those.
+  std::uint64_t gaps = 0;     ///< Rows without a value.
+  Cell first;                 ///< In the order of ValueCounts; a gap if there is no value.
+  Cell last;
+  bool has_whole_numbers = false;
+};
+
+[[nodiscard]] ValueOutline outline_of(const ValueCounts& counts);
+
 /// Whether keys are called so: id, user_id, PassengerId, index, and the like.
 [[nodiscard]] bool is_identifier_name(const std::string& name);
 

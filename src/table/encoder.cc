@@ -72,22 +72,23 @@ void write(const CategoryInput& input, std::optional<std::size_t> place, float* 
   }
 }
 
-Error unfit(const Column& column, std::uint32_t row, const std::string& wanted) {
-  const Cell cell = column.cells[row];
+Error unfit(const Column& column, Cell cell, std::uint32_t row, const std::string& wanted) {
   return invalid_input("column " + formats::in_quotes(column.name) + " has " +
                        (cell.is_gap() ? "no value" : formats::in_quotes(column.in_words(cell))) +
                        " in row " + std::to_string(row + 1) + "; the model takes " + wanted +
                        " there");
 }
 
-/// The number in a cell; nothing for a gap.
-std::optional<double> value_for(const NumberInput& input, const Column& column, std::uint32_t row) {
+/// The number in a cell; nothing for a gap. The row is for messages.
+std::optional<double> value_for(const NumberInput& input,
+                                const Column& column,
+                                Cell cell,
+                                std::uint32_t row) {
   constexpr double kBeyondFloats = 0x1.ffffffp127;  // The least that is rounded to infinity.
-  const Cell cell = column.cells[row];
   if (cell.is_number()) {
     if (!input.is_bent &&
         std::abs((cell.number() - input.mean) / input.deviation) >= kBeyondFloats) {
-      throw unfit(column, row, "numbers up to 3.4e38");
+      throw unfit(column, cell, row, "numbers up to 3.4e38");
     }
     return cell.number();
   }
@@ -96,7 +97,7 @@ std::optional<double> value_for(const NumberInput& input, const Column& column, 
       cell.is_text() && is_date ? seconds_of(column.texts[cell.text()], input.date_format)
                                 : std::nullopt;
   if (!seconds && (!input.middle || (cell.is_text() && !input.has_words))) {
-    throw unfit(column, row, is_date ? "dates as " + input.date_format : "numbers");
+    throw unfit(column, cell, row, is_date ? "dates as " + input.date_format : "numbers");
   }
   return seconds;
 }
@@ -104,8 +105,9 @@ std::optional<double> value_for(const NumberInput& input, const Column& column, 
 /// The place of a cell among the values; nothing for others.
 std::optional<std::size_t> value_for(const CategoryInput& input,
                                      const Column& column,
-                                     std::uint32_t row) {
-  const std::string text = column.in_words(column.cells[row]);
+                                     Cell cell,
+                                     std::uint32_t /*row*/) {
+  const std::string text = column.in_words(cell);
   const auto found = std::lower_bound(input.values.begin(), input.values.end(), text);
   return found != input.values.end() && *found == text
              ? std::optional(static_cast<std::size_t>(found - input.values.begin()))
@@ -209,11 +211,14 @@ std::vector<float> Encoder::encode(const Table& table, std::span<const std::uint
       throw invalid_input("the table has no column " + formats::in_quotes(column.name) +
                           ", which the model takes");
     }
+    const Column& from = *found->second;
     std::visit(
         [&](const auto& input) {
           for (std::size_t n = 0; n < rows.size(); ++n) {
-            write(
-                input, value_for(input, *found->second, rows[n]), &features[n * features_ + first]);
+            const std::uint32_t origin = table.origins.empty() ? rows[n] : table.origins[rows[n]];
+            write(input,
+                  value_for(input, from, from.cells[rows[n]], origin),
+                  &features[n * features_ + first]);
           }
         },
         column.input);

@@ -155,19 +155,6 @@ CategoryInput category_input(const Column& column,
   return input;
 }
 
-/// These rows of the column alone.
-Column part_of(const Column& column, std::span<const std::uint32_t> rows) {
-  Column part;
-  part.name = column.name;
-  part.cells.reserve(rows.size());
-  for (const std::uint32_t row : rows) {
-    const Cell cell = column.cells[row];
-    part.cells.push_back(
-        cell.is_text() ? Cell::of_text(part.texts.place_of(column.texts[cell.text()])) : cell);
-  }
-  return part;
-}
-
 /// Takes the scaling out of an input, but for an offset where floats are too coarse for the
 /// numbers.
 void leave_unscaled(const Counts& counts, NumberInput& input) {
@@ -187,6 +174,7 @@ NumberInput amount_input(const Column& whole,
                          const ValueCounts& counts,
                          const EncoderOptions& options) {
   Counts numbers;
+  numbers.reserve(counts.numbers);
   std::uint64_t gaps = counts.gaps;
   for (const ValueCount& one : counts.values) {
     if (one.value.is_number()) {
@@ -196,8 +184,9 @@ NumberInput amount_input(const Column& whole,
     }
   }
   NumberInput input = number_input(numbers, gaps, options.bins);
+  const Cells others = whole.cells.without_numbers();
   input.has_words =
-      std::any_of(whole.cells.begin(), whole.cells.end(), [](Cell cell) { return cell.is_text(); });
+      std::any_of(others.begin(), others.end(), [](Cell cell) { return cell.is_text(); });
   if (!options.scales) {
     leave_unscaled(numbers, input);
   }
@@ -215,6 +204,9 @@ Encoder Encoder::fitted(const Table& table,
   for (const std::size_t target : schema.targets) {
     header.targets.push_back(table.columns[target].name);
   }
+  // Sorted once, the rows miss the cache in no column.
+  std::vector<std::uint32_t> ascending(rows.begin(), rows.end());
+  std::sort(ascending.begin(), ascending.end());
   std::vector<EncodedColumn> columns;
   for (std::size_t n = 0; n < table.columns.size(); ++n) {
     const Column& whole = table.columns[n];
@@ -222,7 +214,7 @@ Encoder Encoder::fitted(const Table& table,
     if (!schema.is_feature(n)) {
       continue;
     }
-    const Column part = part_of(whole, rows);
+    const Column part = whole.part(ascending);
     const ValueCounts counts = count_values(part);
     if (schema.columns[n].type == ColumnType::kCategory) {
       columns.push_back({whole.name, category_input(part, counts, options)});

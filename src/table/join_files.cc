@@ -13,11 +13,17 @@
 namespace gradmill::table {
 namespace {
 
-/// Puts `replacements[n]` in the place of text n.
-void replace_texts(std::vector<Cell>& cells, const std::vector<Cell>& replacements) {
-  for (Cell& cell : cells) {
-    cell = cell.is_text() ? replacements[cell.text()] : cell;
+/// Appends the cells, with `replacements[n]` in the place of text n.
+void append_replaced(Cells& to, const Cells& cells, const std::vector<Cell>& replacements) {
+  std::vector<Cell> run;
+  for (const Cell cell : cells) {
+    run.push_back(cell.is_text() ? replacements[cell.text()] : cell);
+    if (run.size() == Cells::kChunkCells) {
+      to.append(run);
+      run.clear();
+    }
   }
+  to.append(run);
 }
 
 /// Reads numbers such as 1,234 by the decimal sign of their file, or of another of its kind. Where
@@ -38,7 +44,8 @@ void resolve_numbers(FileTable& file, std::span<const FileTable> files) {
         guess = formats::in_quotes(texts[n]) + " is read as " + column.in_words(cells.back());
       }
     }
-    replace_texts(column.cells, cells);
+    const Cells unresolved = std::exchange(column.cells, {});
+    append_replaced(column.cells, unresolved, cells);
   }
   if (!guess.empty() && file.delimiter != ',') {
     file.table.notes.push_back(file.name + ": no number shows the decimal sign; " + guess);
@@ -131,15 +138,13 @@ void append_rows(Table& table, std::span<FileTable> files) {
   }
   for (std::size_t n = 0; n < table.columns.size(); ++n) {
     Column& column = table.columns[n];
-    column.cells.reserve(rows);
     for (FileTable& file : files) {
-      Column part = std::move(file.table.columns[n]);
+      const Column part = std::move(file.table.columns[n]);
       std::vector<Cell> texts;
       for (std::uint32_t text = 0; text < part.texts.size(); ++text) {
         texts.push_back(Cell::of_text(column.texts.place_of(part.texts[text])));
       }
-      replace_texts(part.cells, texts);
-      column.cells.insert(column.cells.end(), part.cells.begin(), part.cells.end());
+      append_replaced(column.cells, part.cells, texts);
     }
   }
 }

@@ -57,15 +57,13 @@ struct FirstCells {
 FirstCells look_at_first_cells(const Table& table, std::size_t copies) {
   FirstCells all;
   for (const Column& column : table.columns) {
-    const Cell first = column.cells.front();
-    std::size_t same = 0;
-    std::size_t texts = 0;
-    std::size_t numbers = 0;
-    for (const Cell cell : column.cells) {
-      same += cell == first ? 1 : 0;
-      texts += cell.is_text() ? 1 : 0;
-      numbers += cell.is_number() ? 1 : 0;
-    }
+    const Cell first = column.cells[0];
+    const Cells others = column.cells.without_numbers();
+    const Cells& alike = first.is_number() ? column.cells : others;
+    const auto same = static_cast<std::size_t>(std::count(alike.begin(), alike.end(), first));
+    const std::size_t texts =
+        others.size() - static_cast<std::size_t>(std::count(others.begin(), others.end(), Cell()));
+    const std::size_t numbers = column.cells.size() - others.size();
     const auto is_near = [first](Cell cell) {
       return std::abs(cell.number() - first.number()) < 0.05 * first.number();
     };
@@ -73,7 +71,7 @@ FirstCells look_at_first_cells(const Table& table, std::size_t copies) {
     all.above_numbers += first.is_text() && same == copies && numbers > texts - same ? 1 : 0;
     all.repeated += !first.is_gap() && same > copies ? 1 : 0;
     if (first.is_number()) {
-      const auto near = std::count_if(column.cells.begin() + 1, column.cells.end(), is_near);
+      const auto near = std::count_if(++column.cells.begin(), column.cells.end(), is_near);
       all.outliers += 10 * static_cast<std::size_t>(near) < numbers ? 1 : 0;
     }
   }
@@ -216,14 +214,8 @@ void remove_header(Table& table) {
   for (std::size_t& end : table.file_ends) {
     end -= static_cast<std::size_t>(std::lower_bound(rows.begin(), rows.end(), end) - rows.begin());
   }
-  rows.push_back(table.rows());
   for (Column& column : table.columns) {
-    Cell* const cells = column.cells.data();
-    Cell* to = cells;
-    for (std::size_t n = 0; n + 1 < rows.size(); ++n) {
-      to = std::copy(cells + rows[n] + 1, cells + rows[n + 1], to);
-    }
-    column.cells.resize(static_cast<std::size_t>(to - cells));
+    column.cells.erase(rows);
   }
 }
 

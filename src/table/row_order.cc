@@ -43,6 +43,13 @@ int compared(const Column& column, Cell a, Cell b) {
   return a.number() < b.number() ? -1 : a.number() > b.number() ? 1 : 0;
 }
 
+/// A row beside what it is sorted by, so that a comparison unpacks no cell and misses no cache.
+struct KeyedRow {
+  Cell target;
+  std::uint64_t key = 0;
+  std::uint32_t row = 0;
+};
+
 }  // namespace
 
 std::vector<std::uint32_t> rows_in_order(const Table& table, const Schema& schema) {
@@ -58,18 +65,23 @@ std::vector<std::uint32_t> rows_in_order(const Table& table, const Schema& schem
       return schema.task == Task::kRegression ? !cell.is_number() : cell.is_gap();
     });
   };
-  std::vector<std::uint32_t> rows;
+  const Column& target = table.columns[schema.targets.front()];
+  std::vector<KeyedRow> keyed;
+  keyed.reserve(keys.size());
   for (std::uint32_t row = 0; row < keys.size(); ++row) {
     if (!has_gap(row) &&
         (!schema.weight || table.columns[*schema.weight].cells[row].number() > 0)) {
-      rows.push_back(row);
+      keyed.push_back({target.cells[row], keys[row], row});
     }
   }
-  const Column& target = table.columns[schema.targets.front()];
-  std::sort(rows.begin(), rows.end(), [&](std::uint32_t a, std::uint32_t b) {
-    const int order = compared(target, target.cells[a], target.cells[b]);
-    return order != 0 ? order < 0 : keys[a] < keys[b];
+  std::sort(keyed.begin(), keyed.end(), [&](const KeyedRow& a, const KeyedRow& b) {
+    const int order = a.target == b.target ? 0 : compared(target, a.target, b.target);
+    return order != 0 ? order < 0 : a.key < b.key;
   });
+  std::vector<std::uint32_t> rows(keyed.size());
+  for (std::size_t n = 0; n < rows.size(); ++n) {
+    rows[n] = keyed[n].row;
+  }
   return rows;
 }
 

@@ -1,6 +1,7 @@
 #include "table/schema.h"
 
 #include <algorithm>
+#include <optional>
 #include <string>
 #include <utility>
 
@@ -56,37 +57,43 @@ class SchemaFinder {
   Schema find() {
     schema_.rows = table_.rows();
     schema_.notes = table_.notes;
-    for (const Column& column : table_.columns) {
-      counts_.push_back(count_values(column));
-    }
     summarize();
     find_targets();
+    label_counts_ = count_values(table_.columns[schema_.targets.front()]);
     find_task();
     find_weight();
     choose_features();
     check_categories(schema_);
-    add_suspicions(table_, counts_, schema_);
+    add_suspicions(table_, outlines_, label_counts_, schema_);
     return std::move(schema_);
   }
 
  private:
-  void summarize() {
-    std::vector<ColumnType> types;
-    for (std::size_t n = 0; n < table_.columns.size(); ++n) {
-      types.push_back(type_of(table_.columns[n], counts_[n]));
-    }
+  /// Of each column, the type that --as gives it.
+  [[nodiscard]] std::vector<std::optional<ColumnType>> wished_types() const {
+    std::vector<std::optional<ColumnType>> types(table_.columns.size());
     for (const auto& [name, type] : wishes_.types) {
       const std::size_t n = find_column(table_, name, "--as");
-      if (type == ColumnType::kNumber && 2 * counts_[n].numbers < counts_[n].values.size()) {
-        const Cell text = counts_[n].values.back().value;
+      const ValueCounts counts = count_values(table_.columns[n]);
+      if (type == ColumnType::kNumber && 2 * counts.numbers < counts.values.size()) {
+        const Cell text = counts.values.back().value;
         throw invalid_input("--as: column " + formats::in_quotes(name) + " has " +
                             formats::in_quotes(table_.columns[n].in_words(text)) +
                             ", which is no number");
       }
       types[n] = type;
     }
+    return types;
+  }
+
+  void summarize() {
+    const std::vector<std::optional<ColumnType>> types = wished_types();
     for (std::size_t n = 0; n < table_.columns.size(); ++n) {
-      schema_.columns.push_back(summary_of(table_.columns[n], counts_[n], types[n]));
+      const Column& column = table_.columns[n];
+      const ValueCounts counts = count_values(column);
+      schema_.columns.push_back(
+          summary_of(column, counts, types[n].value_or(type_of(column, counts))));
+      outlines_.push_back(outline_of(counts));
     }
   }
 
@@ -132,9 +139,8 @@ class SchemaFinder {
 
   /// Whether a column is rather an amount than a class: its values are numbers, and some of them
   /// have a real fraction, or there are more than a hundred, or than half as many as rows.
-  [[nodiscard]] bool is_amount(std::size_t n) const {
+  [[nodiscard]] bool is_amount(const ValueCounts& counts) const {
     constexpr std::uint64_t kClassesMost = 100;
-    const ValueCounts& counts = counts_[n];
     if (counts.numbers == 0 || counts.numbers < counts.values.size()) {
       // Stray words make no classes of amounts: their rows are left out.
       return has_measurements(counts) &&
@@ -146,7 +152,7 @@ class SchemaFinder {
 
   void find_task() {
     const std::size_t target = schema_.targets.front();
-    const bool has_amounts = schema_.targets.size() > 1 || is_amount(target);
+    const bool has_amounts = schema_.targets.size() > 1 || is_amount(label_counts_);
     schema_.task = wishes_.task.value_or(has_amounts ? Task::kRegression : Task::kClassification);
     if (schema_.task == Task::kRegression) {
       for (const std::size_t n : schema_.targets) {
@@ -157,18 +163,17 @@ class SchemaFinder {
     if (schema_.targets.size() > 1) {
       throw invalid_input("--label: several columns can be learnt as amounts alone");
     }
-    for (const ValueCount& one : counts_[target].values) {
+    for (const ValueCount& one : label_counts_.values) {
       schema_.classes.push_back({table_.columns[target].in_words(one.value), one.rows});
     }
   }
 
   void check_amounts(std::size_t n) const {
-    const ValueCounts& counts = counts_[n];
-    if (counts.numbers < counts.values.size() && !has_measurements(counts)) {
-      throw invalid_input(
-          "column " + formats::in_quotes(table_.columns[n].name) + " has " +
-          formats::in_quotes(table_.columns[n].in_words(counts.values.back().value)) +
-          ", which is no number and so no amount");
+    const ValueOutline& outline = outlines_[n];
+    if (outline.numbers < outline.values && !has_measurements(count_values(table_.columns[n]))) {
+      throw invalid_input("column " + formats::in_quotes(table_.columns[n].name) + " has " +
+                          formats::in_quotes(table_.columns[n].in_words(outline.last)) +
+                          ", which is no number and so no amount");
     }
   }
 
@@ -177,15 +182,14 @@ class SchemaFinder {
       return;
     }
     const std::size_t n = find_column(table_, wishes_.weight, "--weight");
-    const std::vector<Cell>& cells = table_.columns[n].cells;
+    const Cells& cells = table_.columns[n].cells;
     const auto wrong = std::find_if(cells.begin(), cells.end(), [](Cell cell) {
       return !cell.is_number() || cell.number() < 0;
     });
     if (wrong != cells.end()) {
       throw invalid_input("--weight: column " + formats::in_quotes(wishes_.weight) + " has " +
                           formats::in_quotes(table_.columns[n].in_words(*wrong)) + " in row " +
-                          std::to_string(wrong - cells.begin() + 1) +
-                          "; a weight is a number from 0 on");
+                          std::to_string(wrong.row() + 1) + "; a weight is a number from 0 on");
     }
     schema_.weight = n;
     schema_.notes.push_back("rows count as column " + formats::in_quotes(table_.columns[n].name) +
@@ -204,8 +208,8 @@ class SchemaFinder {
     for (std::size_t n = 0; n < table_.columns.size(); ++n) {
       ColumnSummary& column = schema_.columns[n];
       const bool is_target = std::count(schema_.targets.begin(), schema_.targets.end(), n) > 0;
-      const bool is_kept = wishes_.keeps_numbers && !table_.has_names && counts_[n].gaps == 0 &&
-                           counts_[n].numbers == counts_[n].values.size();
+      const bool is_kept = wishes_.keeps_numbers && !table_.has_names && outlines_[n].gaps == 0 &&
+                           outlines_[n].numbers == outlines_[n].values;
       column.is_used = is_target || (!is_ignored[n] && (is_feature(column.type) || is_kept));
       if (column.is_used && !is_target && column.type == ColumnType::kIdentifier) {
         schema_.warnings.push_back("column " + formats::in_quotes(column.name) +
@@ -247,7 +251,8 @@ class SchemaFinder {
 
   const Table& table_;
   const SchemaWishes& wishes_;
-  std::vector<ValueCounts> counts_;
+  std::vector<ValueOutline> outlines_;
+  ValueCounts label_counts_;  // of the first target
   Schema schema_;
   std::string last_left_out_;  // the note of it
   std::size_t constants_ = 0;  // that are left out

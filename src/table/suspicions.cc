@@ -52,11 +52,11 @@ void look_at_classes(const Column& label, const ValueCounts& counts, Schema& sch
 }
 
 /// Whether each value of the column stands beside one label alone, and too often for chance.
-bool tells_label(const Column& column, const ValueCounts& counts, const Column& label) {
+bool tells_label(const Column& column, const ValueOutline& outline, const Column& label) {
   constexpr std::uint64_t kRowsOfAValue = 5;
   const std::size_t rows = column.cells.size();
   std::size_t labelled = 0;
-  if (counts.values.size() < 2 || counts.values.size() * kRowsOfAValue > rows) {
+  if (outline.values < 2 || outline.values * kRowsOfAValue > rows) {
     return false;
   }
   std::unordered_map<std::uint64_t, Cell> labels;
@@ -119,47 +119,50 @@ bool is_same_amount(const Column& column, const Column& target) {
   double yy = 0;
   double xy = 0;
   for (std::size_t row = 0; row < column.cells.size(); ++row) {  // Welford, 1962.
-    if (!column.cells[row].is_number() || !target.cells[row].is_number()) {
+    const Cell cell = column.cells[row];
+    const Cell truth = target.cells[row];
+    if (!cell.is_number() || !truth.is_number()) {
       continue;
     }
     ++rows;
-    const double x = column.cells[row].number() - mean_x;
-    const double y = target.cells[row].number() - mean_y;
+    const double x = cell.number() - mean_x;
+    const double y = truth.number() - mean_y;
     mean_x += x / rows;
     mean_y += y / rows;
-    xx += x * (column.cells[row].number() - mean_x);
-    yy += y * (target.cells[row].number() - mean_y);
-    xy += x * (target.cells[row].number() - mean_y);
+    xx += x * (cell.number() - mean_x);
+    yy += y * (truth.number() - mean_y);
+    xy += x * (truth.number() - mean_y);
   }
   constexpr double kFewest = 3;
   return rows > kFewest && xy * xy > kAlmostOne * xx * yy && xx > 0 && yy > 0;
 }
 
 /// Whether numbers may be those of rows, of which some have been taken out.
-bool may_count_rows(const ValueCounts& counts, std::uint64_t rows) {
+bool may_count_rows(const ValueOutline& outline, std::uint64_t rows) {
   constexpr std::uint64_t kFewest = 50;
-  if (rows < kFewest || counts.numbers != rows || !has_whole_numbers(counts)) {
+  if (rows < kFewest || outline.numbers != rows || !outline.has_whole_numbers) {
     return false;
   }
-  const double span = counts.values.back().value.number() - counts.values.front().value.number();
+  const double span = outline.last.number() - outline.first.number();
   return span >= static_cast<double>(rows) && span < 3 * static_cast<double>(rows);
 }
 
 void look_at_numbers(const Column& column,
-                     const ValueCounts& counts,
+                     const ValueOutline& outline,
                      const ColumnSummary& summary,
                      Schema& schema) {
   constexpr std::uint64_t kFewKeys = 20;
   const std::string what = "column " + formats::in_quotes(column.name);
-  if (summary.gaps > counts.gaps) {
+  if (summary.gaps > outline.gaps) {
     schema.warnings.push_back(what + " has words among its numbers, as " +
-                              formats::in_quotes(column.in_words(counts.values.back().value)) +
-                              ", in " + std::to_string(summary.gaps - counts.gaps) +
+                              formats::in_quotes(column.in_words(outline.last)) + ", in " +
+                              std::to_string(summary.gaps - outline.gaps) +
                               " of its rows; they count as gaps, unless --as " +
                               as_argument(column.name) + "=category");
   }
-  if (may_count_rows(counts, schema.rows) ||
-      (is_identifier_name(column.name) && counts.numbers > kFewKeys && has_whole_numbers(counts))) {
+  if (may_count_rows(outline, schema.rows) ||
+      (is_identifier_name(column.name) && outline.numbers > kFewKeys &&
+       outline.has_whole_numbers)) {
     schema.warnings.push_back(what +
                               " looks like an identifier, and is learnt as an amount; --ignore " +
                               as_argument(column.name) + " leaves it out");
@@ -225,15 +228,18 @@ void check_categories(const Schema& schema) {
   }
 }
 
-void add_suspicions(const Table& table, std::span<const ValueCounts> counts, Schema& schema) {
+void add_suspicions(const Table& table,
+                    std::span<const ValueOutline> outlines,
+                    const ValueCounts& label_counts,
+                    Schema& schema) {
   const std::size_t target = schema.targets.front();
   const Column& label = table.columns[target];
   const bool has_classes = schema.task == Task::kClassification;
   if (has_classes) {
-    look_at_classes(label, counts[target], schema);
+    look_at_classes(label, label_counts, schema);
   } else {
     look_at_amounts(schema.columns[target], schema);
-    look_for_outlier(label, counts[target], schema);
+    look_for_outlier(label, label_counts, schema);
   }
   std::uint64_t unlabelled = 0;
   for (std::size_t row = 0; row < schema.rows; ++row) {
@@ -258,10 +264,10 @@ void add_suspicions(const Table& table, std::span<const ValueCounts> counts, Sch
       continue;
     }
     if (schema.columns[n].type == ColumnType::kNumber) {
-      look_at_numbers(column, counts[n], schema.columns[n], schema);
+      look_at_numbers(column, outlines[n], schema.columns[n], schema);
     }
     if (has_classes
-            ? tells_label(column, counts[n], label) || separates_classes(column, label, schema)
+            ? tells_label(column, outlines[n], label) || separates_classes(column, label, schema)
             : is_same_amount(column, label)) {
       schema.warnings.push_back("column " + formats::in_quotes(column.name) +
                                 " gives the label away; if it is not known beforehand, leave it "

@@ -16,7 +16,10 @@ namespace gradmill::table {
 void check_categories(const Schema& schema);
 
 /// Adds a line to schema.warnings for each thing that makes models useless without an error, and
-/// says what to do about it. `counts` are those of the columns.
-void add_suspicions(const Table& table, std::span<const ValueCounts> counts, Schema& schema);
+/// says what to do about it. `outlines` are of all columns, `label_counts` of the first target.
+void add_suspicions(const Table& table,
+                    std::span<const ValueOutline> outlines,
+                    const ValueCounts& label_counts,
+                    Schema& schema);
 
 }  // namespace gradmill::table

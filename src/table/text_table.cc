@@ -60,9 +60,7 @@ class RaggedRows {
 /// columns in runs: to append each by itself would touch a page for every column in every row.
 class TextReader {
  public:
-  explicit TextReader(ByteInput& bytes) : bytes_(bytes), input_(bytes) {
-    file_.name = bytes.name();
-  }
+  explicit TextReader(ByteInput& bytes) : input_(bytes) { file_.name = bytes.name(); }
 
   FileTable read() {
     read_sample();
@@ -204,7 +202,7 @@ class TextReader {
 
   /// Reads a row into the tile. Returns its number of fields, or 0 if the text ends amid it.
   std::size_t read_row(const char*& at, const char* end) {
-    std::size_t fields = dialect_.delimiter == ' ' ? 0 : read_counts(at);
+    std::size_t fields = dialect_.delimiter == ' ' ? 0 : read_counts(at, end);
     while (!read_numbers(at, end, fields)) {
       std::string_view field;
       const FieldEnd how = read_field(at, end, dialect_, unquoted_, field);
@@ -225,8 +223,7 @@ class TextReader {
 
   /// Reads the fields of digits alone with which a row begins, and returns how many. Pixels and
   /// flags have so few bytes that all else which read_numbers() looks for would halve their speed.
-  std::size_t read_counts(const char*& from) {
-    constexpr std::ptrdiff_t kDigitsMax = 9;
+  std::size_t read_counts(const char*& from, const char* end) {
     const char delimiter = dialect_.delimiter;
     const std::size_t width = width_;
     const std::size_t stride = tile_rows_;
@@ -234,16 +231,21 @@ class TextReader {
     const char* at = from;
     std::size_t n = 0;
     for (; n < width && is_digit(*at); ++n) {
-      const char* scan = at;
-      auto count = static_cast<std::uint32_t>(*scan - '0');
-      while (is_digit(*++scan)) {
-        count = count * 10 + static_cast<std::uint32_t>(*scan - '0');
+      if (at[1] == delimiter) {
+        row[n * stride] = Cell::of_number(*at - '0');
+        at += 2;
+        continue;
       }
-      if (*scan != delimiter || scan - at > kDigitsMax) {
+      if (end - at < 8) {
         break;
       }
-      row[n * stride] = Cell::of_number(count);
-      at = scan + 1;
+      const EightBytes bytes(at);
+      const unsigned digits = bytes.digits();
+      if (at[digits] != delimiter) {
+        break;
+      }
+      row[n * stride] = Cell::of_number(bytes.number(digits));
+      at += digits + 1;
     }
     from = at;
     return n;
@@ -321,22 +323,10 @@ class TextReader {
   }
 
   void flush_tile() {
-    std::vector<Column>& columns = file_.table.columns;
-    const std::size_t rows = file_.table.rows() + tile_row_;
-    const std::size_t room = rows > columns.front().cells.capacity() ? room_for(rows) : rows;
     for (std::size_t n = 0; n < width_; ++n) {
-      const Cell* const run = tile_.data() + n * tile_rows_;
-      columns[n].cells.reserve(room);
-      columns[n].cells.insert(columns[n].cells.end(), run, run + tile_row_);
+      file_.table.columns[n].cells.append({tile_.data() + n * tile_rows_, tile_row_});
     }
     tile_row_ = 0;
-  }
-
-  /// The rows that the file may have in the end, so that large columns are not copied to grow.
-  [[nodiscard]] std::size_t room_for(std::size_t rows) const {
-    const double progress = bytes_.progress();
-    const double growth = progress > 0 ? std::clamp(1.2 / progress, 1.5, 32.0) : 2;
-    return static_cast<std::size_t>(static_cast<double>(rows) * growth);
   }
 
   /// The text is a row without an end.
@@ -347,7 +337,6 @@ class TextReader {
                                     : " is longer than 16 MiB; a table has a line for each row"));
   }
 
-  const ByteInput& bytes_;
   TextInput input_;
   FileTable file_;
   Dialect dialect_;

@@ -33,12 +33,18 @@ void sort_numbers(std::vector<Cell>& numbers) {
   }
 }
 
-std::vector<ValueCount> count_by_sorting(std::vector<Cell> cells) {
-  std::erase_if(cells, [](Cell cell) { return !cell.is_number(); });
-  sort_numbers(cells);
-  std::vector<ValueCount> counts;
-  counts.reserve(cells.size());
+std::vector<ValueCount> count_by_sorting(const Cells& cells) {
+  std::vector<Cell> numbers;
+  numbers.reserve(cells.size());
   for (const Cell cell : cells) {
+    if (cell.is_number()) {
+      numbers.push_back(cell);
+    }
+  }
+  sort_numbers(numbers);
+  std::vector<ValueCount> counts;
+  counts.reserve(numbers.size());
+  for (const Cell cell : numbers) {
     if (counts.empty() || counts.back().value != cell) {
       counts.push_back({cell, 0});
     }
@@ -48,7 +54,7 @@ std::vector<ValueCount> count_by_sorting(std::vector<Cell> cells) {
 }
 
 /// Most columns have few different numbers. Nothing if their hash table would not fit the cache.
-std::optional<std::vector<ValueCount>> count_by_hashing(const std::vector<Cell>& cells) {
+std::optional<std::vector<ValueCount>> count_by_hashing(const Cells& cells) {
   constexpr std::uint64_t kGoldenRatio = 0x9E37'79B9'7F4A'7C15;
   std::vector<ValueCount> slots(std::bit_ceil(std::min<std::size_t>(2 * cells.size() + 2, 32'768)));
   const std::size_t mask = slots.size() - 1;
@@ -83,10 +89,10 @@ ValueCounts count_values(const Column& column) {
   counts.values = few ? std::move(*few) : count_by_sorting(column.cells);
   counts.numbers = counts.values.size();
   std::vector<std::uint64_t> rows_of_text(column.texts.size());
-  for (const Cell cell : column.cells) {
+  for (const Cell cell : column.cells.without_numbers()) {
     if (cell.is_text()) {
       ++rows_of_text[cell.text()];
-    } else if (cell.is_gap()) {
+    } else {
       ++counts.gaps;
     }
   }

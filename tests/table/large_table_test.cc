@@ -8,6 +8,8 @@
 #include <gtest/gtest.h>
 
 #include "formats/error_of.h"
+#include "formats/npy_array.h"
+#include "table/peak_memory.h"
 #include "table/schema.h"
 #include "table/table_file.h"
 
@@ -20,16 +22,6 @@ constexpr std::size_t kManyRows = 100'000;
 constexpr std::size_t kManyRows = 10'000'000;
 #endif
 
-/// A figure of /proc/self/status, in bytes.
-std::size_t memory_figure(const std::string& name) {
-  std::ifstream status("/proc/self/status");
-  for (std::string word; status >> word && word != name;) {
-  }
-  std::size_t kibibytes = 0;
-  status >> kibibytes;
-  return kibibytes << 10U;
-}
-
 TEST(LargeTable, OfTenMillionRowsTakesTheMemoryOfItsCells) {
   std::string block;
   for (int n = 0; n < 1000; ++n) {
@@ -41,13 +33,32 @@ TEST(LargeTable, OfTenMillionRowsTakesTheMemoryOfItsCells) {
     to << block;
   }
   to.close();
-  const std::size_t before = memory_figure("VmHWM:");
-  const Table table = read_table(std::vector{file.path()});
-  EXPECT_LT(memory_figure("VmHWM:"), before + 2 * kManyRows * sizeof(Cell) + (64U << 20U));
-  const Schema schema = schema_of(table, {});
+  Schema schema;
+  const double peak =
+      peak_memory_of([&] { schema = schema_of(read_table(std::vector{file.path()}), {}); });
+  if (has_plain_allocator()) {
+    EXPECT_LT(peak, (4 + 1) * kManyRows + 8e6);
+  }
   EXPECT_EQ(schema.rows, kManyRows);
   EXPECT_EQ(schema.columns[0].values, 500U);
   EXPECT_EQ(schema.classes.at(1).rows, kManyRows / 2);
+}
+
+TEST(LargeTable, OfAnArrayIsReadABlockAtATime) {
+  const std::size_t rows = kManyRows / 10;
+  const std::string header = formats::npy_header("<f8", {rows, 5});
+  const TableFile file(header);
+  const auto read = [&] { return read_table(std::vector{file.path()}); };
+  for (const std::size_t bytes : {40 * rows - 1, 80 * rows}) {
+    std::filesystem::resize_file(file.path(), header.size() + bytes);
+    EXPECT_THAT(formats::error_of(read),
+                testing::HasSubstr("has " + std::to_string(bytes) + " bytes of data"));
+  }
+  std::filesystem::resize_file(file.path(), header.size() + 40 * rows);
+  const double peak = peak_memory_of([&] { EXPECT_EQ(read().rows(), rows); });
+  if (has_plain_allocator()) {
+    EXPECT_LT(peak, 5 * rows + 8e6);
+  }
 }
 
 TEST(LargeTable, MayHaveTheEndOfAPieceAtAnyByteOfARow) {
@@ -61,7 +72,7 @@ TEST(LargeTable, MayHaveTheEndOfAPieceAtAnyByteOfARow) {
     const Table table = table_of(std::string(shift, '\n') + text);
     ASSERT_EQ(table.rows(), 360U);
     for (const Column& column : table.columns) {
-      EXPECT_EQ(std::count(column.cells.begin(), column.cells.end(), column.cells.back()), 100);
+      EXPECT_EQ(std::count(column.cells.begin(), column.cells.end(), column.cells[359]), 100);
     }
   }
 }
@@ -94,7 +105,7 @@ TEST(ValueCounts, AreThoseOfAMapForFewValuesAndForMany) {
     for (int n = 0; n < 30'000; ++n) {
       const double number = std::uniform_int_distribution(-largest, largest)(random) / 7.0;
       ++expected[number];
-      column.cells.insert(column.cells.end(), {Cell::of_number(number), Cell()});
+      column.cells.append(std::vector{Cell::of_number(number), Cell()});
     }
     const std::vector<ValueCount> found = count_values(column).values;
     EXPECT_TRUE(std::equal(

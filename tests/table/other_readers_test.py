@@ -86,6 +86,12 @@ class Arrays(unittest.TestCase):
                 numpy.save(self.folder / "a.npy", array)
                 self.assertEqual(read(self.folder / "a.npy"), numbered(array), dtype + order)
 
+    def test_may_be_longer_than_a_piece_and_a_chunk(self):
+        for order in "CF":
+            array = numpy.arange(120_000).reshape(-1, 2, 3).astype("<f8", order=order)
+            numpy.save(self.folder / "a.npy", array)
+            self.assertTrue(read(self.folder / "a.npy") == numbered(array), order)
+
     def test_are_found_in_archives(self):
         x, y = self.x, self.y
         words = numpy.array(["elm", "café", "a"])[y]

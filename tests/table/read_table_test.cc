@@ -16,6 +16,7 @@
 #include "formats/error_of.h"
 #include "formats/npy_array.h"
 #include "formats/zip_archive.h"
+#include "table/plain_number.h"
 #include "table/table_file.h"
 
 namespace gradmill::table {
@@ -177,6 +178,17 @@ TEST(ReadTable, TakesForANumberWhateverSpellsIt) {
   EXPECT_THAT(words_of(table, 5), ElementsAre("1", "3"));
 }
 
+TEST(ReadTable, ReadsCountsOfAnyLengthAndNothingBehindThem) {
+  std::vector<std::string> fields;
+  std::string text = "x,y\n";
+  for (std::size_t digits = 1; digits <= 12; ++digits) {
+    for (const char* const behind : {"", "9", ".5", ":", "/", "\u00E9"}) {
+      text += fields.emplace_back(std::string("990817263545", digits) + behind) + ",1\n";
+    }
+  }
+  EXPECT_EQ(words_of(table_of(text), 0), fields);
+}
+
 TEST(ReadTable, FindsTheNearestDouble) {
   for (const char* const text : {"0.1",
                                  "-0.3",
@@ -189,6 +201,23 @@ TEST(ReadTable, FindsTheNearestDouble) {
     EXPECT_EQ(table_of(std::string("x\n") + text + "\n").columns[0].cells[0].number(),
               std::strtod(text, nullptr))
         << text;
+  }
+}
+
+// One in 2048 long ones comes so near to halfway between doubles that it must not be rounded twice.
+TEST(PlainNumber, IsThatOfStrtodForAnyDigitsAndExponent) {
+  constexpr std::array kEndings = {
+      "", "", "e+00", "e-03", "E+11", "e-19", "e5", "e-100", "e,12", "e+01e"};
+  std::mt19937_64 random(1);
+  for (int n = 0; n < 300'000; ++n) {
+    std::string text = std::to_string(random() >> random() % (n % 4 == 0 ? 64 : 12));
+    text.insert(random() % text.size(), ".").insert(0, random() % 2, '-');
+    text += kEndings[random() % kEndings.size()];
+    char* end = nullptr;
+    const Cell expected = Cell::of_number(std::strtod(text.c_str(), &end) + 0.0);
+    const char decimal = text[text.find('.')] = random() % 2 == 0 ? '.' : ',';
+    const PlainNumber number = read_plain_number(text.data(), text.data() + text.size(), decimal);
+    ASSERT_TRUE(number.end == end && Cell::of_number(number.value) == expected) << text;
   }
 }
 
