@@ -10,6 +10,7 @@
 #include <utility>
 #include <vector>
 
+#include "engine/freed_memory.h"
 #include "evaluation/validation_rows.h"
 #include "formats/shard_blob.h"
 #include "ml/ensemble.h"
@@ -25,14 +26,25 @@ constexpr std::uint64_t kBytesLaidOut = std::uint64_t{1} << 30U;
 
 class LocalTraining {
  public:
-  LocalTraining(const TrainingJob& job, const LocalOptions& options)
-      : specification_(std::make_shared<const JobSpecification>(job.specification)),
+  LocalTraining(TrainingJob job, const LocalOptions& options)
+      : specification_(std::make_shared<const JobSpecification>(std::move(job.specification))),
         plan_(specification_->training()),
         options_(options) {
+    BlobCache all(std::numeric_limits<std::int64_t>::max());
     for (const Blob& blob : job.blobs) {
-      blobs_.put(blob);
+      all.put(blob);
     }
-    weights_ = plan_.initial_weights ? *blobs_.find(plan_.initial_weights->digest)->bytes
+    for (const BlobRef& ref : specification_->shards) {
+      const Blob blob = *all.find(ref.digest);
+      shards_.push_back({blob, formats::view_shard(*blob.bytes).rows, std::nullopt});
+    }
+    for (const BlobRef& ref : plan_.validation) {
+      blobs_.put(*all.find(ref.digest));
+    }
+    if (plan_.is_ensemble()) {
+      blobs_.put(shards_.front().blob);  // Members may be measured on their folds.
+    }
+    weights_ = plan_.initial_weights ? *all.find(plan_.initial_weights->digest)->bytes
                                      : ml::initial_parameter_bytes(plan_.rule);
   }
 
@@ -52,11 +64,15 @@ class LocalTraining {
   }
 
  private:
-  [[nodiscard]] const std::string& shard(std::size_t n) {
-    return *blobs_.find(specification_->shards[n].digest)->bytes;
-  }
-  [[nodiscard]] ml::Samples samples(std::size_t n) {
-    return ml::prepare_samples(formats::decode_shard(shard(n)), plan_.rule);
+  /// Between rounds it has its blob or its samples.
+  struct LocalShard {
+    Blob blob;
+    std::uint32_t rows = 0;
+    std::optional<ml::Samples> samples;
+  };
+
+  [[nodiscard]] ml::Samples samples(std::size_t n) const {
+    return ml::prepare_samples(formats::decode_shard(*shards_[n].blob.bytes), plan_.rule);
   }
 
   void train_members() {
@@ -95,28 +111,35 @@ class LocalTraining {
         });
   }
 
+  ml::TrainingResult train_task(std::size_t n, ml::Trainer& trainer) {
+    LocalShard& shard = shards_[n];
+    if (!shard.samples) {
+      shard.samples = samples(n);
+    }
+    const ml::TaskPosition position = {rounds_ + 1, plan_.rounds, static_cast<std::uint32_t>(n)};
+    ml::TrainingResult result =
+        trainer.train(plan_.rule, *shard.samples, weights_, position, options_.stop);
+    if ((n + 1) * shard.samples->bytes() > kBytesLaidOut) {
+      shard.samples.reset();
+    } else if (shard.blob.bytes != nullptr) {
+      shard.blob = {};
+      give_back_freed_memory();
+    }
+    return result;
+  }
+
   void train_rounds() {
     const std::size_t shards = specification_->shards.size();
     std::vector<ml::Trainer> trainers;
     while (std::ssize(trainers) < options_.threads) {
       trainers.emplace_back(shards == 1 ? options_.threads : 1);
     }
-    std::vector<std::optional<ml::Samples>> kept(shards);
     std::vector<ml::TrainingResult> results(shards);
     ml::ServerState server;
     while (rounds_ < plan_.rounds && !result_.diverged &&
            (plan_.early_stop == 0 || rounds_ - result_.outcome.round < plan_.early_stop)) {
       ml::parallel_for(shards, options_.threads, [&](std::size_t n, int worker) {
-        if (!kept[n]) {
-          kept[n] = samples(n);
-        }
-        const ml::TaskPosition position = {
-            rounds_ + 1, plan_.rounds, static_cast<std::uint32_t>(n)};
-        results[n] = trainers[static_cast<std::size_t>(worker)].train(
-            plan_.rule, *kept[n], weights_, position, options_.stop);
-        if ((n + 1) * kept[n]->bytes() > kBytesLaidOut) {
-          kept[n].reset();
-        }
+        results[n] = train_task(n, trainers[static_cast<std::size_t>(worker)]);
       });
       std::vector<ml::WeightedDelta> deltas;
       for (std::size_t n = 0; n < shards; ++n) {
@@ -124,7 +147,7 @@ class LocalTraining {
           result_.diverged = results[n].diverged;
           return;
         }
-        deltas.push_back({results[n].delta, formats::view_shard(shard(n)).rows});
+        deltas.push_back({results[n].delta, shards_[n].rows});
       }
       weights_ = ml::server_step(
           weights_, deltas, plan_.rule.precision, plan_.server, rounds_ + 1, server);
@@ -167,7 +190,8 @@ class LocalTraining {
   const std::shared_ptr<const JobSpecification> specification_;
   const TrainingPlan& plan_;
   const LocalOptions& options_;
-  BlobCache blobs_{std::numeric_limits<std::int64_t>::max()};
+  std::vector<LocalShard> shards_;
+  BlobCache blobs_{std::numeric_limits<std::int64_t>::max()};  // that are validated on
   evaluation::RowRoom room_{kBytesLaidOut};
   const std::shared_ptr<evaluation::ValidationRows> validation_ =
       std::make_shared<evaluation::ValidationRows>(specification_, blobs_, room_);
@@ -181,8 +205,9 @@ class LocalTraining {
 
 }  // namespace
 
-LocalResult train_locally(const TrainingJob& job, const LocalOptions& options) {
-  return LocalTraining(job, options).run();
+LocalResult train_locally(TrainingJob job, const LocalOptions& options) {
+  LocalTraining training(std::move(job), options);
+  return training.run();
 }
 
 }  // namespace gradmill::engine

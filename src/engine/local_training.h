@@ -35,7 +35,8 @@ struct LocalResult {
   bool diverged = false;        ///< The round after the last finished one is not finite.
 };
 
-/// The weights have the bits that the job gives on a cluster, whatever the threads.
-[[nodiscard]] LocalResult train_locally(const TrainingJob& job, const LocalOptions& options);
+/// The weights have the bits that the job gives on a cluster, whatever the threads. A caller who
+/// gives up the blobs saves their memory: one of rounds goes once it is laid out for good.
+[[nodiscard]] LocalResult train_locally(TrainingJob job, const LocalOptions& options);
 
 }  // namespace gradmill::engine

@@ -6,12 +6,14 @@
 #include <cstdint>
 #include <optional>
 #include <set>
+#include <span>
 #include <string>
 #include <utility>
 
 #include "base/error.h"
 #include "base/number.h"
 #include "engine/budget.h"
+#include "engine/freed_memory.h"
 #include "engine/recipe.h"
 #include "engine/row_split.h"
 #include "engine/split_warnings.h"
@@ -58,11 +60,22 @@ void check_targets(const ml::Shard& truth, const std::vector<std::string>& names
 
 RowKeys sorted_keys(const RowKeys& all, const Rows& rows) {
   RowKeys keys;
+  keys.reserve(rows.size());
   for (const std::uint32_t row : rows) {
     keys.push_back(all[row]);
   }
   std::sort(keys.begin(), keys.end());
   return keys;
+}
+
+std::vector<ml::Shard> targets_alone(std::span<const ml::Shard> shards) {
+  std::vector<ml::Shard> all(shards.size());
+  for (std::size_t n = 0; n < shards.size(); ++n) {
+    all[n].rows = shards[n].rows;
+    all[n].amounts = shards[n].amounts;
+    all[n].targets = shards[n].targets;
+  }
+  return all;
 }
 
 /// Makes a job, a step after the other.
@@ -81,9 +94,12 @@ class JobMaker {
     choose_labels();
     choose_plan();
     weigh_rows();
-    add_training_rows();
-    add_validation_rows();
-    add_start();
+    choose_shards();
+    choose_validation_shards();
+    encode_tables();
+    fit_plan_to_shards();
+    standardize();
+    add_blobs();
     describe();
     check_specification(job_.specification);
     return std::move(job_);
@@ -93,6 +109,9 @@ class JobMaker {
   [[nodiscard]] TrainingPlan& plan() { return job_.specification.training(); }
   [[nodiscard]] bool has_classes() const {
     return job_.schema.task == table::Task::kClassification;
+  }
+  [[nodiscard]] std::span<const ml::Shard> training_shards() const {
+    return {encoded_.data(), shards_.size()};
   }
   void note(std::string line) { job_.schema.notes.push_back(std::move(line)); }
   void warn(std::string line) {
@@ -288,11 +307,7 @@ class JobMaker {
     }
   }
 
-  BlobRef add_shard(const ml::Shard& shard) {
-    return job_.blobs.emplace_back(make_blob(formats::encode_shard(shard))).ref;
-  }
-
-  void add_training_rows() {
+  void choose_shards() {
     if (wishes_.keeps_files()) {
       shards_ = by_file(rows_, data_.training);
       warn(uneven_labels_warning(data_, signature_, shards_));
@@ -304,26 +319,15 @@ class JobMaker {
                                                          signature_.encoder.features()));
     }
     check_targets(signature_.truth(data_.training, rows_), signature_.encoder.header().targets);
-    bool are_bytes = true;
-    for (const Rows& rows : shards_) {
-      ml::Shard shard = signature_.shard(data_.training, rows);
-      are_bytes = are_bytes && std::holds_alternative<std::vector<std::uint8_t>>(shard.values);
-      for (std::size_t n = 0; n < rows.size() && !weights_.empty(); ++n) {
-        shard.weights.push_back(static_cast<float>(weights_[rows[n]]));
-      }
-      std::vector<BlobRef>& all = job_.specification.shards;
-      all.insert(all.end(), plan().is_ensemble() ? plan().rounds : 1, add_shard(shard));
+  }
+
+  /// The names of the targets, and of the columns that make features.
+  [[nodiscard]] std::vector<std::string> used_columns() const {
+    std::vector<std::string> used = signature_.encoder.header().targets;
+    for (const table::EncodedColumn& column : signature_.encoder.columns()) {
+      used.push_back(column.name);
     }
-    // The default was found on small whole numbers as they are. On others the slow start of gd
-    // looks like its end.
-    if (wishes_.keeps_files() && !wishes_.given.contains("min-loss-change") &&
-        (!are_bytes || wishes_.standardize != Standardize::kNo)) {
-      plan().rule.min_loss_change = 0;
-    }
-    if (wishes_.quorum) {
-      plan().quorum = quorum_of(*wishes_.quorum, shards_.size());
-      plan().round_deadline = wishes_.round_deadline;
-    }
+    return used;
   }
 
   /// Those of the validation table that have a label.
@@ -352,15 +356,13 @@ class JobMaker {
     }
   }
 
-  void add_validation_rows() {
+  void choose_validation_shards() {
     Rows rows = data_.validation ? validation_rows() : held_out_;
     const table::Table& table = data_.validation ? *data_.validation : data_.training;
-    std::vector<std::string> used = signature_.encoder.header().targets;
-    for (const table::EncodedColumn& column : signature_.encoder.columns()) {
-      used.push_back(column.name);
-    }
+    const std::vector<std::string> used = used_columns();
     const RowKeys of_training = table::row_keys(data_.training, used);
-    const RowKeys keys = data_.validation ? table::row_keys(table, used) : of_training;
+    const RowKeys of_validation = data_.validation ? table::row_keys(table, used) : RowKeys();
+    const RowKeys& keys = data_.validation ? of_validation : of_training;
     if (std::string same = same_files_warning(data_, of_training, keys); !same.empty()) {
       warn(std::move(same));
     } else {
@@ -374,38 +376,89 @@ class JobMaker {
     std::sort(rows.begin(), rows.end(), [&](std::uint32_t a, std::uint32_t b) {
       return keys[a] < keys[b];
     });
-    for (const Rows& part :
-         wishes_.keeps_files()
-             ? by_file(rows, table)
-             : dealt(rows, shard_count(rows.size(), signature_.encoder.features()))) {
-      if (!part.empty()) {
-        plan().validation.push_back(add_shard(signature_.shard(table, part)));
+    validation_shards_ = wishes_.keeps_files()
+                             ? by_file(rows, table)
+                             : dealt(rows, shard_count(rows.size(), signature_.encoder.features()));
+    std::erase(validation_shards_, Rows());
+  }
+
+  /// The table shrinks as the shards grow, so that only one of them is there twice.
+  void encode(table::Table table, std::vector<Rows> shards) {
+    const std::vector<std::string> names = used_columns();
+    const std::set<std::string> used(names.begin(), names.end());
+    std::erase_if(table.columns,
+                  [&](const table::Column& one) { return !used.contains(one.name); });
+    for (table::Table& part : table::split_up(std::move(table), std::move(shards))) {
+      give_back_freed_memory();
+      encoded_.push_back(signature_.shard(part, rows_from(0, part.rows())));
+      part = {};
+    }
+  }
+
+  /// No table is left after this.
+  void encode_tables() {
+    std::vector<Rows> of_training = shards_;
+    if (!data_.validation) {
+      of_training.insert(of_training.end(), validation_shards_.begin(), validation_shards_.end());
+    }
+    encode(std::exchange(data_.training, {}), std::move(of_training));
+    if (data_.validation) {
+      encode(std::exchange(*data_.validation, {}), validation_shards_);
+    }
+    for (std::size_t n = 0; n < shards_.size() && !weights_.empty(); ++n) {
+      for (const std::uint32_t row : shards_[n]) {
+        encoded_[n].weights.push_back(static_cast<float>(weights_[row]));
       }
+    }
+  }
+
+  void fit_plan_to_shards() {
+    bool are_bytes = true;
+    for (const ml::Shard& shard : training_shards()) {
+      are_bytes = are_bytes && std::holds_alternative<std::vector<std::uint8_t>>(shard.values);
+    }
+    // The default was found on small whole numbers as they are. On others the slow start of gd
+    // looks like its end.
+    if (wishes_.keeps_files() && !wishes_.given.contains("min-loss-change") &&
+        (!are_bytes || wishes_.standardize != Standardize::kNo)) {
+      plan().rule.min_loss_change = 0;
+    }
+    if (wishes_.quorum) {
+      plan().quorum = quorum_of(*wishes_.quorum, shards_.size());
+      plan().round_deadline = wishes_.round_deadline;
     }
   }
 
   /// Weights mean nothing without the standardization that they were trained with, so a model
   /// brings its own. Targets are always standardized, whatever their unit.
-  void add_start() {
+  void standardize() {
     ml::Standardization& all = plan().rule.standardization;
     if (start_) {
       all = start_->standardization();
+    } else if (wishes_.standardize != Standardize::kNo) {
+      all = ml::standardization_of(training_shards());
+    } else if (!has_classes()) {
+      all = ml::standardization_of(targets_alone(training_shards()));
+      all.mean.insert(all.mean.begin(), signature_.encoder.features(), 0);
+      all.deviation.insert(all.deviation.begin(), signature_.encoder.features(), 1);
+    }
+  }
+
+  void add_blobs() {
+    std::vector<BlobRef>& shards = job_.specification.shards;
+    for (std::size_t n = 0; n < encoded_.size(); ++n) {
+      give_back_freed_memory();
+      const ml::Shard shard = std::move(encoded_[n]);
+      const BlobRef ref = job_.blobs.emplace_back(make_blob(formats::encode_shard(shard))).ref;
+      if (n < shards_.size()) {
+        shards.insert(shards.end(), plan().is_ensemble() ? plan().rounds : 1, ref);
+      } else {
+        plan().validation.push_back(ref);
+      }
+    }
+    if (start_) {
       plan().initial_weights = job_.blobs.emplace_back(start_->weights(plan().rule)).ref;
-      return;
     }
-    const bool scales_features = wishes_.standardize != Standardize::kNo;
-    if (!scales_features && has_classes()) {
-      return;
-    }
-    std::vector<ml::Shard> shards;
-    for (std::size_t n = 0; n < shards_.size(); ++n) {
-      shards.push_back(scales_features ? formats::decode_shard(*job_.blobs[n].bytes)
-                                       : signature_.truth(data_.training, shards_[n]));
-    }
-    all = ml::standardization_of(shards);
-    const std::size_t unscaled = scales_features ? 0 : signature_.encoder.features();
-    all.mean.insert(all.mean.begin(), unscaled, 0);
-    all.deviation.insert(all.deviation.begin(), unscaled, 1);
   }
 
   void describe() {
@@ -441,10 +494,12 @@ class JobMaker {
   TrainingWishes wishes_;
   std::optional<WarmStart> start_;
   Signature signature_;
-  Rows rows_;                    // to learn from
-  Rows held_out_;                // of the same table
-  std::vector<Rows> shards_;     // whose blobs are the job's first
-  std::vector<double> weights_;  // of all rows of the table, or none
+  Rows rows_;                            // to learn from
+  Rows held_out_;                        // of the same table
+  std::vector<Rows> shards_;             // of rows_
+  std::vector<Rows> validation_shards_;  // of held_out_, or of the validation table
+  std::vector<ml::Shard> encoded_;       // of both, in this order, until they are blobs
+  std::vector<double> weights_;          // of all rows of the table, or none
   TrainingJob job_;
 };
 

@@ -12,6 +12,7 @@
 #include "engine/recipe.h"
 #include "engine/row_split.h"
 #include "formats/shard_blob.h"
+#include "table/peak_memory.h"
 
 namespace gradmill::engine {
 namespace {
@@ -125,6 +126,28 @@ TEST(TrainingJob, DecodesToTheRowsThatItWasMadeOf) {
   for (std::size_t row = 0; row < 60; ++row) {
     EXPECT_THAT(again.columns[0].cells[row].number(),
                 testing::NanSensitiveDoubleNear(table.columns[0].cells[row].number(), 1e-5));
+  }
+}
+
+TEST(TrainingJob, NeverHasItsRowsTwiceInMemory) {
+  constexpr std::size_t kFeatures = 80;  // The kernels pad such rows with nothing.
+  const std::size_t rows = table::has_plain_allocator() ? 100'000 : 3000;
+  std::mt19937 random(1);
+  std::string text;
+  for (std::size_t row = 0; row < rows; ++row) {
+    for (std::size_t n = 0; n < kFeatures; ++n) {
+      text += std::to_string(random() % 1'000'000) + ',';
+    }
+    text += row % 2 == 0 ? "a\n" : "b\n";
+  }
+  const std::vector<std::string> files = {std::move(text)};
+  TrainingWishes wishes = small_rounds();
+  wishes.rule.epochs = 1;
+  wishes.rounds = 2;
+  const double peak = table::peak_memory_of(
+      [&] { EXPECT_GT(train_locally(job_of(files, wishes), {}).outcome.round, 0U); });
+  if (table::has_plain_allocator()) {
+    EXPECT_LT(peak, 1.7 * static_cast<double>(rows * kFeatures * sizeof(float)));
   }
 }
 

@@ -5,6 +5,7 @@
 #include <ostream>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include "base/durable_file.h"
 #include "base/error.h"
@@ -111,8 +112,9 @@ void add_what_was_submitted(FollowedJob& followed, const engine::TrainingJob& jo
   followed.is_cross_validated = job.specification.training().validation.empty();
 }
 
-/// Runs the job in this process, and tells of it in `followed` as a coordinator would.
-engine::LocalResult follow_here(const engine::TrainingJob& job,
+/// Runs the job in this process, and tells of it in `followed` as a coordinator would. It takes
+/// the blobs out of the job.
+engine::LocalResult follow_here(engine::TrainingJob& job,
                                 int threads,
                                 FollowedJob& followed,
                                 Progress& progress,
@@ -136,7 +138,8 @@ engine::LocalResult follow_here(const engine::TrainingJob& job,
     status.__set_seconds(status.seconds + round.seconds);
     progress.show(followed);
   };
-  engine::LocalResult result = engine::train_locally(job, {threads, console.stop, show});
+  engine::LocalResult result = engine::train_locally(
+      {job.specification, std::exchange(job.blobs, {}), {}}, {threads, console.stop, show});
   status.state = wire::JobState::SUCCEEDED;
   status.reason = "succeeded";
   if (plan.takes_best_round()) {
@@ -151,9 +154,7 @@ engine::LocalResult follow_here(const engine::TrainingJob& job,
   return result;
 }
 
-int train_here(const TrainRequest& request,
-               const engine::TrainingJob& job,
-               const Console& console) {
+int train_here(const TrainRequest& request, engine::TrainingJob& job, const Console& console) {
   write_summary(console.err, job.schema);
   FollowedJob followed;
   Progress progress(console.err, console.columns);
