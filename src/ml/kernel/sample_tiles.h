@@ -148,6 +148,33 @@ inline void dense_order(std::uint32_t* order,
   });
 }
 
+/// acc[a][b] += left[a] * right[b], for one vector of samples. A register of it at a time: beside
+/// the accumulators AVX2 has no room for whole vectors.
+template <std::size_t Outs, std::size_t Ins, class T>
+[[gnu::always_inline]] inline void accumulate_outer(Lanes<T> (&acc)[Outs][Ins],
+                                                    const T* left,
+                                                    const T* right,
+                                                    std::size_t ld) {
+  using V = Lanes<T>;
+  using Register = typename V::Register;
+#pragma GCC unroll 4
+  for (std::size_t p = 0; p < V::kParts; ++p) {
+    Register x[Ins];
+#pragma GCC unroll 4
+    for (std::size_t b = 0; b < Ins; ++b) {
+      x[b] = reinterpret_cast<const Register*>(right + b * ld)[p];
+    }
+#pragma GCC unroll 6
+    for (std::size_t a = 0; a < Outs; ++a) {
+      const Register y = reinterpret_cast<const Register*>(left + a * ld)[p];
+#pragma GCC unroll 4
+      for (std::size_t b = 0; b < Ins; ++b) {
+        acc[a][b].part[p] = fused_multiply_add(y, x[b], acc[a][b].part[p]);
+      }
+    }
+  }
+}
+
 /// `sums` becomes, lane by lane, the products of left [out][S] and right [in][S] over the samples:
 /// one vector of partial sums for each (o, i), in the order of outer_order().
 template <class T>
@@ -175,19 +202,7 @@ void outer_product(T* sums,
           const T* const r = right + first_in * ld;
           GRADMILL_UNROLL_STEPS
           for (std::size_t s = 0; s < samples; s += V::kCount) {
-            V x[Ins];
-#pragma GCC unroll 4
-            for (std::size_t b = 0; b < Ins; ++b) {
-              x[b] = V::load(r + b * ld + s);
-            }
-#pragma GCC unroll 6
-            for (std::size_t a = 0; a < Outs; ++a) {
-              const V y = V::load(l + a * ld + s);
-#pragma GCC unroll 4
-              for (std::size_t b = 0; b < Ins; ++b) {
-                acc[a][b] = fma(y, x[b], acc[a][b]);
-              }
-            }
+            accumulate_outer(acc, l + s, r + s, ld);
           }
 #pragma GCC unroll 6
           for (std::size_t a = 0; a < Outs; ++a) {
