@@ -6,7 +6,7 @@ set(CMAKE_CXX_STANDARD 20)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
-# What calculates asks for more (src/ml, the coordinator's core); elsewhere it would only take time to compile.
+# What calculates asks for more (src/ml); elsewhere it would only take time to compile.
 set(CMAKE_CXX_FLAGS_RELEASE "-O1 -DNDEBUG")
 
 set(GRADMILL_MARCH "native" CACHE STRING "Instruction set (-march) of all but the kernels, which choose at start; empty: the compiler's own")

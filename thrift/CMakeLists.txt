@@ -26,6 +26,9 @@ list(APPEND commands
 list(APPEND commands COMMAND sed -i "s/^  enum type {/  enum type : std::int32_t {/"
      "${generated}/wire/common_types.h" "${generated}/wire/coordinator_types.h"
      "${generated}/wire/node_types.h")
+# Each service ends with a client for several threads, which nobody uses and which takes seconds to compile.
+list(APPEND commands COMMAND sed -i "/ConcurrentClient::/,$c}}"
+     "${generated}/wire/CoordinatorService.cpp" "${generated}/wire/NodeService.cpp")
 add_custom_command(OUTPUT ${sources} ${headers} "${description}" DEPENDS ${idl_files} embed.cmake
                    COMMAND ${CMAKE_COMMAND} -E make_directory "${generated}/wire" ${commands}
                    VERBATIM)

@@ -1,3 +1,6 @@
+# Their loops go over thousands of nodes for each task. The common headers are of another -O.
+set_source_files_properties(core/nodes/node_views.cc core/policy/load_balancing_policy.cc PROPERTIES
+                            SKIP_PRECOMPILE_HEADERS ON COMPILE_OPTIONS $<$<CONFIG:Release>:-O2>)
 gradmill_library(gradmill_coordinator_core
   SOURCES core/kinds/batches.cc core/kinds/ensemble.cc core/kinds/prediction.cc core/kinds/training.cc
           core/kinds/workload.cc core/models/model_registry.cc core/nodes/node_names.cc
@@ -10,9 +13,6 @@ gradmill_library(gradmill_coordinator_core
           core/scheduler/work_host.cc core/shares/fair_share.cc core/shares/node_shares.cc
           core/task.cc
   LINK gradmill_protocol)
-# One thread of it decides for thousands of nodes.
-target_compile_options(gradmill_coordinator_core PRIVATE $<$<CONFIG:Release>:-O2>)
-set_target_properties(gradmill_coordinator_core PROPERTIES DISABLE_PRECOMPILE_HEADERS ON)
 gradmill_library(gradmill_coordinator_service
   SOURCES service/batch_rows.cc service/coordinator.cc service/coordinator_actions.cc
           service/coordinator_calls.cc service/coordinator_garbage.cc service/coordinator_nodes.cc

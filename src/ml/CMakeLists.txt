@@ -22,17 +22,22 @@ function(gradmill_kernel_set name march)
 endfunction()
 
 if(CMAKE_SYSTEM_PROCESSOR MATCHES "^(x86_64|AMD64|amd64)$")
-  set(kernel_sets baseline avx2 avx512)
+  set(kernel_sets baseline avx2)
   gradmill_kernel_set(baseline x86-64)
   gradmill_kernel_set(avx2 x86-64-v3)
-  gradmill_kernel_set(avx512 x86-64-v4)
-  # Programs that need AVX2 anyway never choose the plainest set, which takes longest to optimise.
   if(GRADMILL_MARCH)
     execute_process(COMMAND "${CMAKE_CXX_COMPILER}" -march=${GRADMILL_MARCH} -dM -E -x c++ /dev/null
                     OUTPUT_VARIABLE macros)
-    if(macros MATCHES __AVX2__ AND macros MATCHES __FMA__)
-      target_compile_options(gradmill_kernels_baseline PRIVATE -O1)
-    endif()
+  endif()
+  # Programs that need AVX2 anyway never choose the plainest set, which takes longest to optimise.
+  if(macros MATCHES __AVX2__ AND macros MATCHES __FMA__)
+    target_compile_options(gradmill_kernels_baseline PRIVATE -O1)
+  endif()
+  # A build for this machine does without a set that it cannot run, unless it is there to check all.
+  if(NOT GRADMILL_MARCH STREQUAL native OR macros MATCHES __AVX512F__
+     OR (GRADMILL_TESTS STREQUAL all AND NOT GRADMILL_SANITIZE))
+    list(APPEND kernel_sets avx512)
+    gradmill_kernel_set(avx512 x86-64-v4)
   endif()
 else()
   set(kernel_sets native)
@@ -65,6 +70,7 @@ gradmill_library(gradmill_ml
           $<TARGET_OBJECTS:gradmill_eigen>
   LINK gradmill_base Threads::Threads)
 if(CMAKE_SYSTEM_PROCESSOR MATCHES "^(x86_64|AMD64|amd64)$")
-  target_compile_definitions(gradmill_ml PRIVATE GRADMILL_X86_64)
+  target_compile_definitions(gradmill_ml PRIVATE GRADMILL_X86_64
+                             $<$<TARGET_EXISTS:gradmill_kernels_avx512>:GRADMILL_AVX512>)
 endif()
 set_target_properties(gradmill_ml PROPERTIES DISABLE_PRECOMPILE_HEADERS ON)  # Those are of another -O.

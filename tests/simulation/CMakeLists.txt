@@ -29,6 +29,7 @@ set_tests_properties(release.simulation.histories release.simulation.scale
 set_tests_properties(release.simulation.scale PROPERTIES RUN_SERIAL ON)
 
 get_target_property(core gradmill_coordinator_core SOURCES)
+list(TRANSFORM core REPLACE "^core/" "${PROJECT_SOURCE_DIR}/src/coordinator/core/")
 add_library(gradmill_faulty_core STATIC ${core} planted.cc)
 target_compile_definitions(gradmill_faulty_core PRIVATE GRADMILL_PLANTED_DEFECTS)
 target_link_libraries(gradmill_faulty_core PUBLIC gradmill_protocol PRIVATE gradmill_warnings)

@@ -23,7 +23,7 @@ namespace {
 // Each takes a second, unless all is done earlier.
 constexpr int kCallsMax = 30;
 
-std::string name_of(JobCommand command) { return wire::word_of(wire::to_wire(command)); }
+std::string verb_of(JobCommand command) { return wire::word_of(wire::to_wire(command)); }
 
 /// Whether there is nothing left to wait for.
 bool is_done(JobCommand command, const wire::ControlJobResponse& job) {
@@ -82,7 +82,7 @@ std::optional<wire::ControlJobResponse> control(const std::string& job,
   }
   const std::string notice = find_job(link, job).status.notice;
   throw Error(ErrorCode::kFailed,
-              "job " + job + ": " + name_of(command) + " is asked for, but not " +
+              "job " + job + ": " + verb_of(command) + " is asked for, but not " +
                   (notice.empty() ? "acknowledged by all nodes after 30 s; " + busy_nodes(link)
                                   : "done after 30 s: " + notice));
 }
@@ -94,7 +94,7 @@ int run(const ControlJobRequest& request, CoordinatorClient& link, const Console
   const std::optional<wire::ControlJobResponse> job = control(id, request.command, link, console);
   if (!job) {
     console.err << program_name() << ": left; the coordinator goes on to "
-                << name_of(request.command) << " job " << id << '\n'
+                << verb_of(request.command) << " job " << id << '\n'
                 << std::flush;
     return program::kDetached;
   }

@@ -36,7 +36,7 @@ bool has_avx2() {
   return __builtin_cpu_supports("avx2") != 0 && __builtin_cpu_supports("fma") != 0 &&
          __builtin_cpu_supports("bmi2") != 0;
 }
-bool has_avx512() {
+[[maybe_unused]] bool has_avx512() {
   return has_avx2() && __builtin_cpu_supports("avx512f") != 0 &&
          __builtin_cpu_supports("avx512bw") != 0 && __builtin_cpu_supports("avx512cd") != 0 &&
          __builtin_cpu_supports("avx512dq") != 0 && __builtin_cpu_supports("avx512vl") != 0;
@@ -49,9 +49,11 @@ std::vector<const Kernels*> found_kernels() {
   if (has_avx2()) {
     found.push_back(&isa_avx2::all());
   }
+#ifdef GRADMILL_AVX512
   if (has_avx512()) {
     found.push_back(&isa_avx512::all());
   }
+#endif
   return found;
 #else
   return {&isa_native::all()};

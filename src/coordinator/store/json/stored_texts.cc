@@ -37,7 +37,7 @@ std::vector<BlobRef> refs_of(const json& list) {
 }
 
 /// As a text calls a hyper-parameter: with '_' for '-'.
-std::string key_of(std::string_view name) {
+std::string field_key_of(std::string_view name) {
   std::string key(name);
   std::replace(key.begin(), key.end(), '-', '_');
   return key;
@@ -54,7 +54,7 @@ json rule_json(const ml::TrainingRule& rule) {
                  {"mean", rule.standardization.mean},
                  {"deviation", rule.standardization.deviation}};
   for (const ml::Hyperparameter& one : ml::hyperparameters()) {
-    std::visit([&](auto member) { object[key_of(one.name)] = rule.*member; }, one.field);
+    std::visit([&](auto member) { object[field_key_of(one.name)] = rule.*member; }, one.field);
   }
   return object;
 }
@@ -74,7 +74,7 @@ ml::TrainingRule rule_of(const json& object) {
   get(object, "deviation", rule.standardization.deviation);
   for (const ml::Hyperparameter& one : ml::hyperparameters()) {
     // Older folders lack the newer ones.
-    if (const auto found = object.find(key_of(one.name)); found != object.end()) {
+    if (const auto found = object.find(field_key_of(one.name)); found != object.end()) {
       std::visit([&](auto member) { get_exactly(*found, rule.*member); }, one.field);
     }
   }
@@ -101,7 +101,7 @@ json specification_json(const JobSpecification& specification) {
                  {"shards", refs_json(specification.shards)},
                  {"validation", refs_json(plan.validation)}};
   for (const ml::ServerHyperparameter& one : ml::kServerHyperparameters) {
-    object[key_of(one.name)] = plan.server.*one.field;
+    object[field_key_of(one.name)] = plan.server.*one.field;
   }
   if (plan.initial_weights) {
     object["initial_weights"] = ref_json(*plan.initial_weights);
@@ -114,7 +114,7 @@ TrainingPlan training_plan_of(const json& object) {
   plan.rule = rule_of(object.at("rule"));
   get_named(object, "server_optimizer", kServerOptimizerNames, plan.server.optimizer);
   for (const ml::ServerHyperparameter& one : ml::kServerHyperparameters) {
-    get_exactly(object.at(key_of(one.name)), plan.server.*one.field);
+    get_exactly(object.at(field_key_of(one.name)), plan.server.*one.field);
   }
   get(object, "rounds", plan.rounds);
   get(object, "validate_every", plan.validate_every);
