@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <string>
-#include <vector>
 
 #include "ml/search.h"
 #include "ml/train_shard.h"
@@ -10,16 +9,15 @@
 namespace gradmill::engine {
 namespace {
 
-/// What it takes to learn from a row once, which does not depend on its values.
-std::chrono::duration<double> time_of_row(ml::TrainingRule rule) {
-  rule.objective = ml::Objective::kCrossEntropy;
+/// What it takes to learn from a row once. That depends on the values, since zeros are skipped.
+std::chrono::duration<double> time_of_row(ml::TrainingRule rule, ml::Shard shard) {
+  rule.objective = ml::Objective::kCrossEntropy;  // Amounts are not scaled yet, and might overflow.
+  for (std::uint32_t row = 0; row < shard.rows; ++row) {
+    shard.labels.push_back(static_cast<std::uint16_t>(row % 2));
+  }
+  rule.topology.units.back() = std::max(2U, rule.topology.outputs());
   rule.members = 0;
   rule.epochs = 16;
-  ml::Shard shard;
-  shard.rows = 256;
-  shard.features = rule.topology.features();
-  shard.values = std::vector<std::uint8_t>(std::size_t{shard.rows} * shard.features, 1);
-  shard.labels.resize(shard.rows);
   const ml::Samples samples = ml::prepare_samples(shard, rule);
   const std::string start = ml::initial_parameter_bytes(rule);
   const auto before = std::chrono::steady_clock::now();
@@ -32,15 +30,16 @@ std::chrono::duration<double> time_of_row(ml::TrainingRule rule) {
 
 std::uint32_t candidates_within(std::chrono::duration<double> budget,
                                 const ml::TrainingRule& rule,
-                                std::size_t rows) {
+                                std::size_t rows,
+                                const ml::Shard& sample) {
   const auto rows_of_trial = [&](std::uint32_t rung) {
     const ml::TrialShare share = ml::trial_share(rule, rows, rung);
     return static_cast<double>(std::min<std::size_t>(rows, share.rows_max) * share.epochs);
   };
   const auto rows_of_members =
       static_cast<double>(rows * rule.epochs * (rule.members - 1) * ml::kFinalists);
-  const double candidates =
-      (budget / time_of_row(rule) - rows_of_members) / (rows_of_trial(0) + rows_of_trial(1) / 4);
+  const double candidates = (budget / time_of_row(rule, sample) - rows_of_members) /
+                            (rows_of_trial(0) + rows_of_trial(1) / 4);
   const auto most = static_cast<double>(
       std::min<std::uint64_t>(ml::kCandidatesMax, ml::parameter_count(rule.topology) / 2));
   return candidates < ml::kFinalists ? 0 : static_cast<std::uint32_t>(std::min(candidates, most));

@@ -5,15 +5,17 @@
 #include <cstddef>
 #include <cstdint>
 
+#include "ml/shard.h"
 #include "ml/training_rule.h"
 
 namespace gradmill::engine {
 
 /// The candidates that one processor such as this gets through in `budget`, with the members that
 /// follow, for an ensemble of `rule` on so many rows; 0 if that is no search. It measures the
-/// kernel for some hundredths of a second, and counts on no training ending early.
+/// kernel on `sample`, the features of some hundred rows, and counts on no training ending early.
 [[nodiscard]] std::uint32_t candidates_within(std::chrono::duration<double> budget,
                                               const ml::TrainingRule& rule,
-                                              std::size_t rows);
+                                              std::size_t rows,
+                                              const ml::Shard& sample);
 
 }  // namespace gradmill::engine

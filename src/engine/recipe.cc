@@ -11,6 +11,8 @@
 namespace gradmill::engine {
 namespace {
 
+constexpr std::size_t kRowsOfSmallTable = 4000;
+
 ml::Topology topology_for(const DataShape& data, const std::vector<std::uint32_t>& hidden) {
   ml::Topology topology = {{data.features, data.outputs}};
   topology.units.insert(topology.units.begin() + 1, hidden.begin(), hidden.end());
@@ -32,19 +34,20 @@ std::vector<std::uint32_t> hidden_for(std::size_t rows, Effort effort) {
   return {effort == Effort::kAccurate && rows >= 10'000 ? 512U : 256U, 256};
 }
 
-/// Enough for 3000 steps and 60 at least; fewer where rows are so many that they make up for it.
-double epochs_for(std::size_t rows, std::uint32_t batch_size) {
+/// Enough for 1200 steps of 64 rows or 2400 of 128, and 48 at least; fewer where rows are so many
+/// that they make up for it.
+double epochs_for(std::size_t rows) {
   const auto count = static_cast<double>(rows);
-  return std::clamp(3000.0 * batch_size / count, std::clamp(1.5e6 / count, 10.0, 60.0), 300.0);
+  const double rows_of_steps = rows < kRowsOfSmallTable ? 1200 * 64 : 2400 * 128;
+  return std::clamp(rows_of_steps / count, std::clamp(1.5e6 / count, 10.0, 48.0), 240.0);
 }
 
 /// Half of the members, and fewer, longer steps. Each class needs its share of them.
 void hurry(ml::TrainingRule& rule) {
   rule.members /= 2;
-  rule.batch_size = std::min(2 * rule.batch_size, 128U);
   rule.eta = 0.006;
   rule.epochs = static_cast<std::uint32_t>(rule.epochs *
-                                           std::clamp(rule.topology.outputs() / 32.0, 0.25, 1.0));
+                                           std::clamp(rule.topology.outputs() / 25.0, 0.32, 1.0));
 }
 
 /// That of a member.
@@ -56,18 +59,21 @@ ml::TrainingRule recipe_rule(const DataShape& data, const TrainingWishes& wishes
   rule.batch_size =
       wishes.given.contains("batch-size")
           ? static_cast<std::uint32_t>(std::min<std::size_t>(rule.batch_size, data.rows))
-      : data.rows < 4000 ? 32
-                         : 128;
-  rule.eta = 0.001 * std::sqrt(rule.batch_size / 32.0);
-  rule.epochs = static_cast<std::uint32_t>(epochs_for(data.rows, rule.batch_size) *
-                                           (wishes.effort == Effort::kAccurate ? 2 : 1));
+      : data.rows < kRowsOfSmallTable ? 64
+                                      : 128;
+  rule.eta = 0.006 * std::sqrt(rule.batch_size / 128.0);
+  rule.epochs = static_cast<std::uint32_t>(epochs_for(data.rows));
   rule.label_smoothing = ml::has_classes(data.objective) ? 0.1 : 0;
   rule.dropout = 0.15;
   rule.dropout_fade = 0.5;
   rule.eta_inputs = 100;
+  rule.smooth_start = ml::has_classes(data.objective) && wishes.init_from.empty() ? 0.7 : 0;
   rule.members = 8;
   if (wishes.effort == Effort::kFast) {
     hurry(rule);
+  } else if (wishes.effort == Effort::kAccurate) {
+    rule.members *= 2;  // Each learns from more rows, too; longer trainings brought less.
+    rule.smooth_start = rule.smooth_start > 0 ? 1.5 : 0;
   }
   take_given(wishes, rule);
   rule.members = static_cast<std::uint32_t>(std::min<std::size_t>(rule.members, data.rows));
@@ -96,10 +102,13 @@ TrainingPlan recipe_of_rounds(const DataShape& data,
   rule.epochs = 0;
   rule.steps_per_round = 32;
   rule.dropout = 0;
+  rule.smooth_start = 0;
+  rule.eta /= 3;  // The momentum of the server lengthens each step.
   take_given(wishes, rule);
   const std::size_t rows_of_round =
       shard_count(data.rows, data.features) * rule.steps_per_round * rule.batch_size;
-  plan.rounds = static_cast<std::uint32_t>(1 + data.rows * of_member.epochs / rows_of_round);
+  const std::uint32_t passes = of_member.epochs * (wishes.effort == Effort::kAccurate ? 2 : 1);
+  plan.rounds = static_cast<std::uint32_t>(1 + data.rows * passes / rows_of_round);
   plan.validate_every = 1 + plan.rounds / 20;
   plan.server = {ml::ServerOptimizer::kMomentum, 1, 0.8};
   plan.keep_best = true;

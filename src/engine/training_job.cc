@@ -221,8 +221,11 @@ class JobMaker {
   }
 
   void spend_budget() {
+    const ml::Shard sample = signature_.features(
+        data_.training, std::span(rows_).first(std::min<std::size_t>(256, rows_.size())));
     const std::uint32_t candidates =
-        plan().is_ensemble() ? candidates_within(wishes_.budget, plan().rule, rows_.size()) : 0;
+        plan().is_ensemble() ? candidates_within(wishes_.budget, plan().rule, rows_.size(), sample)
+                             : 0;
     if (candidates == 0) {
       note(
           "the budget leaves no time for a search; the same command without --budget repeats this "

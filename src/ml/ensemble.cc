@@ -1,7 +1,9 @@
 #include "ml/ensemble.h"
 
 #include <algorithm>
+#include <cmath>
 #include <cstddef>
+#include <numeric>
 #include <optional>
 #include <string>
 #include <utility>
@@ -16,12 +18,12 @@
 namespace gradmill::ml {
 namespace {
 
-/// The features that a candidate takes. Those of bins are known by going from -1/2 to 1/2 exactly.
+/// The features that are no bins. Bins are known by going from -1/2 to 1/2 exactly.
 template <class T>
-std::vector<std::uint32_t> features_for(const Candidate& candidate, const SampleRows<T>& samples) {
+std::vector<std::uint32_t> plain_features(const SampleRows<T>& samples) {
   std::vector<T> least(samples.features());
   std::vector<T> largest(samples.features());
-  for (std::size_t row = 0; row < samples.rows() && !candidate.takes_bins; ++row) {
+  for (std::size_t row = 0; row < samples.rows(); ++row) {
     for (std::size_t k = 0; k < least.size(); ++k) {
       least[k] = std::min(least[k], samples.row(row)[k]);
       largest[k] = std::max(largest[k], samples.row(row)[k]);
@@ -36,6 +38,24 @@ std::vector<std::uint32_t> features_for(const Candidate& candidate, const Sample
   return features;
 }
 
+/// The parameters of a network after TrainingRule::smooth_start.
+template <class T>
+std::string smoothed(std::string_view start,
+                     const TrainingRule& rule,
+                     const SampleRows<T>& samples) {
+  std::vector<T> parameters = parameters_from<T>(start);
+  const std::vector<std::uint32_t> plain = plain_features(samples);
+  const LayerView layer = layer_views(rule.topology).front();
+  const double share = static_cast<double>(plain.size()) / static_cast<double>(layer.in);
+  const auto factor = static_cast<T>(std::max(1.0, rule.smooth_start / std::sqrt(share)));
+  for (std::size_t out = 0; out < layer.out; ++out) {
+    for (const std::uint32_t feature : plain) {
+      parameters[layer.weight + out * layer.in + feature] *= factor;
+    }
+  }
+  return bytes_from<T>(parameters);
+}
+
 /// The result has the parameters as those of `whole`.
 template <class T>
 FoldResult train_candidate(Candidate candidate,
@@ -44,15 +64,18 @@ FoldResult train_candidate(Candidate candidate,
                            const Fold& fold,
                            int threads,
                            const std::stop_token& stop) {
-  const std::vector<std::uint32_t> features = features_for(candidate, samples);
+  std::vector<std::uint32_t> features(samples.features());
+  std::iota(features.begin(), features.end(), 0U);
   std::optional<SampleRows<T>> fewer;
-  if (features.size() < samples.features()) {
+  if (!candidate.takes_bins) {
+    features = plain_features(samples);
     fewer.emplace(samples, features);
   }
   TrainingRule& rule = candidate.rule;
   rule.topology.units.front() = static_cast<std::uint32_t>(features.size());
+  const SampleRows<T>& rows = fewer ? *fewer : samples;
   FoldResult result = train_member(
-      rule, fewer ? *fewer : samples, initial_parameter_bytes(rule), fold, threads, stop);
+      rule, rows, smoothed(initial_parameter_bytes(rule), rule, rows), fold, threads, stop);
   if (std::string& bytes = result.training.delta; !bytes.empty()) {
     bytes = bytes_from<T>(embedded<T>(parameters_from<T>(bytes), rule.topology, features, whole));
   }
@@ -108,7 +131,7 @@ TrainingResult train_fit(const TrainingRule& rule,
     const ResultPlace place = place_of_fit(rule, fit);
     return train_member(rule_of_member(rule, fit),
                         samples,
-                        weights.substr(place.offset, place.bytes),
+                        smoothed(weights.substr(place.offset, place.bytes), rule, samples),
                         {fit, rule.members},
                         threads,
                         stop)

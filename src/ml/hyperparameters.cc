@@ -102,6 +102,13 @@ constexpr std::array kTable = {
                    .optimizers = kByBatches,
                    .none_at_zero = true,
                    .help = "try N variants of the recipe, 32 if N is left out, and keep the best"},
+    Hyperparameter{.name = "smooth-start",
+                   .field = &TrainingRule::smooth_start,
+                   .range = {.least = 0, .most = 10},
+                   .optimizers = kByBatches,
+                   .fallback = 0,
+                   .none_at_zero = true,
+                   .help = "how much members go by numbers rather than by their bins at first"},
 };
 
 }  // namespace

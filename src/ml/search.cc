@@ -30,7 +30,7 @@ Topology narrowed(const Topology& whole, std::size_t layers, std::uint32_t parts
   return part;
 }
 
-/// Weight decay is in proportion to eta, and these are for one of about 0.001.
+/// Weight decay is in proportion to eta, and these are for one of about 0.004.
 void draw_variant(std::uint32_t number, Candidate& candidate) {
   SplitMix64 random(SplitMix64(number).next());
   const auto one_of = [&](std::initializer_list<double> all) {
@@ -42,10 +42,11 @@ void draw_variant(std::uint32_t number, Candidate& candidate) {
     rule.topology =
         shape == 0 ? narrowed(rule.topology, 1, 4) : narrowed(rule.topology, kLayersMax, 2);
   }
-  rule.eta *= one_of({0.3, 0.5, 1, 2, 3});
+  rule.eta *= one_of({0.2, 0.4, 0.7, 1, 1.5});
   rule.dropout = one_of({0, 0.1, 0.2, 0.35, 0.5});
-  rule.weight_decay = one_of({0, 0, 0.2, 1});
+  rule.weight_decay = one_of({0, 0, 0.1, 0.4});
   rule.label_smoothing *= one_of({0, 0.5, 1});
+  rule.smooth_start = one_of({0, 0.7, 1.5});
 }
 
 }  // namespace
@@ -59,7 +60,7 @@ Candidate candidate_of(const TrainingRule& rule, std::uint32_t number) {
   } else if (number == 3) {
     candidate.rule.topology = narrowed(rule.topology, 1, 4);
     candidate.rule.dropout = 0.3;
-    candidate.rule.weight_decay = 1;
+    candidate.rule.weight_decay = 0.4;
   } else if (number > 3) {
     draw_variant(number, candidate);
   }

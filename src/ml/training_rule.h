@@ -64,6 +64,9 @@ struct TrainingRule {
   std::uint32_t eta_inputs = 0;
   double dropout_fade = 0;  ///< The last share of the job, in which dropout falls to 0 by a cosine.
   std::uint32_t search = 0;  ///< Candidates among which an ensemble chooses its members: search.h.
+  /// Members begin with larger weights for the features that are no bins: this share of those in a
+  /// network without bins. So they learn the trend of a column before its steps. 0: all are alike.
+  double smooth_start = 0;
 
   friend bool operator==(const TrainingRule&, const TrainingRule&) = default;
 };

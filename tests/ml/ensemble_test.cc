@@ -1,5 +1,6 @@
 #include "ml/ensemble.h"
 
+#include <algorithm>
 #include <cmath>
 #include <cstddef>
 #include <cstdint>
@@ -57,6 +58,27 @@ TEST(Ensemble, AMemberIsAPlainTrainingWithoutItsFold) {
   ASSERT_EQ(member.size(), delta.size());
   for (std::size_t k = 0; k < delta.size(); ++k) {
     ASSERT_EQ(member[k] - start[k], delta[k]) << k;
+  }
+}
+
+TEST(Ensemble, ASmoothStartEnlargesTheWeightsOfWhatIsNoBin) {
+  TrainingRule rule = rule_of_ensemble();
+  rule.smooth_start = 2;
+  rule.eta = 1e-12;
+  Shard shard = random_shard(30, rule.topology, 1);
+  auto& values = std::get<std::vector<float>>(shard.values);
+  const auto is_bin = [](std::size_t n) { return n % 5 != 0 && n % 5 != 4; };
+  for (std::size_t n = 0; n < values.size(); ++n) {
+    values[n] = is_bin(n) ? std::clamp(values[n], -0.5F, 0.5F) : values[n];
+  }
+  const std::string bytes = initial_parameter_bytes(rule);
+  const std::vector<double> start = parameters_from<double>(bytes);
+  const std::vector<double> member = parameters_from<double>(
+      train_shard(rule, prepare_samples(shard, rule), bytes, {1, 4, 0}, 1, {}).delta);
+  ASSERT_EQ(member.size(), parameter_count(rule.topology));
+  for (std::size_t k = 0; k < member.size(); ++k) {
+    ASSERT_NEAR(member[k], start[k] * (k < 5 * 16 && !is_bin(k) ? 2 * std::sqrt(2.5) : 1), 1e-9)
+        << k;
   }
 }
 

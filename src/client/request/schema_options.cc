@@ -35,7 +35,7 @@ void add_schema_options(program::CommandLine& line) {
               "what is to be learnt: a name, a number, first or last")
       .option("--ignore", "LIST", std::nullopt, "columns to leave out, with commas between")
       .option("--as", "LIST", std::nullopt, "what columns are: NAME=category,NAME=number")
-      .option("--task", "NAME", std::nullopt, "what to learn: classes or amounts")
+      .option("--task", "NAME", std::nullopt, "what to learn: classification or regression")
       .values(table::kTaskNames);
 }
 
