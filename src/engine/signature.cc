@@ -10,6 +10,7 @@
 #include "formats/model_tensors.h"
 #include "formats/text.h"
 #include "table/cell_text.h"
+#include "table/date_text.h"
 
 namespace gradmill::engine {
 namespace {
@@ -57,6 +58,34 @@ std::string news_in(const table::Column& column, const table::EncodedColumn& kno
          (words == nullptr || words->values.empty()
               ? ""
               : "; it knows such as " + formats::in_quotes(words->values.front()));
+}
+
+/// Makes gaps of a few words among numbers or dates, as training does, so that the other rows get
+/// their answers. Returns a line about them; empty if there are none, or so many that the column is
+/// rather another one.
+std::string blank_odd_cells(table::Column& column, const table::EncodedColumn& known) {
+  const auto* const number = std::get_if<table::NumberInput>(&known.input);
+  if (number == nullptr || !number->middle || number->has_words) {
+    return "";
+  }
+  const auto is_odd = [&](table::Cell cell) {
+    return cell.is_text() && (number->date_format.empty() ||
+                              !table::seconds_of(column.texts[cell.text()], number->date_format));
+  };
+  const auto first = std::find_if(column.cells.begin(), column.cells.end(), is_odd);
+  const auto count = static_cast<std::size_t>(std::count_if(first, column.cells.end(), is_odd));
+  if (count == 0 || 4 * count > column.cells.size()) {
+    return "";
+  }
+  std::string line = "column " + formats::in_quotes(column.name) + ": " + std::to_string(count) +
+                     " of " + std::to_string(column.cells.size()) + " values are no " +
+                     (number->date_format.empty() ? "numbers" : "dates") + ", as " +
+                     formats::in_quotes(column.in_words(*first)) + " in row " +
+                     std::to_string(first.row() + 1) + "; they count as gaps";
+  std::vector<table::Cell> cells(column.cells.begin(), column.cells.end());
+  std::replace_if(cells.begin(), cells.end(), is_odd, table::Cell());
+  column.cells = table::Cells(cells);
+  return line;
 }
 
 std::vector<std::uint16_t> classes_of(const table::Column& column,
@@ -112,26 +141,34 @@ Signature Signature::of(const formats::ModelFile& model, const std::string& name
 
 void Signature::adopt(table::Table& table, const std::string& name) const try {
   constexpr std::size_t kFeaturesAtOnce = 1U << 18U;
+  constexpr std::size_t kNotesMax = 5;
+  if (table.has_names && !encoder.header().has_names) {
+    table.notes.push_back(
+        name + ": its first row is taken for names; the model takes columns by their place");
+  }
   encoder.name_columns(table);
+  std::map<std::string_view, table::Column*> by_name;
+  for (table::Column& column : table.columns) {
+    by_name.emplace(column.name, &column);
+  }
+  for (const table::EncodedColumn& known : encoder.columns()) {
+    const auto column = by_name.find(known.name);
+    if (column == by_name.end()) {
+      continue;
+    }
+    std::string line = blank_odd_cells(*column->second, known);
+    if (line.empty() && table.notes.size() < kNotesMax) {
+      line = news_in(*column->second, known);
+    }
+    if (!line.empty()) {
+      table.notes.push_back(std::move(line));
+    }
+  }
   // A cell that does not suit is found now, before anything is sent or shown.
   const std::size_t at_once = 64 + kFeaturesAtOnce / encoder.features();
   for (std::size_t first = 0; first < table.rows(); first += at_once) {
     static_cast<void>(
         encoder.encode(table, rows_from(first, std::min(at_once, table.rows() - first))));
-  }
-  constexpr std::size_t kNotesMax = 5;
-  std::map<std::string_view, const table::Column*> by_name;
-  for (const table::Column& column : table.columns) {
-    by_name.emplace(column.name, &column);
-  }
-  for (const table::EncodedColumn& known : encoder.columns()) {
-    const auto column = by_name.find(known.name);
-    if (column == by_name.end() || table.notes.size() >= kNotesMax) {
-      continue;
-    }
-    if (std::string line = news_in(*column->second, known); !line.empty()) {
-      table.notes.push_back(std::move(line));
-    }
   }
 } catch (const Error& error) {
   throw invalid_input(name + ": " + error.what());

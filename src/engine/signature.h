@@ -32,7 +32,8 @@ struct Signature {
   [[nodiscard]] static Signature of(const formats::ModelFile& model, const std::string& name);
 
   /// Calls the columns of a table as the model does, and sees that none is missing. `name` is the
-  /// table's, for messages. Its notes then tell of columns with much that training never saw.
+  /// table's, for messages. Its notes then tell of columns with much that training never saw,
+  /// and of odd cells among numbers, which become gaps.
   void adopt(table::Table& table, const std::string& name) const;
 
   /// The rows that have all targets.

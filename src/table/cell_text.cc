@@ -161,7 +161,10 @@ std::optional<double> number_in(std::string_view field, char decimal) {
 }
 
 bool spells_number(std::string_view field) {
-  return number_in(field, '.') || number_in(field, ',');
+  const bool is_count = !field.empty() && std::all_of(field.begin(), field.end(), [](char byte) {
+    return is_digit(byte);
+  });
+  return is_count || number_in(field, '.') || number_in(field, ',');
 }
 
 std::optional<char> decimal_in(std::string_view field) {

@@ -249,19 +249,45 @@ Dialect dialect_of(std::string_view sample, std::optional<char> delimiter) {
   return dialect;
 }
 
-std::optional<char> decimal_of(std::string_view sample, char delimiter) {
-  std::size_t commas = 0;
-  std::size_t points = 0;
+std::vector<bool> number_columns(std::string_view sample, char delimiter) {
+  std::vector<int> surplus;  // of numbers over words
   for (const Fields& row : sample_rows(sample, {delimiter})) {
-    for (const std::string& field : row) {
-      const std::optional<char> sign = decimal_in(field);
-      commas += sign == ',' ? 1 : 0;
-      points += sign == '.' ? 1 : 0;
+    surplus.resize(std::max(surplus.size(), row.size()));
+    TextPool texts;
+    for (std::size_t n = 0; n < row.size(); ++n) {
+      surplus[n] += spells_number(row[n]) ? 1 : cell_of(row[n], '.', texts).is_text() ? -1 : 0;
     }
   }
-  // Between commas "1,2" may be a list, so that a single point outweighs it.
-  const bool has_commas = delimiter == ',' ? points == 0 : commas > points;
-  return commas + points == 0 ? std::nullopt : std::optional(has_commas ? ',' : '.');
+  std::vector<bool> are_numbers(surplus.size());
+  std::transform(surplus.begin(), surplus.end(), are_numbers.begin(), [](int n) { return n >= 0; });
+  return are_numbers;
+}
+
+std::optional<char> decimal_of(std::string_view sample, char delimiter) {
+  if (sample.find('.') == std::string_view::npos &&
+      sample.find(delimiter == ',' ? '"' : ',') == std::string_view::npos) {
+    return std::nullopt;
+  }
+  const std::vector<bool> are_numbers = number_columns(sample, delimiter);
+  std::size_t commas = 0;
+  std::size_t points = 0;
+  std::size_t unsure_points = 0;  // as that of 4.217
+  for (const Fields& row : sample_rows(sample, {delimiter})) {
+    for (std::size_t n = 0; n < row.size(); ++n) {
+      const std::optional<char> sign = are_numbers[n] ? decimal_in(row[n]) : std::nullopt;
+      commas += sign == ',' ? 1 : 0;
+      points += sign == '.' ? 1 : 0;
+      unsure_points +=
+          !sign && row[n].find('.') != std::string::npos && is_ambiguous_number(row[n]) ? 1U : 0U;
+    }
+  }
+  // Between commas "1,2" may be a list or a slip, so that a single point outweighs it, and so do
+  // many that might stand between thousands.
+  constexpr std::size_t kUnsureOfOne = 10;
+  if (delimiter == ',' && (points > 0 || unsure_points > kUnsureOfOne * commas)) {
+    return '.';
+  }
+  return commas + points == 0 ? std::nullopt : std::optional(commas > points ? ',' : '.');
 }
 
 std::size_t usual_width(std::string_view sample, const Dialect& dialect) {

@@ -24,7 +24,11 @@ struct Dialect {
 /// what cuts rows into equally many fields that look like values, unless it is given.
 [[nodiscard]] Dialect dialect_of(std::string_view sample, std::optional<char> delimiter = {});
 
-/// The decimal sign of most numbers in the first rows that show one: a point, or a comma.
+/// For each column, whether half of its fields in the first rows are numbers, gaps aside.
+/// Others say nothing of the decimal sign: "1,2" in a remark is no fraction.
+[[nodiscard]] std::vector<bool> number_columns(std::string_view sample, char delimiter);
+
+/// The decimal sign of most numbers in number_columns() that show one: a point, or a comma.
 [[nodiscard]] std::optional<char> decimal_of(std::string_view sample, char delimiter);
 
 /// The number of fields that most of the first rows have, 1 at least.

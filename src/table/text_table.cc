@@ -119,6 +119,9 @@ class TextReader {
     has_comments_ = preamble.has_comments;
     file_.delimiter = dialect_.delimiter;
     file_.decimal = decimal_of(text_, dialect_.delimiter);
+    if (!file_.decimal) {
+      number_columns_ = number_columns(text_, dialect_.delimiter);
+    }
     file_.comment_names = std::move(preamble.names);
     if (!preamble.title.empty()) {
       file_.table.notes.push_back(file_.name + ": the table begins in line " +
@@ -211,7 +214,7 @@ class TextReader {
       }
       quoted_lines_ += line_ends_in(field);
       if (fields < width_) {
-        tile_[fields * tile_rows_ + tile_row_] = cell_in(field, file_.table.columns[fields].texts);
+        tile_[fields * tile_rows_ + tile_row_] = cell_in(field, fields);
       }
       ++fields;
       if (how == FieldEnd::kRow) {
@@ -311,15 +314,17 @@ class TextReader {
     return number;
   }
 
-  Cell cell_in(std::string_view field, TextPool& texts) {
-    if (!file_.decimal) {
-      if (is_ambiguous_number(field)) {
-        file_.has_ambiguous_numbers = true;
-        return Cell::of_text(texts.place_of(field));
-      }
-      file_.decimal = decimal_in(field);
+  Cell cell_in(std::string_view field, std::size_t column) {
+    TextPool& texts = file_.table.columns[column].texts;
+    if (!file_.decimal && is_ambiguous_number(field)) {
+      file_.has_ambiguous_numbers = true;
+      return Cell::of_text(texts.place_of(field));
     }
-    return cell_of(field, file_.decimal.value_or('.'), texts);
+    const std::optional<char> decimal = file_.decimal ? file_.decimal : decimal_in(field);
+    if (column < number_columns_.size() && number_columns_[column]) {
+      file_.decimal = decimal;
+    }
+    return cell_of(field, decimal.value_or('.'), texts);
   }
 
   void flush_tile() {
@@ -340,6 +345,7 @@ class TextReader {
   TextInput input_;
   FileTable file_;
   Dialect dialect_;
+  std::vector<bool> number_columns_;  // that may show the decimal sign, if the first rows do not
   bool has_comments_ = false;
   std::uint64_t first_skipped_ = 0;  // line; 0: none
   bool has_skipped_amid_rows_ = false;

@@ -406,6 +406,21 @@ TEST(ReadTable, FindsTheDecimalSignInAnyRow) {
   EXPECT_THAT(table_of("1,234;1\n5,678;0\n").notes, ElementsAre(EndsWith("is read as 1.234")));
 }
 
+TEST(ReadTable, LetsNoOddCellTurnFractionsIntoThousands) {
+  for (const auto& [row, odd] : {std::pair("4.217,ok\n", "4.217,\"1,2\"\n"),
+                                 std::pair("4.217,ok\n", "4.217,1.250.000\n"),
+                                 std::pair("4.217,ok\n", "\"4,2\",ok\n"),
+                                 std::pair("4.217;ok\n", "4.217;1,2\n")}) {
+    for (const int place : {3, 900}) {
+      std::string text;
+      for (int n = 0; n < 1000; ++n) {
+        text += n == place ? odd : row;
+      }
+      EXPECT_EQ(words_of(table_of(text), 0).back(), "4.217") << odd << place;
+    }
+  }
+}
+
 TEST(ReadTable, TakesOneLineOfValuesForARow) {
   const std::vector<std::string> wanted = {"a", "b"};
   for (const char* const text :
