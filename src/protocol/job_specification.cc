@@ -1,5 +1,6 @@
 #include "protocol/job_specification.h"
 
+#include <set>
 #include <string>
 #include <string_view>
 #include <type_traits>
@@ -73,6 +74,8 @@ std::vector<BlobRef> JobSpecification::blobs() const {
       all.push_back(*training->initial_weights);
     }
   }
+  std::set<BlobRef> seen;
+  std::erase_if(all, [&](const BlobRef& blob) { return !seen.insert(blob).second; });
   return all;
 }
 

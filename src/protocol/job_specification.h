@@ -68,7 +68,7 @@ struct JobSpecification {
   [[nodiscard]] const PredictionPlan* prediction() const {
     return std::get_if<PredictionPlan>(&plan);
   }
-  /// Every blob that the job needs.
+  /// Every blob that the job needs, once: all fits of an ensemble have the same shard.
   [[nodiscard]] std::vector<BlobRef> blobs() const;
 };
 

@@ -195,8 +195,9 @@ TEST(JobDigest, DependsOnTheContentAlone) {
   EXPECT_EQ(job_digest(job), job_digest(letters()));
 }
 
-TEST(JobSpecification, NamesEveryBlobThatItNeeds) {
+TEST(JobSpecification, NamesEveryBlobThatItNeedsOnce) {
   JobSpecification job = letters();
+  job.shards.push_back(job.shards.front());
   EXPECT_EQ(job.blobs(), (std::vector{ref_of("one"), ref_of("two"), ref_of("three")}));
   job.training().initial_weights = ref_of("six");
   EXPECT_EQ(job.blobs(),

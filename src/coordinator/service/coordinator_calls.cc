@@ -91,6 +91,9 @@ std::vector<Digest> Coordinator::submit(const std::string& id,
     const std::lock_guard lock(mutex_);
     check_room_for_a_job();
   }
+  if (!options.model.empty()) {
+    model_keeper_.read([&](const ModelRegistry& registry) { registry.check_room(options.model); });
+  }
   check_store();
   store_.check_room(blobs, bytes_of_rounds(specification));
   std::vector<Digest> missing = blobs_.pin(blobs);
@@ -140,7 +143,7 @@ JobSubmission Coordinator::admit(const std::string& id,
 void Coordinator::prepare_room(const std::vector<BlobRef>& blobs, const JobPriority& priority) {
   HeldBlobs held(blobs_);  // Else those that are here would make the room.
   std::uint64_t bytes = 0;
-  for (const BlobRef& blob : std::set<BlobRef>(blobs.begin(), blobs.end())) {
+  for (const BlobRef& blob : blobs) {
     bytes += held.hold({&blob, 1}) ? 0 : blob.bytes;
   }
   try {

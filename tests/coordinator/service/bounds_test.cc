@@ -75,6 +75,22 @@ TEST_F(Bounds, NoNodeJoinsBeyondTheLastOne) {
   EXPECT_TRUE(coordinator_->join(nodes.back(), "x").accepted) << "it is one of them";
 }
 
+TEST_F(Bounds, NoJobIsTakenWhoseModelHasNoRoom) {
+  StoredState state = store_.load();
+  for (std::size_t n = 0; n < kModelsMax; ++n) {
+    ModelVersion& version = state.models.emplace_back();
+    version.model = "m" + std::to_string(n);
+    version.version = 1;
+  }
+  start({}, std::move(state));
+  JobSpecification job = *ended_job("job").specification;
+  job.training().rule = {.topology = {{2, 2, 2}}, .eta = 1, .epochs = 1};
+  job.training().validation = job.shards;
+  EXPECT_THAT(coordinator_->submit("job", job, {.model = "m0"}), SizeIs(1)) << "its shard";
+  EXPECT_THAT([&] { return coordinator_->submit("job", job, {.model = "new"}); },
+              testing::ThrowsMessage<Error>(HasSubstr("there are 10000 models")));
+}
+
 TEST_F(Bounds, AListOfJobsHasAllOrTheNewest) {
   options_.scheduler.retention.jobs = 20'000;  // Else old ones go while the test looks at them.
   StoredState state = store_.load();

@@ -91,6 +91,15 @@ TEST_F(StorePredictions, KeepEveryFieldOfThePlan) {
   EXPECT_THAT(job.shard_rows, ElementsAre(10, 20));
 }
 
+TEST_F(StorePredictions, OfOneModelShareItsBytes) {
+  JobAdded other = predicting("a");
+  other.job = "c";
+  commit({other});
+  const StoredState state = load();
+  ASSERT_NE(state.jobs.at(0).checkpoint.weights.bytes, nullptr);
+  EXPECT_EQ(state.jobs.at(0).checkpoint.weights.bytes, state.jobs.at(2).checkpoint.weights.bytes);
+}
+
 TEST_F(StorePredictions, KeepRangesWithoutTheirBytesAndTheModelFile) {
   const auto store = open_state_folder(path());
   const StoredState state = store->load();

@@ -33,7 +33,8 @@ bool is_reserve_file(const std::string& path) {
   std::string content(RoomReserve::kBytes, '\0');
   std::ifstream(path, std::ios::binary)
       .read(content.data(), static_cast<std::streamsize>(content.size()));
-  return content.find_first_not_of('\0') == std::string::npos;
+  // All bytes are zero if the first is, and each equals the next; that is one fast comparison.
+  return content.front() == 0 && content.starts_with(std::string_view(content).substr(1));
 }
 
 RoomReserve::RoomReserve(const std::string& path) {

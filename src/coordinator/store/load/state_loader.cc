@@ -397,6 +397,8 @@ void StateLoader::recover(const Definition& definition, Progress progress) {
       return;
     }
     job.checkpoint = std::move(generation->value.checkpoint);
+    Blob& weights = job.checkpoint.weights;
+    weights = weights_.try_emplace(weights.ref, weights).first->second;
     if (job.checkpoint.round != progress.round) {
       note("job " + definition.job + " goes on from " + in_rounds(job.checkpoint.round) +
            " instead of " + in_rounds(progress.round) + ": the weights after that are damaged");

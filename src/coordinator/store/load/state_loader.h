@@ -90,6 +90,8 @@ class StateLoader {
   std::map<std::uint64_t, Folder> folders_;         // By number of the job.
   std::vector<Folder> twins_;                       // Others of the same numbers.
   std::optional<FromFile<StoredMembers>> members_;  // The file.
+  std::map<BlobRef, Blob>
+      weights_;  // One copy for all jobs, as for those that predict by one model.
   DatabaseContent content_;
   PredictedLoader predicted_;
   bool rebuilt_ = false;
