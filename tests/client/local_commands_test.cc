@@ -107,7 +107,25 @@ TEST_F(LocalCommandsTest, AnswersOddRowsAndKeepsTheirFile) {
   EXPECT_THAT(out_.str(), testing::MatchesRegex("1 elm 0.[0-9]+\n0 ash 0.[0-9]+\n"));
   EXPECT_THAT(err_.str(), HasSubstr("1 of 1 rows were right"));
   EXPECT_THAT(refusal({"predict", path("m"), folder_, "--output", path("new.csv")}),
-              HasSubstr("the table"));
+              HasSubstr("a file of the data"));
+}
+
+TEST_F(LocalCommandsTest, AnswersBesideAWordAmongNumbers) {
+  ASSERT_EQ(run({"train", path("trees.csv"), "--output", path("m")}), 0);
+  std::ofstream(path("new.csv")) << "size,kind\n0.1,elm\n<0.1,elm\n10,ash\n11,ash\n";
+  EXPECT_EQ(run({"predict", path("m"), path("new.csv")}), 0);
+  EXPECT_THAT(out_.str(), testing::MatchesRegex("([01] (elm|ash) 0.[0-9]+\n){4}"));
+  EXPECT_THAT(err_.str(), HasSubstr("as '<0.1' in row 2; they count as gaps"));
+  std::ofstream(path("new.csv")) << "size,kind\nsmall,elm\nlarge,ash\n";
+  EXPECT_THAT(refusal({"predict", path("m"), path("new.csv")}), HasSubstr("takes numbers there"));
+}
+
+TEST_F(LocalCommandsTest, SaysThatAnOddFirstRowGetsNoAnswer) {
+  std::ofstream(path("bare.csv")) << "1.5,2.5,a\n7.5,3.5,b\n1.2,2.1,a\n7.1,3.1,b\n";
+  ASSERT_EQ(run({"train", path("bare.csv"), "--output", path("m")}), 0);
+  std::ofstream(path("new.csv")) << "-,2.5\n1.5,7\n8,2\n3,4\n";
+  EXPECT_EQ(run({"predict", path("m"), path("new.csv")}), 0);
+  EXPECT_THAT(err_.str(), HasSubstr("its first row is taken for names"));
 }
 
 TEST_F(LocalCommandsTest, WritesNoModelOverATableAndNoTableOverAModel) {
@@ -135,6 +153,8 @@ TEST_F(LocalCommandsTest, KeepsWhatIsThereWhenSomebodyHasEnough) {
   EXPECT_THAT(err_.str(), HasSubstr("ended early"));
   EXPECT_EQ(run({"train", path("trees.csv"), "--output", path("m")}), 130);
   EXPECT_THAT(err_.str(), HasSubstr("m.partial has the model"));
+  EXPECT_EQ(run({"train", path("trees.csv"), "--output", path("m")}), 130);
+  EXPECT_THAT(err_.str(), HasSubstr("m.partial-2 has the model"));
   interrupted_ = false;
   EXPECT_EQ(run({"predict", path("m"), path("trees.csv")}), 0);
 }

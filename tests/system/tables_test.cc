@@ -274,14 +274,49 @@ TEST_F(Tables, AFileThatLiesAboutDoesNotAnswerForTheChampion) {
                          "--coordinator",
                          "127.0.0.1:" + std::to_string(cluster_.port())};
   const auto answering = [&] {
-    return json::parse(run("gradmill", words, std::chrono::seconds(60), folder_.path()).out)
-        .at("model");
+    return json::parse(run("gradmill", words, std::chrono::seconds(60), folder_.path()).out);
   };
   const std::string table = file("t.csv", 50);
   here(train(table, rounds()));
-  EXPECT_EQ(answering(), "m.safetensors");
+  EXPECT_EQ(answering().at("model"), "m.safetensors");
   static_cast<void>(error_of(table, rounds()));
-  EXPECT_EQ(answering(), "m");
+  EXPECT_EQ(answering().at("version"), 1);
+  std::filesystem::rename(folder_.path("m.safetensors"), folder_.path("m"));
+  EXPECT_EQ(answering().at("version"), 1);
+}
+
+TEST_F(Tables, NoOutputReplacesWhatItsCommandReads) {
+  const std::string table = file("t.csv", 50);
+  static_cast<void>(error_of(table, rounds()));
+  const std::string model = folder_.path("copy");
+  std::filesystem::copy(folder_.path("m.safetensors"), model);
+  folder_.write("X.npy", "features");
+  folder_.write("y.npy", "labels");
+  const Strings job = {"job", "submit", "predict", "--model", "m", "--data", folder_.path()};
+  for (const Strings& words :
+       {with(job, {"--output", table}),
+        with(job, {"--output", model}),
+        Strings{"predict", "m", folder_.path("X.npy"), "--output", folder_.path("y.npy")},
+        train(table, with(rounds(), {"--timing", model}))}) {
+    const std::string before = bytes_in(words.back());
+    EXPECT_THAT(cluster_.client(words).err, HasSubstr("to another file")) << json(words);
+    EXPECT_EQ(bytes_in(words.back()), before);
+  }
+}
+
+TEST_F(Tables, AChampionIsNotMeasuredOnRowsThatLostItsWords) {
+  const auto towns = [&](const std::string& name, int count) {
+    const Spelling in_towns = [&](double x, double, int kind) {
+      return number_text(x) + ",town " + std::to_string(drawn_ % count * 2 + kind) + ',' +
+             std::to_string(kind);
+    };
+    return file(name, 200, in_towns, "a,town,kind\n");
+  };
+  static_cast<void>(error_of(towns("all.csv", 5), rounds()));
+  static_cast<void>(
+      error_of(towns("few.csv", 2), with(rounds(), {"--validation", towns("v.csv", 5)})));
+  EXPECT_THAT(cluster_.client({"model", "promote", "m@2"}).err,
+              HasSubstr("do not keep all values of column 'town'"));
 }
 
 TEST_F(Tables, VersionsAreComparedOnTheSameRows) {

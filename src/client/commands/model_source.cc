@@ -45,10 +45,10 @@ std::string local_model_file(const std::string& name) {
 }
 
 std::optional<std::string> model_file_beside(CoordinatorClient& link, const std::string& name) {
-  if (is_file(name) && (exchange::names_format(name) || exchange::is_own_model(name))) {
+  if (is_file(name) && exchange::names_format(name)) {
     return name;
   }
-  if (!is_file(name + ".safetensors") && !is_file(name + ".npz")) {
+  if (!exchange::is_own_model(name) && !is_file(name + ".safetensors") && !is_file(name + ".npz")) {
     return std::nullopt;
   }
   try {

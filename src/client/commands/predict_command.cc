@@ -14,6 +14,7 @@
 #include "base/error.h"
 #include "base/processors.h"
 #include "client/commands/model_source.h"
+#include "client/commands/prediction_fetching.h"
 #include "client/report/json_output.h"
 #include "client/report/metric_output.h"
 #include "client/report/output_file.h"
@@ -213,15 +214,9 @@ void save_answers(const PredictRequest& request,
 }  // namespace
 
 int run(const PredictRequest& request, CoordinatorClient& link, const Console& console) {
-  check_writable("--output", request.output);
-  if (exchange::names_format(request.output) || exchange::is_own_model(request.output)) {
-    throw invalid_input("--output: " + request.output +
-                        " is a model, or named as one; predictions are CSV");
-  }
+  check_prediction_output(request.output);
   for (const std::string& path : request.tables) {
-    for (const std::string& file : table::files_of(path)) {
-      check_is_another("--output", request.output, file == "-" ? "/dev/stdin" : file, "the table");
-    }
+    check_is_no_part_of("--output", request.output, path);
   }
   Answers answers(request, link, console);
   const ServedModel& model = answers.model();

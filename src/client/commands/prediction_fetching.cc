@@ -21,6 +21,7 @@
 #include "client/report/prediction_output.h"
 #include "client/report/text.h"
 #include "client/request/program_name.h"
+#include "exchange/model_format.h"
 #include "program/exit_code.h"
 #include "wire/description.h"
 #include "wire/prediction_convert.h"
@@ -132,13 +133,11 @@ int show_incomplete(const std::string& id,
 }  // namespace
 
 void check_prediction_output(const std::string& path) {
-  for (const std::string_view ending : {".safetensors", ".npz", ".onnx"}) {
-    if (path.ends_with(ending)) {
-      throw invalid_input("--output: '" + path + "' is named as a model; a prediction job has " +
-                          "predictions, as text or with --format json");
-    }
-  }
   check_writable("--output", path);
+  if (exchange::names_format(path) || exchange::is_own_model(path)) {
+    throw invalid_input("--output: '" + path +
+                        "' is a model, or named as one; write predictions to another file");
+  }
 }
 
 int write_predictions(const JobOutputRequest& request,

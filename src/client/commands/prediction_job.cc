@@ -40,7 +40,7 @@ int save(const PredictFileRequest& request, CoordinatorClient& link, const Conso
 
 int run(const PredictFileRequest& request, CoordinatorClient& link, const Console& console) {
   check_prediction_output(request.output);
-  check_is_another("--output", request.output, request.file, "the file of the rows");
+  check_is_no_part_of("--output", request.output, request.file);
   check_job_id(request.job);
   // One version for all rows, whatever becomes of the alias meanwhile.
   const ServedModel model = use_served_model(link, request.model, console);

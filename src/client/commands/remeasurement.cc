@@ -1,6 +1,9 @@
 #include "client/commands/remeasurement.h"
 
+#include <algorithm>
+#include <map>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "base/error.h"
@@ -10,6 +13,7 @@
 #include "client/report/text.h"
 #include "engine/local_prediction.h"
 #include "formats/shard_blob.h"
+#include "formats/text.h"
 #include "protocol/model_name.h"
 #include "wire/job_convert.h"
 
@@ -44,6 +48,31 @@ table::Table validation_rows_of(const wire::ModelDetails& version,
   throw;
 }
 
+/// Rows that went through one encoder have lost the words that it does not know, and so would be
+/// unfair to a model that knows them.
+void check_keeps_words(const table::Encoder& ours, const table::Encoder& theirs) {
+  std::map<std::string_view, const table::EncodedColumn*> by_name;
+  for (const table::EncodedColumn& column : theirs.columns()) {
+    by_name.emplace(column.name, &column);
+  }
+  for (const table::EncodedColumn& column : ours.columns()) {
+    const auto other = by_name.find(column.name);
+    if (other == by_name.end()) {
+      continue;
+    }
+    const auto* const kept = std::get_if<table::CategoryInput>(&column.input);
+    const auto* const known = std::get_if<table::CategoryInput>(&other->second->input);
+    if ((kept == nullptr) != (known == nullptr) ||
+        (kept != nullptr && !std::includes(kept->values.begin(),
+                                           kept->values.end(),
+                                           known->values.begin(),
+                                           known->values.end()))) {
+      throw invalid_input("its validation rows do not keep all values of column " +
+                          formats::in_quotes(column.name) + " that the other one knows");
+    }
+  }
+}
+
 wire::Remeasurement measure_both(const wire::ModelDetails& ours,
                                  const wire::ModelDetails& theirs,
                                  const std::string& file,
@@ -54,6 +83,9 @@ wire::Remeasurement measure_both(const wire::ModelDetails& ours,
                                  version_reference(theirs.model, theirs.version));
   table::Table table = file.empty() ? validation_rows_of(ours, newer.signature(), link)
                                     : read_rows_for(newer.signature(), {file});
+  if (file.empty()) {
+    check_keeps_words(newer.signature().encoder, older.signature().encoder);
+  }
   const auto value = [&](const engine::LocalModel& model) {
     const Metrics metrics = model.measure(table, usable_processors());
     if (!metrics.contains(ours.metric)) {

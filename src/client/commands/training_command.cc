@@ -58,12 +58,31 @@ void rescue_model(const std::string& path,
 void check_outputs(const TrainRequest& request, const engine::DataFiles& data) {
   for (const auto* const files : {&data.training, &data.validation}) {
     for (const std::string& file : *files) {
-      check_is_another("--output", request.output, file, "a file of the data");
-      check_is_another("--timing", request.timing, file, "a file of the data");
+      check_is_no_part_of("--output", request.output, file);
+      check_is_no_part_of("--timing", request.timing, file);
     }
   }
   check_is_another("--timing", request.timing, request.init_from, "the model to start from");
   check_is_another("--timing", request.timing, request.output, "what --output names");
+  if (exchange::is_own_model(request.timing)) {
+    throw invalid_input("--timing: '" + request.timing + "' is a model; write to another file");
+  }
+}
+
+/// Half a model replaces nothing: `output` if nothing is in it, else a free name beside it.
+std::filesystem::path place_of_partial(const std::filesystem::path& output) {
+  std::error_code failure;
+  if (std::filesystem::file_size(output, failure) == 0 || failure) {
+    return output;
+  }
+  for (int n = 1;; ++n) {
+    std::filesystem::path path = output;
+    path.replace_extension(".partial" + (n == 1 ? "" : '-' + std::to_string(n)) +
+                           output.extension().string());
+    if (!std::filesystem::exists(std::filesystem::symlink_status(path, failure))) {
+      return path;
+    }
+  }
 }
 
 /// What the user calls the model, or the table.
@@ -175,12 +194,7 @@ int train_here(const TrainRequest& request, engine::TrainingJob& job, const Cons
     add_what_was_submitted(followed, job);
     return show_end(followed, request.format, progress, console);
   }
-  // Half a model does not replace a whole one.
-  std::filesystem::path path = request.output;
-  if (std::error_code failure; std::filesystem::file_size(path, failure) > 0 && !failure) {
-    path.replace_extension(".partial" + path.extension().string());
-    check_guarded_output(path);
-  }
+  const std::filesystem::path path = place_of_partial(request.output);
   write_model(path, job.specification, followed, result.weights);
   console.err << program_name() << ": ended early; " << path.string() << " has the model after "
               << followed.step() << ' ' << result.outcome.round << " of " << followed.status.rounds
@@ -238,6 +252,11 @@ int train_there(const TrainRequest& request,
         console);
     is_written = is_written && has_model;
     job->output = has_model ? request.output : "";
+  }
+  if (job->status.state == wire::JobState::SUCCEEDED && job->status.registered.empty()) {
+    console.err << program_name() << ": the result is no version of " << submission.options.model
+                << ": it was deleted, or the coordinator's log says why; it comes with: "
+                << program_name() << " job output " << request.job << " --output FILE\n";
   }
   int code = show_end(*job, request.format, progress, console);
   if (code == program::kSucceeded && !is_written) {

@@ -7,6 +7,8 @@
 
 #include "base/durable_file.h"
 #include "base/error.h"
+#include "table/array_table.h"
+#include "table/read_table.h"
 
 namespace gradmill::client {
 namespace {
@@ -65,6 +67,15 @@ void check_is_another(const std::string& option,
                       const std::string& what) {
   if (is_same_file(path, other)) {
     throw invalid_input(option + ": '" + path + "' is " + what + "; write to another file");
+  }
+}
+
+void check_is_no_part_of(const std::string& option,
+                         const std::string& path,
+                         const std::string& table) {
+  for (const std::string& file : table::files_of(table)) {
+    check_is_another(option, path, file == "-" ? "/dev/stdin" : file, "a file of the data");
+    check_is_another(option, path, table::labels_file_of(file).value_or(""), "a file of the data");
   }
 }
 

@@ -19,4 +19,10 @@ void check_is_another(const std::string& option,
                       const std::string& other,
                       const std::string& what);
 
+/// As check_is_another() for all that is read of a table: its file or standard input, the files of
+/// its folder, and those of labels beside arrays.
+void check_is_no_part_of(const std::string& option,
+                         const std::string& path,
+                         const std::string& table);
+
 }  // namespace gradmill::client
