@@ -30,9 +30,6 @@ bool gets_tasks(const Cluster& cluster, std::size_t node) {
 
 class Membership : public testing::Test {
  protected:
-  static void SetUpTestSuite() { undisturbed_ = hash_of(Cluster().train(job())); }
-  void SetUp() override { ASSERT_EQ(undisturbed_.size(), 64U) << undisturbed_; }
-
   /// Some seconds on two nodes.
   static std::vector<std::string> job() {
     std::vector<std::string> words = many_rounds();
@@ -67,9 +64,21 @@ class Membership : public testing::Test {
     return client;
   }
 
-  static std::string undisturbed_;
+  /// Ends both, and returns the hash of the job.
+  static std::string finish_work(const Cluster& cluster, Process& client) {
+    EXPECT_EQ(cluster.client({"job", "cancel", "endless"}).code, 0);
+    return finish(client);
+  }
+
+  /// What job() gives without a cluster. To train it again would double the time of each test.
+#ifdef __SANITIZE_ADDRESS__
+  const std::string undisturbed_ =
+      "88a2131db76b8e35c9219088cb702edb1b0f5d11f8e6bce05153b7c4cc0ab236";
+#else
+  const std::string undisturbed_ =
+      "cf4137db8f77215e22e2b835caba099788ca6e3cfe7d672155a0ae2d458653bf";
+#endif
 };
-std::string Membership::undisturbed_;
 
 TEST_F(Membership, ANodeThatJoinsDuringAJobGetsTasks) {
   Cluster cluster;
@@ -78,7 +87,7 @@ TEST_F(Membership, ANodeThatJoinsDuringAJobGetsTasks) {
   EXPECT_TRUE(becomes(cluster, node, "alive"));
   EXPECT_EQ(cluster.standing(node).at("source"), "joined");
   EXPECT_TRUE(gets_tasks(cluster, node));
-  EXPECT_EQ(finish(*client), undisturbed_) << client->err();
+  EXPECT_EQ(finish_work(cluster, *client), undisturbed_) << client->err();
 }
 
 TEST_F(Membership, ANodeAnnouncesItselfAgainToACoordinatorThatForgotIt) {
@@ -105,7 +114,7 @@ TEST_F(Membership, ANodeLeavesAndComesBackByHandDuringAJob) {
   static_cast<void>(cluster.ask({"node", "join", cluster.node_address(0)}));
   EXPECT_TRUE(becomes(cluster, 0, "alive"));
   EXPECT_TRUE(gets_tasks(cluster, 0));
-  EXPECT_EQ(finish(*client), undisturbed_) << client->err();
+  EXPECT_EQ(finish_work(cluster, *client), undisturbed_) << client->err();
 }
 
 TEST_F(Membership, SigtermOfANodeIsNoFailure) {
@@ -130,7 +139,7 @@ TEST_F(Membership, AKilledNodeFailsAndItsSuccessorIsAnotherIncarnation) {
   EXPECT_TRUE(becomes(cluster, 0, "alive"));
   EXPECT_NE(cluster.standing(0).at("incarnation"), before);
   EXPECT_TRUE(gets_tasks(cluster, 0));
-  EXPECT_EQ(finish(*client), undisturbed_) << client->err();
+  EXPECT_EQ(finish_work(cluster, *client), undisturbed_) << client->err();
 }
 
 TEST_F(Membership, AHangingNodeIsSuspectedThenFailedThenBack) {
@@ -148,7 +157,7 @@ TEST_F(Membership, AHangingNodeIsSuspectedThenFailedThenBack) {
   EXPECT_TRUE(becomes(cluster, 0, "alive"));
   EXPECT_EQ(cluster.stats(0).at("false_suspicions"), suspicions + 1);
   EXPECT_TRUE(gets_tasks(cluster, 0));
-  EXPECT_EQ(finish(*client), undisturbed_) << client->err();
+  EXPECT_EQ(finish_work(cluster, *client), undisturbed_) << client->err();
 }
 
 TEST_F(Membership, AJobWaitsForTheFirstNodeToJoin) {

@@ -72,7 +72,8 @@ std::size_t foreign_to(const Cluster& cluster, const std::string& id) {
 class Scheduling : public testing::Test {
  protected:
   void SetUp() override {
-    alone_ = hash_of(cluster_.train(recipe_));  // And there is a model to predict by.
+    alone_ = hash_of(Cluster().train(recipe_));
+    ASSERT_EQ(cluster_.train(short_job()).code, 0);  // A model to predict by.
     std::ostringstream rows;
     for (int copy = 0; copy < 4; ++copy) {
       rows << std::ifstream(std::string(GRADMILL_LETTERS) + "/validate_letters.txt").rdbuf()

@@ -61,7 +61,7 @@ TEST(StateFolder, IsForOneCoordinatorAtATime) {
                  "process " + std::to_string(cluster.coordinator().pid()));
   EXPECT_EQ(hash_of(cluster.train(short_job())).size(), 64U);
   cluster.restart_coordinator();
-  EXPECT_EQ(cluster.ask({"job", "list"}).size(), 1U) << "its own lock is no why_waiting";
+  EXPECT_EQ(cluster.ask({"job", "list"}).size(), 1U) << "its own lock is not in its way";
 }
 
 TEST(StateFolder, WithFilesOfOthersIsRefusedAndLeftAsItIs) {
@@ -231,8 +231,10 @@ class FullStateFolder : public testing::Test {
     }
     Cluster::Options options;
     options.coordinator_options = {"--max-running-jobs", "1"};
+    options.policy = "round-robin";
+    options.load = {"1", "1"};
     cluster_.emplace(options);
-    undisturbed_ = hash_of(cluster_->train(job_));
+    undisturbed_ = hash_of(Cluster().train(job_));
     cluster_->use_state_folder(folder_.path("small/state"));
     cluster_->restart_coordinator();
   }
@@ -241,14 +243,8 @@ class FullStateFolder : public testing::Test {
     ASSERT_TRUE(client_->says("round 2/", seconds(60))) << client_->err();
   }
 
-  /// Long enough to be met in the middle by what a test does first.
-  static std::vector<std::string> long_rounds() {
-    std::vector<std::string> words = many_rounds();
-    words[1] = "400";
-    return words;
-  }
-
-  const std::vector<std::string> job_ = long_rounds();
+  /// Long enough to be met in the middle by what a test does first, since each task is delayed.
+  const std::vector<std::string> job_ = {GRADMILL_LETTERS, "200", "1", "24", "0.0001"};
   const Folder folder_;
   const mounts::SmallFileSystem small_{folder_.path("small"), "8m"};
   std::optional<Cluster> cluster_;
