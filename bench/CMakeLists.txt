@@ -1,3 +1,6 @@
+# With less, its accumulators live in memory, and the peak comes out at a thirtieth of what it is.
+set_source_files_properties(fma_peak.cc PROPERTIES COMPILE_OPTIONS -O3)
+
 include_directories("${PROJECT_SOURCE_DIR}/tests")  # For ml/letters.h.
 
 # Programs that measure; scripts/bench runs them. The ctest only sees that they still work.

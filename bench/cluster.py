@@ -84,7 +84,7 @@ class Cluster:
         try:
             for line in client.stderr:
                 now = time.perf_counter() - start
-                found = re.match(r"round \d+/\d+: validation error ([0-9.eE+-]+)", line)
+                found = re.match(r"(?:round|member) \d+/\d+: validation error ([0-9.eE+-]+)", line)
                 if found:
                     course.append((now, float(found.group(1))))
                 else:

@@ -14,6 +14,7 @@ import fair_share
 import first_task
 import kernel_rows
 import machine
+import members
 import report
 import targets
 import time_to_error
@@ -102,6 +103,9 @@ class Session:
         self.variants |= variants
         self.courses |= courses
 
+    def members(self) -> None:
+        self.figures |= members.measure(say)
+
     def accurate(self) -> None:
         figures, self.courses["gradmill, accurate"] = time_to_error.accurate(RUNS, say)
         self.figures |= figures
@@ -142,6 +146,7 @@ def main() -> int:
         session.part("two nodes", session.cluster)
         session.part("time to error", session.time_to_error)
         session.part("accurate preset", session.accurate)
+        session.part("members", session.members)
     if mode != "--quick":
         session.part("predictions", session.predictions)
         session.part("fair share", session.fair_share)

@@ -70,6 +70,12 @@ TRAINING = [
     Figure("best_error_s", "start of that client to its exit",
            lambda figures: 10 if figures["best_error"] <= 0.018 else 6, "6 s, at 0.018 10 s",
            at_most=True, quick=False),
+    Figure("members_error", "the default recipe on the letters, 2 nodes, one run", fixed(0.020), "0.020",
+           at_most=True, quick=False),
+    Figure("members_s", "start of that client to its exit", fixed(20), "20 s", at_most=True, quick=False),
+    Figure("members_nodes2", "the same on one node, over that", fixed(1.9), "1.9 ×", quick=False),
+    Figure("accurate_members_error", "the same with the accurate preset", fixed(0.0165), "0.0165",
+           at_most=True, quick=False),
 ]
 
 SERVING = [
