@@ -259,7 +259,9 @@ std::vector<bool> number_columns(std::string_view sample, char delimiter) {
     }
   }
   std::vector<bool> are_numbers(surplus.size());
-  std::transform(surplus.begin(), surplus.end(), are_numbers.begin(), [](int n) { return n >= 0; });
+  // One word may be the name.
+  std::transform(
+      surplus.begin(), surplus.end(), are_numbers.begin(), [](int n) { return n >= -1; });
   return are_numbers;
 }
 
@@ -277,14 +279,16 @@ std::optional<char> decimal_of(std::string_view sample, char delimiter) {
       const std::optional<char> sign = are_numbers[n] ? decimal_in(row[n]) : std::nullopt;
       commas += sign == ',' ? 1 : 0;
       points += sign == '.' ? 1 : 0;
-      unsure_points +=
-          !sign && row[n].find('.') != std::string::npos && is_ambiguous_number(row[n]) ? 1U : 0U;
+      unsure_points += are_numbers[n] && !sign && row[n].find('.') != std::string::npos &&
+                               is_ambiguous_number(row[n])
+                           ? 1U
+                           : 0U;
     }
   }
   // Between commas "1,2" may be a list or a slip, so that a single point outweighs it, and so do
   // many that might stand between thousands.
   constexpr std::size_t kUnsureOfOne = 10;
-  if (delimiter == ',' && (points > 0 || unsure_points > kUnsureOfOne * commas)) {
+  if (delimiter == ',' && (points > 0 || unsure_points > kUnsureOfOne * (commas + 1))) {
     return '.';
   }
   return commas + points == 0 ? std::nullopt : std::optional(commas > points ? ',' : '.');

@@ -316,15 +316,16 @@ class TextReader {
 
   Cell cell_in(std::string_view field, std::size_t column) {
     TextPool& texts = file_.table.columns[column].texts;
-    if (!file_.decimal && is_ambiguous_number(field)) {
-      file_.has_ambiguous_numbers = true;
-      return Cell::of_text(texts.place_of(field));
+    if (!file_.decimal) {
+      const std::optional<char> shown = decimal_in(field);
+      const bool decides = column < number_columns_.size() && number_columns_[column];
+      if (is_ambiguous_number(field) || (shown == ',' && !decides)) {
+        file_.has_ambiguous_numbers = true;
+        return Cell::of_text(texts.place_of(field));
+      }
+      file_.decimal = decides ? shown : std::nullopt;
     }
-    const std::optional<char> decimal = file_.decimal ? file_.decimal : decimal_in(field);
-    if (column < number_columns_.size() && number_columns_[column]) {
-      file_.decimal = decimal;
-    }
-    return cell_of(field, decimal.value_or('.'), texts);
+    return cell_of(field, file_.decimal.value_or('.'), texts);
   }
 
   void flush_tile() {

@@ -406,6 +406,14 @@ TEST(ReadTable, FindsTheDecimalSignInAnyRow) {
   EXPECT_THAT(table_of("1,234;1\n5,678;0\n").notes, ElementsAre(EndsWith("is read as 1.234")));
 }
 
+TEST(ReadTable, FindsTheDecimalSignInAColumnThatBeginsWithGaps) {
+  std::string text = "a\tb\n";
+  for (int n = 0; n < 300; ++n) {
+    text += "7\tNA\n";
+  }
+  EXPECT_EQ(words_of(table_of(text + "7\t2,5\n7\t1,234\n"), 1).back(), "1.234");
+}
+
 TEST(ReadTable, LetsNoOddCellTurnFractionsIntoThousands) {
   for (const auto& [row, odd] : {std::pair("4.217,ok\n", "4.217,\"1,2\"\n"),
                                  std::pair("4.217,ok\n", "4.217,1.250.000\n"),
