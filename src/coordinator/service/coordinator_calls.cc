@@ -92,7 +92,7 @@ std::vector<Digest> Coordinator::submit(const std::string& id,
     check_room_for_a_job();
   }
   if (!options.model.empty()) {
-    model_keeper_.read([&](const ModelRegistry& registry) { registry.check_room(options.model); });
+    model_keeper_.check_room(options.model);
   }
   check_store();
   store_.check_room(blobs, bytes_of_rounds(specification));

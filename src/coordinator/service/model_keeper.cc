@@ -26,6 +26,13 @@ std::shared_ptr<const ModelVersion> ModelKeeper::resolve(std::string_view refere
   return durable_.share(reference);
 }
 
+void ModelKeeper::check_room(const std::string& model) const try {
+  const std::lock_guard lock(mutex_);
+  durable_.check_room(model);
+} catch (const Error& error) {
+  throw Error(ErrorCode::kFailed, error.what());
+}
+
 std::string ModelKeeper::registered(const std::string& model,
                                     const std::string& job,
                                     std::int64_t ended_ms) const {

@@ -36,6 +36,8 @@ class ModelKeeper {
     return look(durable_);
   }
   [[nodiscard]] std::shared_ptr<const ModelVersion> resolve(std::string_view reference) const;
+  /// Throws Error(kFailed) if no version of this model can be added: waiting would not help.
+  void check_room(const std::string& model) const;
   /// NAME@VERSION of the version that this job registered when it ended; empty if there is none.
   [[nodiscard]] std::string registered(const std::string& model,
                                        const std::string& job,

@@ -162,6 +162,23 @@ TEST(SchedulerSharing, NoLongTaskSlipsInBetweenShortRounds) {
   }
 }
 
+TEST(SchedulerSharing, ASlotThatIsKeptForAJobCountsAsItsShare) {
+  Cluster cluster("load-balancing", side_by_side());
+  cluster.add_node();
+  cluster.submit("long", 8);
+  cluster.submit("short", 1, 100);
+  cluster.accept(cluster.only());
+  share_step(cluster, 10s);
+  int rounds = 0;
+  for (; cluster.only().job == "short"; ++rounds) {
+    cluster.pass(1ms);
+    cluster.complete(cluster.only());
+    cluster.pass(500ms);
+    cluster.close_round();
+  }
+  EXPECT_NEAR(rounds, 20, 3);
+}
+
 TEST(SchedulerSharing, SlotsHeldByOthersAreNoLackOfCapacity) {
   for (const char* policy : kPolicies) {
     SCOPED_TRACE(policy);

@@ -149,6 +149,9 @@ std::optional<NodeId> Scheduler::pick_idle(const Job& job,
                                            std::uint32_t shard,
                                            const std::set<NodeId>& but,
                                            TimePoint now) {
+  if (stands_back(job, now)) {
+    return std::nullopt;
+  }
   const Round::Task& task = job.round->task(shard);
   std::set<NodeId> closed = job.round->closed_to(shard);
   closed.insert(but.begin(), but.end());

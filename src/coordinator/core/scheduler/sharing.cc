@@ -132,6 +132,16 @@ void Scheduler::measure(Job& job, NodeId node, std::uint32_t shard, Duration tak
   const double work = rows * job.work->work_per_row();
   nodes_.finished(node, taken, work, now);
   job.seconds_per_row = moved(job.seconds_per_row, seconds(taken) / rows);
+  // A slot that was kept for the job counts as its own, or short tasks with long pauses between
+  // them would have their turn for ever.
+  const auto kept_slot = [&](const auto& one) {
+    return one.second->crowded_out && awaits(*one.second, job, now);
+  };
+  if (std::any_of(jobs_.running().begin(), jobs_.running().end(), kept_slot)) {
+    const TimePoint last_result = job.awaited_until - kAnticipation;
+    static_cast<void>(
+        shares_.charge(job.number, {.seconds = std::max(0.0, seconds(now - taken - last_result))}));
+  }
   job.last_task_seconds = seconds(taken);
   job.awaited_until = now + kAnticipation;
   seconds_per_work_ = moved(seconds_per_work_, seconds(taken) / work);
