@@ -19,6 +19,9 @@ WarmStart::WarmStart(TrainingWishes& wishes)
       signature_(Signature::of(model_, path_)) {
   take_targets(wishes);
   take_network(wishes);
+  if (wishes.rule.smooth_start > 0) {
+    refuse("its weights already, which --smooth-start would spoil");
+  }
   if (wishes.standardize == Standardize::kAsked &&
       !ml::changes_features(model_.standardization, model_.topology.features())) {
     throw invalid_input("--standardize does not go with --init-from " + path_ +
