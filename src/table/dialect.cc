@@ -276,13 +276,14 @@ std::optional<char> decimal_of(std::string_view sample, char delimiter) {
   std::size_t unsure_points = 0;  // as that of 4.217
   for (const Fields& row : sample_rows(sample, {delimiter})) {
     for (std::size_t n = 0; n < row.size(); ++n) {
-      const std::optional<char> sign = are_numbers[n] ? decimal_in(row[n]) : std::nullopt;
+      if (!are_numbers[n]) {
+        continue;
+      }
+      const std::optional<char> sign = decimal_in(row[n]);
       commas += sign == ',' ? 1 : 0;
       points += sign == '.' ? 1 : 0;
-      unsure_points += are_numbers[n] && !sign && row[n].find('.') != std::string::npos &&
-                               is_ambiguous_number(row[n])
-                           ? 1U
-                           : 0U;
+      unsure_points +=
+          !sign && row[n].find('.') != std::string::npos && is_ambiguous_number(row[n]) ? 1U : 0U;
     }
   }
   // Between commas "1,2" may be a list or a slip, so that a single point outweighs it, and so do
