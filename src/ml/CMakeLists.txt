@@ -12,9 +12,9 @@ function(gradmill_kernel_set name march)
     target_compile_options(gradmill_kernels_${name} PRIVATE -march=${march})
   endif()
   # The plainest set alone: sanitizers take minutes and gigabytes for the large tiles of the others.
-  # Undefined behaviour would take minutes even here; the tests of the tiles look for that.
   if(GRADMILL_SANITIZE MATCHES address AND name STREQUAL baseline)
-    target_compile_options(gradmill_kernels_${name} PRIVATE -O1 -fsanitize=address)
+    target_compile_options(gradmill_kernels_${name} PRIVATE -O1 -fsanitize=${GRADMILL_SANITIZE}
+                           -fno-sanitize-recover=all)
     target_compile_definitions(gradmill_kernels_${name} PRIVATE
                                $<$<CXX_COMPILER_ID:Clang>:__SANITIZE_ADDRESS__>)
   endif()
@@ -57,10 +57,6 @@ target_compile_definitions(gradmill_eigen
 # g++ 12 finds uninitialised registers in its own AVX-512 header when Eigen uses it.
 target_compile_options(gradmill_eigen PRIVATE
                        "$<$<CXX_COMPILER_ID:GNU>:-Wno-uninitialized;-Wno-maybe-uninitialized>")
-if(GRADMILL_SANITIZE MATCHES undefined)  # Its checks in Eigen's templates take minutes to compile.
-  get_target_property(batches gradmill_eigen SOURCES)
-  set_source_files_properties(${batches} PROPERTIES COMPILE_OPTIONS -fno-sanitize=undefined,fuzzer-no-link)
-endif()
 
 gradmill_library(gradmill_ml
   SOURCES batch_kernel.cc batch_trainer.cc block_kernel.cc evaluator.cc exact_math.cc dropout.cc eigen_kernel.cc gradient_kernel.cc

@@ -196,16 +196,6 @@ Cost measure(std::uint32_t nodes, const std::string& policy) {
   return read ? cost : Cost{1e9, 1e9};
 }
 
-/// Neighbours on the machine only ever add to the time, so one that is too long is taken again.
-Cost least_cost(std::uint32_t nodes, const std::string& policy) {
-  constexpr int kTries = 8;
-  Cost least = measure(nodes, policy);
-  for (int n = 1; n < kTries && least.microseconds > kMicrosecondsMax; ++n) {
-    least.microseconds = std::min(least.microseconds, measure(nodes, policy).microseconds);
-  }
-  return least;
-}
-
 }  // namespace
 
 bool report_scale() {
@@ -215,7 +205,7 @@ bool report_scale() {
   for (const char* const policy : {"random", "load-balancing", "round-robin"}) {
     double smallest = 0;
     for (const std::uint32_t nodes : {10U, 100U, 1000U}) {
-      const Cost cost = least_cost(nodes, policy);
+      const Cost cost = measure(nodes, policy);
       std::printf("%-16s %6u %12.2f %8.1f\n", policy, nodes, cost.microseconds, cost.megabytes);
       smallest = nodes == 10 ? cost.microseconds : smallest;
       const double times = nodes * std::log2(nodes) / (10 * std::log2(10));
