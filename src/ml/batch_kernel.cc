@@ -386,16 +386,16 @@ void BatchKernel<T>::gradient(
 template <class T>
 void BatchKernel<T>::weight_gradient(
     std::size_t n, const Work& work, T* target, std::size_t rows, bool resume) {
-  const T* const delta = panel_of(outputs(n), work.unit);
-  const T* const source = panel_of(inputs(n), work.first_in);
-  const std::size_t ldd = outputs(n).row;
-  const std::size_t lds = inputs(n).row;
-  if (const Mask* nonzeros = nonzero_inputs_[n].columns_of(work.first_in / kPanelUnits<T>)) {
-    table_.sparse_gradient(
-        target, work.width, delta, ldd, source, lds, work.inputs, rows, nonzeros);
-  } else {
-    table_.unit_gradient(target, work.width, delta, ldd, source, lds, work.inputs, rows, resume);
-  }
+  table_.unit_gradient(target,
+                       work.width,
+                       panel_of(outputs(n), work.unit),
+                       outputs(n).row,
+                       panel_of(inputs(n), work.first_in),
+                       inputs(n).row,
+                       work.inputs,
+                       rows,
+                       resume,
+                       nonzero_inputs_[n].columns_of(work.first_in / kPanelUnits<T>));
   if (n == 0 && sums_by_parts_) {  // An input is the sum of the differences from its own on.
     T* const last = target + (work.inputs - 1) * work.width;
     table_.running_sums(

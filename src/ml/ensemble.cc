@@ -43,6 +43,9 @@ template <class T>
 std::string smoothed(std::string_view start,
                      const TrainingRule& rule,
                      const SampleRows<T>& samples) {
+  if (rule.smooth_start == 0) {
+    return std::string(start);
+  }
   std::vector<T> parameters = parameters_from<T>(start);
   const std::vector<std::uint32_t> plain = plain_features(samples);
   const LayerView layer = layer_views(rule.topology).front();
@@ -69,6 +72,8 @@ FoldResult train_candidate(Candidate candidate,
   std::optional<SampleRows<T>> fewer;
   if (!candidate.takes_bins) {
     features = plain_features(samples);
+  }
+  if (features.size() < samples.features()) {
     fewer.emplace(samples, features);
   }
   TrainingRule& rule = candidate.rule;

@@ -25,7 +25,7 @@ class Nonzeros {
   [[nodiscard]] const Mask* rows_from(std::size_t row) const {
     return are_few_ ? &by_row_[row * panels_] : nullptr;
   }
-  /// For sparse_gradient() of this panel of units; null if there are many.
+  /// For unit_gradient() of this panel of units; null if there are many.
   [[nodiscard]] const Mask* columns_of(std::size_t panel) const {
     return are_few_ ? &by_column_[panel * (by_column_.size() / panels_)] : nullptr;
   }

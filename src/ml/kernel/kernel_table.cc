@@ -104,7 +104,6 @@ constexpr KernelTable<T> table_of() {
       .unit_largest_classes = unit_largest_classes<T>,
       .unit_most_probable = unit_most_probable<T>,
       .find_nonzeros = find_nonzeros<T>,
-      .sparse_gradient = sparse_gradient<T>,
       .running_sums = running_sums<T>,
       .sgd_step = sgd_step<T>,
       .momentum_step = momentum_step<T>,

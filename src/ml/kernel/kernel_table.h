@@ -51,9 +51,9 @@ inline constexpr std::size_t kMaskBits = 64;
 
 /// A product of `rows` samples with a layer from `in` inputs to `vectors` vectors of units.
 struct LayerSize {
-  std::size_t vectors;
-  std::size_t in;
-  std::size_t rows;
+  std::size_t vectors = 0;
+  std::size_t in = 0;
+  std::size_t rows = 0;
   /// [rows][panels of inputs]: the inputs that are not zero. Null: the product takes them all.
   const Mask* nonzeros = nullptr;
 };
@@ -133,7 +133,8 @@ struct KernelTable {
                         std::size_t lds,
                         std::size_t inputs,
                         std::size_t rows,
-                        bool resume);
+                        bool resume,
+                        const Mask* nonzeros);
   void (*unit_bias_gradient)(T* gradient,
                              const UnitPanels<const T>& delta,
                              std::size_t vectors,
@@ -171,15 +172,6 @@ struct KernelTable {
                                const UnitPanels<const T>& matrix,
                                std::size_t units,
                                std::size_t rows);
-  void (*sparse_gradient)(T* gradient,
-                          std::size_t units,
-                          const T* delta,
-                          std::size_t ldd,
-                          const T* source,
-                          std::size_t lds,
-                          std::size_t inputs,
-                          std::size_t rows,
-                          const Mask* nonzeros);
   void (*running_sums)(
       T* to, const T* from, std::ptrdiff_t ld, std::size_t units, std::size_t rows);
 

@@ -137,28 +137,6 @@ template <class T>
   }
 }
 
-/// unit_gradient() of unit_tiles.h, from zero. `nonzeros` [rows / kMaskBits][kMaskBits] tell for
-/// each input the rows in which it is not zero.
-template <class T>
-void sparse_gradient(T* gradient,
-                     std::size_t units,
-                     const T* delta,
-                     std::size_t ldd,
-                     const T* source,
-                     std::size_t lds,
-                     std::size_t inputs,
-                     std::size_t rows,
-                     const Mask* nonzeros) {
-  for (std::size_t first = 0; first < rows; first += kMaskBits) {
-    const SparseBlock<T> block = {source + first * lds, 1, lds, nonzeros + first, 1};
-    with_constant<kPanelVectors>(
-        units / Lanes<T>::kCount, [&]<std::size_t Vectors>(Index<Vectors>) {
-          sparse_rows<Vectors, T>(
-              gradient, units, inputs, block, delta + first * ldd, ldd, nullptr, first > 0);
-        });
-  }
-}
-
 /// Row n of `to` is the sum of the rows up to n of `from`, which may be the same. Rows have `units`
 /// elements, and each lies `ld` after the one before, or before it if that is negative.
 template <class T>

@@ -258,6 +258,7 @@ void unit_backward(const UnitPanels<T>& outputs,
 /// The gradient of `inputs` rows of one panel of weights, [inputs][units]: the sum over the samples
 /// of source(sample, input) * delta(sample, unit), added to what is there if `resume`. The inputs
 /// are in one panel, as the units are; `lds` and `ldd` are from row to row of these.
+/// `nonzeros` [rows / kMaskBits][kMaskBits], if any, tell for each input the rows that count.
 template <class T>
 void unit_gradient(T* gradient,
                    std::size_t units,
@@ -267,7 +268,25 @@ void unit_gradient(T* gradient,
                    std::size_t lds,
                    std::size_t inputs,
                    std::size_t rows,
-                   bool resume) {
+                   bool resume,
+                   const Mask* nonzeros = nullptr) {
+  if (nonzeros != nullptr) {
+    with_constant<kPanelVectors>(
+        units / Lanes<T>::kCount, [&]<std::size_t Vectors>(Index<Vectors>) {
+          for (std::size_t first = 0; first < rows; first += kMaskBits) {
+            const SparseBlock<T> block = {source + first * lds, 1, lds, nonzeros + first, 1};
+            sparse_rows<Vectors, T>(gradient,
+                                    units,
+                                    inputs,
+                                    block,
+                                    delta + first * ldd,
+                                    ldd,
+                                    nullptr,
+                                    resume || first > 0);
+          }
+        });
+    return;
+  }
   for_each_tile(rows, kGradientDepth, [&](std::size_t first, std::size_t depth) {
     const T* const no_bias = nullptr;
     panel_product<Walk::kColumns>(gradient,
