@@ -103,7 +103,8 @@ TrainingPlan recipe_of_rounds(const DataShape& data,
   rule.steps_per_round = 32;
   rule.dropout = 0;
   rule.smooth_start = 0;
-  rule.eta /= 3;  // The momentum of the server lengthens each step.
+  // The momentum of the server lengthens each step; the few passes of `fast` keep the long ones.
+  rule.eta /= wishes.effort == Effort::kFast ? 1 : 3;
   take_given(wishes, rule);
   const std::size_t rows_of_round =
       shard_count(data.rows, data.features) * rule.steps_per_round * rule.batch_size;
