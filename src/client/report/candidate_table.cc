@@ -32,6 +32,7 @@ nlohmann::ordered_json candidates_in_json(const ml::TrainingRule& rule,
     one["dropout"] = own.dropout;
     one["weight_decay"] = own.weight_decay;
     one["label_smoothing"] = own.label_smoothing;
+    one["smooth_start"] = own.smooth_start;
     one["scores"] = n < scores.size() ? std::vector{scores[n]} : std::vector<double>();
     one["chosen"] = false;
   }
@@ -54,6 +55,7 @@ void write_candidates(std::ostream& to, const nlohmann::ordered_json& candidates
                  {"DROPOUT"},
                  {"DECAY"},
                  {"SMOOTHING"},
+                 {"SMOOTH START"},
                  {"SCORES"},
                  {"CHOSEN"}};
   for (const nlohmann::ordered_json& candidate : candidates) {
