@@ -135,7 +135,8 @@ void Scheduler::measure(Job& job, NodeId node, std::uint32_t shard, Duration tak
   // A slot that was kept for the job counts as its own, or short tasks with long pauses between
   // them would have their turn for ever.
   const auto kept_slot = [&](const auto& one) {
-    return one.second->crowded_out && awaits(*one.second, job, now);
+    const bool has_worked_since = one.second->awaited_until > job.awaited_until;
+    return one.second->crowded_out && !has_worked_since && awaits(*one.second, job, now);
   };
   if (std::any_of(jobs_.running().begin(), jobs_.running().end(), kept_slot)) {
     const TimePoint last_result = job.awaited_until - kAnticipation;
