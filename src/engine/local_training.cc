@@ -10,7 +10,7 @@
 #include <utility>
 #include <vector>
 
-#include "engine/freed_memory.h"
+#include "base/freed_memory.h"
 #include "evaluation/validation_rows.h"
 #include "formats/shard_blob.h"
 #include "ml/ensemble.h"

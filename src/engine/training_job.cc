@@ -11,9 +11,9 @@
 #include <utility>
 
 #include "base/error.h"
+#include "base/freed_memory.h"
 #include "base/number.h"
 #include "engine/budget.h"
-#include "engine/freed_memory.h"
 #include "engine/recipe.h"
 #include "engine/row_split.h"
 #include "engine/split_warnings.h"

@@ -11,6 +11,7 @@
 #include "base/digest.h"
 #include "base/error.h"
 #include "base/event_log.h"
+#include "base/freed_memory.h"
 #include "coordinator/service/model_building.h"
 #include "ml/ensemble.h"
 #include "ml/server_optimizer.h"
@@ -254,8 +255,11 @@ void ServerWork::add_version(const Job& job) {
 void ServerWork::forget_rows(JobNumber job) {
   if (auto rows = rows_.extract(job); !rows.empty()) {
     // To free them may take a while, which nobody is to wait for here.
-    checks_.add(job, {}, [last = std::move(rows.mapped())]() mutable {
+    checks_.add(job, {}, [last = std::move(rows.mapped()), is_idle = rows_.empty()]() mutable {
       last.reset();
+      if (is_idle) {  // Else the process stays as large as its busiest moment made it.
+        give_back_freed_memory();
+      }
       return false;
     });
   }
