@@ -120,7 +120,7 @@ class PredictionJobTest : public testing::Test {
 };
 
 TEST_F(PredictionJobTest, SubmitsRowsWithTheirLabelsAndShowsTheAccuracy) {
-  write_rows("1,2,B\n3,4,?\n5,6,A\n");
+  write_rows("1,2,B\n3,4,Z\n5,6,A\n");
   EXPECT_EQ(submit({"--labelled", "--batch-size", "2", "--priority", "4"}), 0);
   EXPECT_EQ(link_.calls, std::vector<std::string>{"served model letters"});
   EXPECT_EQ(out_.str(), "3 rows predicted in 2.50 s, accuracy 0.666667\n");

@@ -203,6 +203,27 @@ TEST_F(PredictionJobs, OfARowThatIsTooLargeSayThatAndLeaveTheOthersTheirs) {
   EXPECT_TRUE(all.at("predictions").at(lines_of(expected_)).contains("error"));
 }
 
+TEST_F(PredictionJobs, LeaveRowsWithoutALabelOutOfTheAccuracy) {
+  const std::string bare = "1,2,3,4,5,6,7,8,1,2,3,4,5,6,7,8,?\n";
+  folder_.write("some.csv", bare + bytes_in(folder_.path("letters.csv")) + bare + bare);
+  const double accuracy =
+      cluster_.ask({"predict", "letters", "--labelled", "--file", folder_.path("some.csv")})
+          .at("accuracy");
+  const Ended ended = cluster_.client(words("j", "some.csv", {"--batch-size", "100"}));
+  EXPECT_NE(ended.err.find("rows without a label: 3 of "), std::string::npos) << ended.err;
+  EXPECT_EQ(ended.err.find("does not know"), std::string::npos) << ended.err;
+  EXPECT_NEAR(show("j").at("accuracy").get<double>(), accuracy, 1e-12);
+
+  folder_.write("none.csv", bare + bare);
+  EXPECT_EQ(cluster_.client(words("none", "none.csv", {})).code, 0);
+  EXPECT_TRUE(show("none").at("accuracy").is_null());
+
+  cluster_.kill_coordinator();
+  cluster_.restart_coordinator();
+  EXPECT_NEAR(show("j").at("accuracy").get<double>(), accuracy, 1e-12);
+  EXPECT_EQ(lines_of(cluster_.client({"job", "output", "j"}).out), lines_of(expected_) + 3);
+}
+
 TEST_F(PredictionJobs, ArePausedChangedAndResumed) {
   start_long("j");
   ASSERT_TRUE(has_begun("j"));

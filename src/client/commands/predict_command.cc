@@ -115,14 +115,9 @@ class Comparison {
       : rows_(answers.signature().labelled_rows(table)),
         truth_(answers.signature().truth(table, rows_)),
         scores_(answers.model().labels, rows_.size()) {
-    if (rows_.size() < table.rows()) {
-      console.err << program_name() << ": rows without a label: " << table.rows() - rows_.size()
-                  << " of " << table.rows() << "; they are not counted\n";
-    }
-    if (const std::string unknown = answers.signature().unknown_labels(table, rows_);
-        !unknown.empty()) {
-      console.err << program_name() << ": rows with a label that " << reference_of(answers.model())
-                  << " does not know: " << unknown << '\n';
+    for (const std::string& line :
+         truth_notices(answers.model(), answers.signature(), table, rows_)) {
+      console.err << program_name() << ": " << line << '\n';
     }
   }
 

@@ -12,6 +12,7 @@
 #include "client/commands/model_source.h"
 #include "formats/shard_blob.h"
 #include "protocol/model_name.h"
+#include "protocol/row_mark.h"
 #include "protocol/specification_check.h"
 
 namespace gradmill::client {
@@ -54,6 +55,16 @@ ml::Shard part_of(const ml::Shard& all, std::size_t first, std::uint32_t rows) {
   return shard;
 }
 
+std::uint16_t label_for(RowMark mark, std::size_t row, const ServedModel& model) {
+  const std::size_t label = label_of(mark, model.labels.size());
+  if (label >= formats::kClassesMax) {
+    throw invalid_input("row " + std::to_string(row + 1) +
+                        " lacks a value; a job takes no such row for a model of " +
+                        std::to_string(model.labels.size()) + " classes");
+  }
+  return static_cast<std::uint16_t>(label);
+}
+
 }  // namespace
 
 Submission prepare(const PredictFileRequest& request,
@@ -73,16 +84,21 @@ Submission prepare(const PredictFileRequest& request,
   check_prediction_plan(plan);
   specification.plan = plan;
   all.labels.resize(all.rows);
+  std::vector<std::string> notes;
   if (request.labelled) {
+    const engine::Rows labelled = signature.labelled_rows(table);
     all.labels = signature.truth(table, places).labels;
-    if (const std::string unknown = signature.unknown_labels(table, places); !unknown.empty()) {
-      submission.notice =
-          "rows with a label that " + reference_of(model) + " does not know: " + unknown;
+    for (const std::uint32_t row : places) {
+      if (!std::binary_search(labelled.begin(), labelled.end(), row)) {
+        all.labels[row] = label_for(RowMark::kNoLabel, row, model);
+      }
     }
+    notes = truth_notices(model, signature, table, labelled);
   } else {
     submission.notice = label_notice(signature, table);
   }
-  for (const std::string& note : table.notes) {
+  notes.insert(notes.end(), table.notes.begin(), table.notes.end());
+  for (const std::string& note : notes) {
     submission.notice += (submission.notice.empty() ? "" : "; ") + note;
   }
   const std::uint64_t row_bytes = std::uint64_t{model.features} * (is_bytes ? 1 : sizeof(float));

@@ -113,6 +113,7 @@ struct PredictedRange {
   std::uint64_t wrong = 0;      ///< Of them: rows that the model takes for another class.
   /// As packed() makes them.
   Blob predictions;
+  std::uint64_t unlabelled = 0;  ///< Rows that are neither right nor wrong.
 };
 
 /// All rows of a prediction job are predicted up to the end of this range, which begins where the

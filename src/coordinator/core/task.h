@@ -62,7 +62,8 @@ struct TaskResult {
   Blob delta;
   /// Where the bytes of a delta are that is not in memory; it has its digest then.
   std::shared_ptr<const StoredBytes> stored{};
-  std::uint32_t wrong = 0;  ///< Predictions that are not as their rows are labelled.
+  std::uint32_t wrong = 0;       ///< Predictions that are not as their rows are labelled.
+  std::uint32_t unlabelled = 0;  ///< Those that are neither right nor wrong.
   double loss = 0;
   std::uint32_t epochs = 0;
   double compute_seconds = 0;

@@ -4,6 +4,8 @@
 #include <cstring>
 #include <optional>
 
+#include "protocol/row_mark.h"
+
 namespace gradmill::coordinator {
 
 RawRows rows_of(const formats::ShardView& shard, const RowRange& rows) {
@@ -14,17 +16,22 @@ RawRows rows_of(const formats::ShardView& shard, const RowRange& rows) {
           .values = shard.values.substr(rows.first * row_bytes, rows.count * row_bytes)};
 }
 
-std::uint32_t wrong_of(const formats::ShardView& shard,
-                       const RowRange& rows,
-                       const PredictionsView& predictions) {
-  std::uint32_t wrong = 0;
+void apply_labels(const formats::ShardView& shard,
+                  const RowRange& rows,
+                  const ServedModel& model,
+                  TaskResult& result) {
+  const PredictionsView predictions = unpacked(*result.delta.bytes, model.layout);
   for (std::size_t row = 0; row < rows.count; ++row) {
     std::uint16_t label = 0;
     std::memcpy(&label, shard.labels.data() + (rows.first + row) * sizeof label, sizeof label);
-    const std::optional<RowPrediction> prediction = predictions.at(row);
-    wrong += prediction && prediction->index == label ? 0U : 1U;
+    const auto is = [&](RowMark mark) { return label == label_of(mark, model.labels.size()); };
+    if (is(RowMark::kNoLabel)) {
+      ++result.unlabelled;
+    } else {
+      const std::optional<RowPrediction> prediction = predictions.at(row);
+      result.wrong += prediction && prediction->index == label ? 0U : 1U;
+    }
   }
-  return wrong;
 }
 
 }  // namespace gradmill::coordinator

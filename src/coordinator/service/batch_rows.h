@@ -12,9 +12,11 @@ namespace gradmill::coordinator {
 /// These rows of the shard, which has them; a view of it.
 [[nodiscard]] RawRows rows_of(const formats::ShardView& shard, const RowRange& rows);
 
-/// How many of these rows have another label than their prediction, or no prediction.
-[[nodiscard]] std::uint32_t wrong_of(const formats::ShardView& shard,
-                                     const RowRange& rows,
-                                     const PredictionsView& predictions);
+/// Counts those of the rows that have no label, and those whose prediction in the result is another
+/// one, or none.
+void apply_labels(const formats::ShardView& shard,
+                  const RowRange& rows,
+                  const ServedModel& model,
+                  TaskResult& result);
 
 }  // namespace gradmill::coordinator

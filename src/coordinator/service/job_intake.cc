@@ -11,6 +11,7 @@
 #include "formats/shard_blob.h"
 #include "ml/server_optimizer.h"
 #include "ml/train_shard.h"
+#include "protocol/row_mark.h"
 #include "protocol/specification_check.h"
 
 namespace gradmill::coordinator {
@@ -66,7 +67,7 @@ std::vector<std::uint64_t> checked_rows(const PredictionPlan& plan,
     if (shard.amounts > 0) {
       throw invalid_input(what + " has amounts, where a prediction job has labels or zeros");
     }
-    if (shard.classes > labels + 1) {  // One more stands for labels that it does not know.
+    if (shard.classes > label_of(RowMark::kEnd, labels)) {
       throw invalid_input(what + " has label " + std::to_string(shard.classes - 1) +
                           "; the model has " + std::to_string(labels) + " classes");
     }

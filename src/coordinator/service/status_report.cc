@@ -30,8 +30,9 @@ wire::PredictionStatus report_prediction(const PredictionPlan& plan,
   if (plan.labelled) {
     report.__set_wrong(wrong);
   }
-  if (plan.labelled && done > 0) {
-    report.__set_accuracy(static_cast<double>(done - wrong) / static_cast<double>(done));
+  const auto labelled = done - static_cast<std::int64_t>(progress.unlabelled_durable);
+  if (plan.labelled && labelled > 0) {
+    report.__set_accuracy(static_cast<double>(labelled - wrong) / static_cast<double>(labelled));
   }
   report.batch_size = static_cast<std::int32_t>(progress.batch_rows);
   report.model = plan.model.model;

@@ -145,19 +145,15 @@ class TaskRun {
     if (const std::optional<std::string> defect = defect_of(answer, delta, offer_)) {
       return TaskFailed{LossReason::kInvalidResult, *defect};
     }
-    return TaskResult{.delta = delta,
-                      .wrong = offer_.rows ? wrong_rows(delta) : 0,
+    TaskResult result{.delta = delta,
                       .loss = answer.loss,
                       .epochs = answer.epochs,
                       .compute_seconds = answer.compute_seconds,
                       .delay_seconds = answer.delay_seconds};
-  }
-
-  /// Of a prediction task.
-  std::uint32_t wrong_rows(const Blob& predictions) {
-    return wrong_of(shard(),
-                    *offer_.rows,
-                    unpacked(*predictions.bytes, offer_.job->prediction()->model.layout));
+    if (offer_.rows) {
+      apply_labels(shard(), *offer_.rows, offer_.job->prediction()->model, result);
+    }
+    return result;
   }
 
   /// The shard of a prediction task.

@@ -36,8 +36,12 @@ std::size_t window(const PredictionProgress& progress, std::size_t tasks_ahead) 
 
 /// Share of rows that are as labelled, in percent, for people.
 std::string accuracy_in_words(const PredictionProgress& progress) {
-  const std::uint64_t right = progress.rows_saved - progress.wrong_saved;
-  const std::uint64_t hundredths = (right * 10'000 + progress.rows_saved / 2) / progress.rows_saved;
+  const std::uint64_t labelled = progress.rows_saved - progress.unlabelled_saved;
+  if (labelled == 0) {
+    return "none has a label";
+  }
+  const std::uint64_t right = labelled - progress.wrong_saved;
+  const std::uint64_t hundredths = (right * 10'000 + labelled / 2) / labelled;
   const std::uint64_t fraction = hundredths % 100;
   return std::to_string(hundredths / 100) + (fraction < 10 ? ".0" : ".") +
          std::to_string(fraction) + " % are as they are labelled";
@@ -56,12 +60,14 @@ PredictionWork::PredictionWork(StoredJob& stored)
     GRADMILL_CHECK(range.first_row == progress_.rows_durable);
     progress_.rows_durable += range.rows;
     progress_.wrong_durable += range.wrong;
+    progress_.unlabelled_durable += range.unlabelled;
   }
   GRADMILL_CHECK(progress_.rows_durable <= progress_.rows);
   progress_.rows_saved = progress_.rows_durable;
   progress_.rows_in = progress_.rows_durable;
   progress_.rows_cut = progress_.rows_durable;
   progress_.wrong_saved = progress_.wrong_durable;
+  progress_.unlabelled_saved = progress_.unlabelled_durable;
 }
 
 std::string PredictionWork::in_words() const {
@@ -147,11 +153,13 @@ void PredictionWork::save(const WorkEvent& event) {
     all.classes += predictions.classes;
     all.values += predictions.values;
     range.wrong += result.wrong;
+    range.unlabelled += result.unlabelled;
   }
   job.round->forget_before(progress_.batches_saved);
   range.predictions = make_blob(std::move(all.classes) + all.values);
   progress_.rows_saved += rows;
   progress_.wrong_saved += range.wrong;
+  progress_.unlabelled_saved += range.unlabelled;
   progress_.saved_at = event.now;
   const std::uint64_t ticket = event.host.save_progress(
       job, RowsPredicted{job.id, range, event.host.tallies(job)}, event.now, event.actions);
@@ -247,6 +255,7 @@ void PredictionWork::saved(const WorkEvent& /*event*/, std::uint64_t ticket) {
   GRADMILL_CHECK(range.first_row == progress_.rows_durable);
   progress_.rows_durable += range.rows;
   progress_.wrong_durable += range.wrong;
+  progress_.unlabelled_durable += range.unlabelled;
   progress_.durable.push_back(std::move(range));
 }
 
@@ -254,9 +263,11 @@ void PredictionWork::unsaved_dropped(const std::function<bool(std::uint64_t)>& p
   std::erase_if(unsaved_, [&](const auto& one) { return !pending(one.first); });
   progress_.rows_saved = progress_.rows_durable;
   progress_.wrong_saved = progress_.wrong_durable;
+  progress_.unlabelled_saved = progress_.unlabelled_durable;
   for (const auto& [ticket, range] : unsaved_) {
     progress_.rows_saved += range.rows;
     progress_.wrong_saved += range.wrong;
+    progress_.unlabelled_saved += range.unlabelled;
   }
 }
 

@@ -24,8 +24,10 @@ struct PredictionProgress {
   std::vector<PredictedRange> durable;  ///< In order from row 0 on, without their bytes.
   std::uint64_t rows_durable = 0;
   std::uint64_t wrong_durable = 0;  ///< Of these rows.
-  std::uint64_t rows_saved = 0;     ///< Durable, or on the way there.
+  std::uint64_t unlabelled_durable = 0;
+  std::uint64_t rows_saved = 0;  ///< Durable, or on the way there.
   std::uint64_t wrong_saved = 0;
+  std::uint64_t unlabelled_saved = 0;
   std::uint64_t rows_in = 0;        ///< Predicted, up to the first one that is not.
   std::uint64_t rows_cut = 0;       ///< Saved, or in batches.
   std::uint32_t rounds = 0;         ///< Begun since the coordinator's start.

@@ -66,8 +66,12 @@ PredictionPlan plan_of(const json& object) {
 }
 
 std::string text_of(const PredictedRange& range) {
-  return dump(
-      json::array({range.first_row, range.rows, range.wrong, ref_json(range.predictions.ref)}));
+  json list =
+      json::array({range.first_row, range.rows, range.wrong, ref_json(range.predictions.ref)});
+  if (range.unlabelled > 0) {
+    list.push_back(range.unlabelled);
+  }
+  return dump(list);
 }
 
 PredictedRange range_of(std::string_view text) {
@@ -77,8 +81,11 @@ PredictedRange range_of(std::string_view text) {
     get_exactly(list.at(1), range.rows);
     get_exactly(list.at(2), range.wrong);
     range.predictions.ref = ref_of(list.at(3));
+    if (list.size() > 4) {
+      get_exactly(list.at(4), range.unlabelled);
+    }
     require(range.rows >= 1 && range.rows <= kRowsMax && range.first_row <= kRowsMax - range.rows &&
-                range.wrong <= range.rows,
+                range.wrong <= range.rows && range.unlabelled <= range.rows - range.wrong,
             "no range of rows");
     const std::uint64_t bytes = range.predictions.ref.bytes;
     const std::uint64_t of_row = bytes / range.rows;  // What exactly, the job's model says.

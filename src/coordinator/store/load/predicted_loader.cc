@@ -20,7 +20,7 @@ std::string from_row(std::uint64_t row) {
 
 /// Whether the row may be that of the range in the file.
 bool agree(const PredictedRange& row, const PredictedRange& file) {
-  return row.rows == file.rows && row.wrong == file.wrong &&
+  return row.rows == file.rows && row.wrong == file.wrong && row.unlabelled == file.unlabelled &&
          row.predictions.ref == file.predictions.ref;
 }
 
