@@ -36,15 +36,27 @@ Predictions LocalModel::predict(const table::Table& table,
   return all;
 }
 
-Metrics LocalModel::measure(const table::Table& table, int threads) const {
+Metrics LocalModel::measure(const table::Table& table, int threads, const Rows& incomplete) const {
   const Rows rows = signature_.labelled_rows(table);
   const ml::Shard truth = signature_.truth(table, rows);
-  const Predictions said = predict(table, rows, threads);
+  Predictions said = predict(table, rows, threads);
+  withhold(said, layout_, rows, incomplete);
   evaluation::Scores scores(signature_.labels, rows.size());
   for (std::size_t row = 0; row < rows.size(); ++row) {
     add_score(scores, truth, row, said.view(layout_).at(row));
   }
   return scores.metrics();
+}
+
+void withhold(Predictions& predictions,
+              const PredictionLayout& layout,
+              const Rows& rows,
+              const Rows& incomplete) {
+  for (std::size_t n = 0; n < rows.size(); ++n) {
+    if (std::binary_search(incomplete.begin(), incomplete.end(), rows[n])) {
+      mark_incomplete(predictions, layout, n);
+    }
+  }
 }
 
 void add_score(evaluation::Scores& scores,

@@ -28,14 +28,22 @@ class LocalModel {
   [[nodiscard]] Predictions predict(const table::Table& table,
                                     std::span<const std::uint32_t> rows,
                                     int threads) const;
-  /// Over all rows of such a table that have a label.
-  [[nodiscard]] Metrics measure(const table::Table& table, int threads) const;
+  /// Over all rows of such a table that have a label; `incomplete` ones have no prediction.
+  [[nodiscard]] Metrics measure(const table::Table& table,
+                                int threads,
+                                const Rows& incomplete = {}) const;
 
  private:
   Signature signature_;
   PredictionLayout layout_;
   std::shared_ptr<const ml::PreparedNetwork> network_;
 };
+
+/// Takes those of the predictions of `rows` away that Signature::adopt() found `incomplete`.
+void withhold(Predictions& predictions,
+              const PredictionLayout& layout,
+              const Rows& rows,
+              const Rows& incomplete);
 
 /// Adds what a model says of row `row` of `truth`, if anything.
 void add_score(evaluation::Scores& scores,

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <map>
 #include <numeric>
+#include <set>
 #include <unordered_map>
 #include <utility>
 
@@ -60,6 +61,43 @@ std::string news_in(const table::Column& column, const table::EncodedColumn& kno
               : "; it knows such as " + formats::in_quotes(words->values.front()));
 }
 
+/// Whether there are odd cells, and not so many that the column is rather another one.
+bool are_a_few(std::size_t odd, const table::Column& column) {
+  return odd > 0 && 4 * odd <= column.cells.size();
+}
+
+/// Where the model has nothing to put in a gap: puts zeros for a few cells that it cannot take, and
+/// adds their rows to `rows`. Returns a line about them, if any.
+std::string fill_unfit_cells(table::Column& column,
+                             const table::EncodedColumn& known,
+                             std::set<std::uint32_t>& rows) {
+  const auto* const number = std::get_if<table::NumberInput>(&known.input);
+  if (number == nullptr || number->middle || !number->date_format.empty()) {
+    return "";
+  }
+  const auto is_unfit = [&](table::Cell cell) {
+    return !cell.is_number() || !number->takes(cell.number());
+  };
+  const auto first = std::find_if(column.cells.begin(), column.cells.end(), is_unfit);
+  const auto count = static_cast<std::size_t>(std::count_if(first, column.cells.end(), is_unfit));
+  if (!are_a_few(count, column)) {
+    return "";
+  }
+  std::string line = "column " + formats::in_quotes(column.name) + ": " + std::to_string(count) +
+                     " of " + std::to_string(column.cells.size()) +
+                     " values are no numbers that the model can take, as in row " +
+                     std::to_string(first.row() + 1);
+  std::vector<table::Cell> cells(column.cells.begin(), column.cells.end());
+  for (std::uint32_t row = 0; row < cells.size(); ++row) {
+    if (is_unfit(cells[row])) {
+      cells[row] = table::Cell::of_number(0);
+      rows.insert(row);
+    }
+  }
+  column.cells = table::Cells(cells);
+  return line;
+}
+
 /// Makes gaps of a few words among numbers or dates, as training does, so that the other rows get
 /// their answers. Returns a line about them; empty if there are none, or so many that the column is
 /// rather another one.
@@ -74,7 +112,7 @@ std::string blank_odd_cells(table::Column& column, const table::EncodedColumn& k
   };
   const auto first = std::find_if(column.cells.begin(), column.cells.end(), is_odd);
   const auto count = static_cast<std::size_t>(std::count_if(first, column.cells.end(), is_odd));
-  if (count == 0 || 4 * count > column.cells.size()) {
+  if (!are_a_few(count, column)) {
     return "";
   }
   std::string line = "column " + formats::in_quotes(column.name) + ": " + std::to_string(count) +
@@ -139,7 +177,7 @@ Signature Signature::of(const formats::ModelFile& model, const std::string& name
   throw formats::not_a_model(name, error.what());
 }
 
-void Signature::adopt(table::Table& table, const std::string& name) const try {
+void Signature::adopt(table::Table& table, const std::string& name, Rows* incomplete) const try {
   constexpr std::size_t kFeaturesAtOnce = 1U << 18U;
   constexpr std::size_t kNotesMax = 5;
   if (table.has_names && !encoder.header().has_names) {
@@ -151,18 +189,24 @@ void Signature::adopt(table::Table& table, const std::string& name) const try {
   for (table::Column& column : table.columns) {
     by_name.emplace(column.name, &column);
   }
+  std::set<std::uint32_t> filled;
   for (const table::EncodedColumn& known : encoder.columns()) {
     const auto column = by_name.find(known.name);
     if (column == by_name.end()) {
       continue;
     }
+    const std::string unfit =
+        incomplete == nullptr ? "" : fill_unfit_cells(*column->second, known, filled);
     std::string line = blank_odd_cells(*column->second, known);
     if (line.empty() && table.notes.size() < kNotesMax) {
-      line = news_in(*column->second, known);
+      line = unfit.empty() ? news_in(*column->second, known) : unfit;
     }
     if (!line.empty()) {
       table.notes.push_back(std::move(line));
     }
+  }
+  if (incomplete != nullptr) {
+    incomplete->assign(filled.begin(), filled.end());
   }
   // A cell that does not suit is found now, before anything is sent or shown.
   const std::size_t at_once = 64 + kFeaturesAtOnce / encoder.features();

@@ -34,7 +34,9 @@ struct Signature {
   /// Calls the columns of a table as the model does, and sees that none is missing. `name` is the
   /// table's, for messages. Its notes then tell of columns with much that training never saw,
   /// and of odd cells among numbers, which become gaps.
-  void adopt(table::Table& table, const std::string& name) const;
+  /// With `incomplete`, a few rows may lack numbers for which the model has no substitute: they are
+  /// listed there, ascending, and have zeros instead, so that their predictions mean nothing.
+  void adopt(table::Table& table, const std::string& name, Rows* incomplete = nullptr) const;
 
   /// The rows that have all targets.
   [[nodiscard]] Rows labelled_rows(const table::Table& table) const;

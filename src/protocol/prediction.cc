@@ -15,15 +15,17 @@ namespace {
 
 constexpr std::uint32_t kInfinityBits = 0x7F800000;
 constexpr std::uint32_t kOneBits = 0x3F800000;
+// A NaN that no arithmetic makes: as a float, and twice as a double.
+constexpr std::uint32_t kIncompleteBits = 0x7FF80001;
 constexpr std::size_t kLabelBytesMax = 1000;
 constexpr std::size_t kLabelsBytesMax = std::size_t{3} << 20U;
 
 /// Whether these bits of a probability say that there is no prediction: the NaN that arithmetic
-/// makes. Its sign depends on the processor.
+/// makes, whose sign depends on the processor, or that of an incomplete row.
 constexpr bool is_mark_of_none(std::uint32_t bits) {
   constexpr std::uint32_t kSign = 0x80000000;
   constexpr std::uint32_t kQuietNan = 0x7FC00000;
-  return (bits & ~kSign) == kQuietNan;
+  return (bits & ~kSign) == kQuietNan || bits == kIncompleteBits;
 }
 
 template <class T>
@@ -113,6 +115,10 @@ std::optional<RowPrediction> PredictionsView::at(std::size_t row) const {
   return prediction;
 }
 
+bool PredictionsView::is_incomplete(std::size_t row) const {
+  return element_at<std::uint32_t>(part(row, 1).values, 0) == kIncompleteBits && !at(row);
+}
+
 PredictionsView PredictionsView::part(std::size_t first, std::size_t rows) const {
   return {classes.substr(first * layout.class_bytes(), rows * layout.class_bytes()),
           values.substr(first * layout.value_bytes(), rows * layout.value_bytes()),
@@ -147,6 +153,13 @@ Predictions predict(ml::Predictor& predictor, const RawRows& rows, const Predict
   }
   result.compute_ns = std::chrono::nanoseconds(std::chrono::steady_clock::now() - start).count();
   return result;
+}
+
+void mark_incomplete(Predictions& predictions, const PredictionLayout& layout, std::size_t row) {
+  char* const values = &predictions.values[row * layout.value_bytes()];
+  for (std::size_t at = 0; at < layout.value_bytes(); at += sizeof kIncompleteBits) {
+    std::memcpy(values + at, &kIncompleteBits, sizeof kIncompleteBits);
+  }
 }
 
 Predictions copy_of(const PredictionsView& predictions) {

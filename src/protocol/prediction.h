@@ -75,6 +75,8 @@ struct PredictionsView {
 
   /// Of row `row`; nothing if it has none.
   [[nodiscard]] std::optional<RowPrediction> at(std::size_t row) const;
+  /// Whether it has none because of mark_incomplete().
+  [[nodiscard]] bool is_incomplete(std::size_t row) const;
   /// Of `rows` rows from `first` on.
   [[nodiscard]] PredictionsView part(std::size_t first, std::size_t rows) const;
 };
@@ -94,6 +96,9 @@ struct Predictions {
 [[nodiscard]] Predictions predict(ml::Predictor& predictor,
                                   const RawRows& rows,
                                   const PredictionLayout& layout);
+
+/// Takes the prediction of a row away that lacks a feature: what stood in for that says nothing.
+void mark_incomplete(Predictions& predictions, const PredictionLayout& layout, std::size_t row);
 
 [[nodiscard]] Predictions copy_of(const PredictionsView& predictions);
 

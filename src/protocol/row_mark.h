@@ -7,8 +7,10 @@
 namespace gradmill {
 
 enum class RowMark : std::uint8_t {
-  kUnknownLabel,  ///< The row counts as wrong.
-  kNoLabel,       ///< It counts neither as right nor as wrong.
+  kUnknownLabel,       ///< The row counts as wrong.
+  kNoLabel,            ///< It counts neither as right nor as wrong.
+  kIncomplete,         ///< It lacks a feature, gets no prediction, and counts as wrong.
+  kIncompleteNoLabel,  ///< Both of these.
   kEnd,
 };
 

@@ -84,10 +84,8 @@ std::optional<double> value_for(const NumberInput& input,
                                 const Column& column,
                                 Cell cell,
                                 std::uint32_t row) {
-  constexpr double kBeyondFloats = 0x1.ffffffp127;  // The least that is rounded to infinity.
   if (cell.is_number()) {
-    if (!input.is_bent &&
-        std::abs((cell.number() - input.mean) / input.deviation) >= kBeyondFloats) {
+    if (!input.takes(cell.number())) {
       throw unfit(column, cell, row, "numbers up to 3.4e38");
     }
     return cell.number();
@@ -130,6 +128,11 @@ Cell decoded(const CategoryInput& input, const float* features, TextPool& texts)
 }
 
 }  // namespace
+
+bool NumberInput::takes(double number) const {
+  constexpr double kBeyondFloats = 0x1.ffffffp127;  // The least that is rounded to infinity.
+  return is_bent || std::abs((number - mean) / deviation) < kBeyondFloats;
+}
 
 std::size_t EncodedColumn::features() const {
   return std::visit([](const auto& one) { return features_of(one); }, input);

@@ -35,6 +35,9 @@ struct NumberInput {
   bool is_bent = true;     ///< Else the feature is z itself.
   bool has_words = false;  ///< The table had some among the numbers: words count as gaps.
 
+  /// Whether a float holds the feature of this number.
+  [[nodiscard]] bool takes(double number) const;
+
   friend bool operator==(const NumberInput&, const NumberInput&) = default;
 };
 

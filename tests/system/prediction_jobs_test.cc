@@ -224,6 +224,33 @@ TEST_F(PredictionJobs, LeaveRowsWithoutALabelOutOfTheAccuracy) {
   EXPECT_EQ(lines_of(cluster_.client({"job", "output", "j"}).out), lines_of(expected_) + 3);
 }
 
+TEST_F(PredictionJobs, GiveARowThatLacksANumberAnErrorOfItsOwn) {
+  const std::string letters = bytes_in(folder_.path("letters.csv"));
+  std::string odd;
+  std::string errors;
+  for (const char* const end : {",1\n", "NA,2\n", "many,3\n", "1e60,4\n", "?,?\n"}) {
+    odd += std::string("1,2,3,4,5,6,7,8,1,2,3,4,5,6,7,") + end;
+    errors += "error: the row lacks a number that the model can take\n";
+  }
+  folder_.write("odd.csv", letters + odd + letters);
+  const std::string model = folder_.path("m.safetensors");
+  ASSERT_EQ(cluster_.client({"model", "export", "letters", "--output", model}).code, 0);
+  ASSERT_EQ(cluster_.client(words("j", "odd.csv", {"--batch-size", "3"})).code, 0);
+  cluster_.kill_coordinator();
+  cluster_.restart_coordinator();
+  ASSERT_TRUE(eventually([&] { return predict("letters.csv").code == 0; }));
+  for (const Ended& ended : {predict("odd.csv"), cluster_.client({"job", "output", "j"})}) {
+    EXPECT_EQ(ended.code, 0);
+    EXPECT_TRUE(ended.out == expected_ + errors + expected_);
+    EXPECT_NE(ended.err.find("rows without a prediction: 5 of "), std::string::npos) << ended.err;
+  }
+  const json there = cluster_.ask({"predict", "letters", "--labelled", folder_.path("odd.csv")});
+  const json here = cluster_.ask({"predict", model, "--labelled", folder_.path("odd.csv")});
+  EXPECT_TRUE(here.at("predictions").at(lines_of(expected_)).contains("error"));
+  EXPECT_EQ(here.at("metrics"), there.at("metrics"));
+  EXPECT_NEAR(show("j").at("accuracy").get<double>(), here.at("accuracy").get<double>(), 1e-12);
+}
+
 TEST_F(PredictionJobs, ArePausedChangedAndResumed) {
   start_long("j");
   ASSERT_TRUE(has_begun("j"));

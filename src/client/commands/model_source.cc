@@ -105,7 +105,8 @@ std::string reference_of(const ServedModel& model) {
 }
 
 table::Table read_rows_for(const engine::Signature& signature,
-                           const std::vector<std::string>& tables) {
+                           const std::vector<std::string>& tables,
+                           engine::Rows* incomplete) {
   std::vector<std::string> files;
   for (const std::string& path : tables) {
     for (std::string& file : table::files_of(path)) {
@@ -113,7 +114,7 @@ table::Table read_rows_for(const engine::Signature& signature,
     }
   }
   table::Table table = table::read_table(files, signature.encoder.header().names);
-  signature.adopt(table, tables.front() == "-" ? "stdin" : tables.front());
+  signature.adopt(table, tables.front() == "-" ? "stdin" : tables.front(), incomplete);
   return table;
 }
 

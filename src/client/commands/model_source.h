@@ -39,7 +39,8 @@ namespace gradmill::client {
 
 /// The rows of these files or folders, adopted by the signature. Throws Error(kInvalidInput).
 [[nodiscard]] table::Table read_rows_for(const engine::Signature& signature,
-                                         const std::vector<std::string>& tables);
+                                         const std::vector<std::string>& tables,
+                                         engine::Rows* incomplete = nullptr);
 
 /// For rows that are said to be labelled, of which these are: a line about the others, and one
 /// about labels that the model does not know, if there are any.

@@ -85,10 +85,12 @@ class Answers {
   }
 
   /// Those of `told`, and those that need all probabilities where nodes tell one.
-  [[nodiscard]] Metrics completed(Metrics told, const table::Table& table) {
+  [[nodiscard]] Metrics completed(Metrics told,
+                                  const table::Table& table,
+                                  const engine::Rows& incomplete) {
     if (model_.layout.output_bytes() == 0) {
       told.merge(engine::LocalModel(fetch_model(link_, model_.file), reference_of(model_))
-                     .measure(table, usable_processors()));
+                     .measure(table, usable_processors(), incomplete));
     }
     return told;
   }
@@ -151,10 +153,11 @@ class Comparison {
 
 table::Table rows_to_predict(const PredictRequest& request,
                              const engine::Signature& signature,
+                             engine::Rows& incomplete,
                              const Console& console) {
   const table::Header& header = signature.encoder.header();
   table::Table table = request.row ? table::table_of_text(*request.row, "--row", header.names)
-                                   : read_rows_for(signature, request.tables);
+                                   : read_rows_for(signature, request.tables, &incomplete);
   if (request.row) {
     signature.adopt(table, "--row");
   }
@@ -216,7 +219,8 @@ int run(const PredictRequest& request, CoordinatorClient& link, const Console& c
   Answers answers(request, link, console);
   const ServedModel& model = answers.model();
   const std::size_t favoured = request.threshold ? class_of(*request.threshold, model.labels) : 0;
-  const table::Table table = rows_to_predict(request, answers.signature(), console);
+  engine::Rows incomplete;
+  const table::Table table = rows_to_predict(request, answers.signature(), incomplete, console);
   std::optional<Comparison> comparison;
   if (request.labelled) {
     comparison.emplace(answers, table, console);
@@ -233,6 +237,7 @@ int run(const PredictRequest& request, CoordinatorClient& link, const Console& c
     const engine::Rows rows =
         engine::rows_from(first, std::min(answers.rows_of_piece(), table.rows() - first));
     Predictions said = answers.of(table, rows);
+    engine::withhold(said, model.layout, rows, incomplete);
     if (request.threshold) {
       engine::apply_threshold(said, model.layout, favoured, request.threshold->least);
     }
@@ -243,7 +248,7 @@ int run(const PredictRequest& request, CoordinatorClient& link, const Console& c
   }
   Metrics metrics = comparison ? comparison->metrics() : Metrics();
   if (comparison && request.format == Format::kJson) {
-    metrics = answers.completed(std::move(metrics), table);
+    metrics = answers.completed(std::move(metrics), table, incomplete);
   }
   output.end(metrics);
   if (!request.output.empty()) {

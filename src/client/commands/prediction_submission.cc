@@ -70,7 +70,8 @@ std::uint16_t label_for(RowMark mark, std::size_t row, const ServedModel& model)
 Submission prepare(const PredictFileRequest& request,
                    const ServedModel& model,
                    const engine::Signature& signature) {
-  const table::Table table = read_rows_for(signature, {request.file});
+  engine::Rows incomplete;
+  const table::Table table = read_rows_for(signature, {request.file}, &incomplete);
   const engine::Rows places = engine::rows_from(0, table.rows());
   ml::Shard all = signature.features(table, places);
   const bool is_bytes = std::holds_alternative<std::vector<std::uint8_t>>(all.values);
@@ -96,6 +97,11 @@ Submission prepare(const PredictFileRequest& request,
     notes = truth_notices(model, signature, table, labelled);
   } else {
     submission.notice = label_notice(signature, table);
+  }
+  for (const std::uint32_t row : incomplete) {
+    const bool counts = all.labels[row] != label_of(RowMark::kNoLabel, model.labels.size());
+    all.labels[row] =
+        label_for(counts ? RowMark::kIncomplete : RowMark::kIncompleteNoLabel, row, model);
   }
   notes.insert(notes.end(), table.notes.begin(), table.notes.end());
   for (const std::string& note : notes) {

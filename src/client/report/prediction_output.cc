@@ -16,7 +16,8 @@ namespace {
 
 using nlohmann::ordered_json;
 
-constexpr const char* kNoPrediction = "the values of the row are too large for the model";
+constexpr const char* kIncomplete = "the row lacks a number that the model can take";
+constexpr const char* kTooLarge = "the values of the row are too large for the model";
 
 std::string in_json(const std::string& text) { return json_text(ordered_json(text), -1); }
 
@@ -88,7 +89,10 @@ void PredictionOutput::write(const PredictionsView& predictions, std::uint32_t r
     if (format_ == Format::kJson) {
       to_ << (rows_ == 0 ? "\n" : ",\n") << "    ";
     }
-    format_ ? write_row(prediction) : write_csv_row(prediction);
+    const bool is_incomplete = !prediction && predictions.is_incomplete(row);
+    incomplete_ += is_incomplete ? 1U : 0U;
+    format_ ? write_row(prediction, is_incomplete ? kIncomplete : kTooLarge)
+            : write_csv_row(prediction);
     ++rows_;
     if (!prediction && ++errors_ == 1) {
       first_error_ = rows_;
@@ -97,11 +101,12 @@ void PredictionOutput::write(const PredictionsView& predictions, std::uint32_t r
   to_ << std::flush;
 }
 
-void PredictionOutput::write_row(const std::optional<RowPrediction>& prediction) {
+void PredictionOutput::write_row(const std::optional<RowPrediction>& prediction,
+                                 const char* why_none) {
   if (!prediction && format_ == Format::kJson) {
-    to_ << "{\"error\": " << in_json(kNoPrediction) << '}';
+    to_ << "{\"error\": " << in_json(why_none) << '}';
   } else if (!prediction) {
-    to_ << "error: " << kNoPrediction << '\n';
+    to_ << "error: " << why_none << '\n';
   } else if (model_.layout.amounts > 0) {
     write_amounts(to_, prediction->amounts, *format_);
   } else if (format_ == Format::kJson) {
@@ -124,7 +129,8 @@ std::string PredictionOutput::errors_notice() const {
   }
   return "rows without a prediction: " + std::to_string(errors_) + " of " + std::to_string(rows_) +
          ", the first of them row " + std::to_string(first_error_) +
-         "; their values are too large for the model";
+         (incomplete_ == 0 ? "; their values are too large for the model"
+                           : "; they lack numbers that the model can take");
 }
 
 void PredictionOutput::end(const Metrics& metrics) {

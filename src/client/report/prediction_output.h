@@ -34,7 +34,7 @@ class PredictionOutput {
   [[nodiscard]] std::string errors_notice() const;
 
  private:
-  void write_row(const std::optional<RowPrediction>& prediction);
+  void write_row(const std::optional<RowPrediction>& prediction, const char* why_none);
   void write_csv_row(const std::optional<RowPrediction>& prediction);
 
   std::ostream& to_;
@@ -43,6 +43,7 @@ class PredictionOutput {
   std::vector<std::string> labels_;     // as the format spells them
   std::uint64_t rows_ = 0;
   std::uint64_t errors_ = 0;
+  std::uint64_t incomplete_ = 0;   // of those
   std::uint64_t first_error_ = 0;  // its row, from 1
 };
 

@@ -21,16 +21,26 @@ void apply_labels(const formats::ShardView& shard,
                   const ServedModel& model,
                   TaskResult& result) {
   const PredictionsView predictions = unpacked(*result.delta.bytes, model.layout);
+  std::optional<Predictions> marked;
   for (std::size_t row = 0; row < rows.count; ++row) {
     std::uint16_t label = 0;
     std::memcpy(&label, shard.labels.data() + (rows.first + row) * sizeof label, sizeof label);
     const auto is = [&](RowMark mark) { return label == label_of(mark, model.labels.size()); };
-    if (is(RowMark::kNoLabel)) {
+    if (is(RowMark::kIncomplete) || is(RowMark::kIncompleteNoLabel)) {
+      if (!marked) {
+        marked = copy_of(predictions);
+      }
+      mark_incomplete(*marked, model.layout, row);
+    }
+    if (is(RowMark::kNoLabel) || is(RowMark::kIncompleteNoLabel)) {
       ++result.unlabelled;
     } else {
       const std::optional<RowPrediction> prediction = predictions.at(row);
       result.wrong += prediction && prediction->index == label ? 0U : 1U;
     }
+  }
+  if (marked) {
+    result.delta = make_blob(packed(*marked));
   }
 }
 

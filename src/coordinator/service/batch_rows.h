@@ -13,7 +13,7 @@ namespace gradmill::coordinator {
 [[nodiscard]] RawRows rows_of(const formats::ShardView& shard, const RowRange& rows);
 
 /// Counts those of the rows that have no label, and those whose prediction in the result is another
-/// one, or none.
+/// one, or none. Incomplete rows lose theirs.
 void apply_labels(const formats::ShardView& shard,
                   const RowRange& rows,
                   const ServedModel& model,
