@@ -323,8 +323,8 @@ class Coordinator final : private NodeEvents, private ByteRoom {
                                     const std::shared_ptr<const JobSpecification>& specification);
   /// Throws Error(kInvalidInput) unless it is a prediction job.
   [[nodiscard]] const PredictionProgress& prediction_at(const std::string& job) const;
-  /// Throws Error(kUnavailable) if there are too many jobs for one more.
-  void check_room_for_a_job() const;
+  /// Throws Error(kUnavailable) if there are too many jobs for one more, or too many weights.
+  void check_room_for_a_job(const JobSpecification& specification) const;
   /// The job is among the first to be forgotten, also after a restart, if it has ended.
   void spend(const std::string& job);
   /// The last job whose result is this blob; empty: there is none.

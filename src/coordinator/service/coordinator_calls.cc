@@ -29,6 +29,8 @@ using Clock = std::chrono::steady_clock;
 constexpr std::uint32_t kEventsMax = 1000;
 // A log is not looked at more often than this.
 constexpr std::chrono::milliseconds kLogPause{50};
+// Small models may train beside each other however small the cache is.
+constexpr std::uint64_t kRoomForWeightsMin = std::uint64_t{64} << 20U;
 
 void check_submit_options(const SubmitOptions& options, const JobSpecification& specification) {
   if (!options.model.empty()) {
@@ -44,9 +46,10 @@ void check_submit_options(const SubmitOptions& options, const JobSpecification& 
   }
 }
 
-/// What the state folder holds of a training job at most: two generations of weights, each with
-/// what the server's optimiser remembers of every parameter, in double, and the best weights.
-std::uint64_t bytes_of_rounds(const JobSpecification& job) {
+/// Of a training job: so many generations of weights, each with what the server's optimiser
+/// remembers of every parameter, in double, and the best weights. The state folder holds two at
+/// most, the memory one while the job does not run.
+std::uint64_t bytes_of_rounds(const JobSpecification& job, std::uint64_t generations) {
   if (job.prediction() != nullptr) {
     return 0;
   }
@@ -56,7 +59,7 @@ std::uint64_t bytes_of_rounds(const JobSpecification& job) {
                                 : server.optimizer == ml::ServerOptimizer::kMomentum ? 1
                                                                                      : 0;
   return ml::network_count(rule) * ml::parameter_count(rule.topology) *
-         (3 * weight + 2 * moments * sizeof(double));
+         (weight + generations * (weight + moments * sizeof(double)));
 }
 
 }  // namespace
@@ -89,13 +92,13 @@ std::vector<Digest> Coordinator::submit(const std::string& id,
   check_size(blobs);
   {
     const std::lock_guard lock(mutex_);
-    check_room_for_a_job();
+    check_room_for_a_job(specification);
   }
   if (!options.model.empty()) {
     model_keeper_.check_room(options.model);
   }
   check_store();
-  store_.check_room(blobs, bytes_of_rounds(specification));
+  store_.check_room(blobs, bytes_of_rounds(specification, 2));
   std::vector<Digest> missing = blobs_.pin(blobs);
   if (!missing.empty()) {
     prepare_room(blobs, options.priority);
@@ -112,7 +115,7 @@ std::vector<Digest> Coordinator::submit(const std::string& id,
     if (submitted()) {
       blobs_.unpin(blobs);
     } else {
-      check_room_for_a_job();
+      check_room_for_a_job(specification);
       pinned_.insert(id);
       ask({}, [&](TimePoint now) { return scheduler_.submit(std::move(submission), now); });
     }
@@ -171,13 +174,34 @@ void Coordinator::check_size(const std::vector<BlobRef>& blobs) const {
   }
 }
 
-void Coordinator::check_room_for_a_job() const {
+void Coordinator::check_room_for_a_job(const JobSpecification& specification) const {
   // There may be more than that: it may have been lowered at the last start.
   if (const std::size_t jobs = scheduler_.jobs().all().size() - scheduler_.jobs().ended().size();
       jobs >= options_.jobs_max) {
     throw Error(ErrorCode::kUnavailable,
                 "the coordinator takes no more jobs: " + std::to_string(jobs) +
                     " have not ended, and its --max-jobs is " + std::to_string(options_.jobs_max));
+  }
+  std::set<BlobRef> models;  // Prediction jobs share them.
+  const auto more_bytes = [&](const JobSpecification& job) -> std::uint64_t {
+    if (const PredictionPlan* const plan = job.prediction()) {
+      return models.insert(plan->model.file).second ? plan->model.file.bytes : 0;
+    }
+    return bytes_of_rounds(job, 1);
+  };
+  std::uint64_t held = 0;
+  for (const std::string& id : scheduler_.jobs().all()) {
+    const Job& job = job_at(id);
+    held += has_ended(job.state) ? 0 : more_bytes(*job.specification);
+  }
+  const std::uint64_t room = std::max(options_.blob_bytes_max, kRoomForWeightsMin);
+  // A job alone is taken whatever its size, since no waiting would help it.
+  if (const std::uint64_t more = more_bytes(specification);
+      held > 0 && more > room - std::min(held, room)) {
+    throw Error(ErrorCode::kUnavailable,
+                "the coordinator has no room for the weights of the job, " + std::to_string(more) +
+                    " bytes: jobs that have not ended take " + std::to_string(held) + " of " +
+                    std::to_string(room) + "; let some end, or raise its --cache-bytes");
   }
 }
 

@@ -91,6 +91,38 @@ TEST_F(Bounds, NoJobIsTakenWhoseModelHasNoRoom) {
               testing::ThrowsMessage<Error>(HasSubstr("there are 10000 models")));
 }
 
+TEST_F(Bounds, NoJobIsTakenWhoseWeightsHaveNoRoomBesideThoseOfOthers) {
+  JobSpecification small = *ended_job("job").specification;
+  small.training().rule = {.topology = {{2, 2, 2}}, .eta = 1, .epochs = 1};
+  small.training().validation = small.shards;
+  JobSpecification large = small;
+  large.training().rule.topology = {{2, 2048, 2048, 2}};  // 17 MB, and as much for the best round.
+  options_.blob_bytes_max = 100'000'000;
+  StoredState state = store_.load();
+  for (const char* const id : {"a", "b"}) {
+    StoredJob& job = state.jobs.emplace_back(ended_job(id));
+    job.specification = std::make_shared<JobSpecification>(large);
+    job.state = JobState::kPaused;
+    job.checkpoint.weights = make_blob("weights");
+  }
+  start({}, std::move(state));
+  EXPECT_THAT([&] { return coordinator_->submit("c", large, {}); },
+              testing::ThrowsMessage<Error>(HasSubstr("no room for the weights")));
+  EXPECT_THAT(coordinator_->submit("c", small, {}), SizeIs(1)) << "its shard";
+}
+
+TEST_F(Bounds, TheWeightsOfAJobAloneAlwaysHaveRoom) {
+  JobSpecification large = *ended_job("job").specification;
+  large.training().rule = {.topology = {{2, 3000, 3000, 2}}, .eta = 1, .epochs = 1};
+  large.training().validation = large.shards;
+  options_.blob_bytes_max = 1000;
+  StoredState state = store_.load();
+  state.jobs.push_back(ended_job("ended"));
+  state.jobs.back().specification = std::make_shared<JobSpecification>(large);
+  start({}, std::move(state));
+  EXPECT_THAT(coordinator_->submit("job", large, {}), SizeIs(1)) << "its shard";
+}
+
 TEST_F(Bounds, AListOfJobsHasAllOrTheNewest) {
   options_.scheduler.retention.jobs = 20'000;  // Else old ones go while the test looks at them.
   StoredState state = store_.load();
