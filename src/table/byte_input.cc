@@ -41,7 +41,7 @@ ByteInput::ByteInput(const std::string& path) : name_(path == "-" ? "stdin" : pl
 }
 
 ByteInput::ByteInput(std::string_view bytes, const std::string& name)
-    : name_(plain_line(name)), start_(bytes) {}
+    : name_(plain_line(name)), given_(bytes), start_(bytes) {}
 
 bool ByteInput::read(std::string& bytes) {
   if (!start_.empty()) {
@@ -65,6 +65,14 @@ bool ByteInput::read(std::string& bytes) {
     throw invalid_input(name_ + ": is damaged or cut off: gzip cannot unpack it to its end");
   }
   return count > 0;
+}
+
+bool ByteInput::rewind() {
+  start_ = given_;
+  if (file_ == nullptr) {
+    return true;
+  }
+  return ::gzrewind(file_.get()) == 0 && read(start_);
 }
 
 std::string ByteInput::read_all() {

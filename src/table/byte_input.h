@@ -15,7 +15,7 @@ class ByteInput {
  public:
   /// Opens the file, or standard input for "-".
   explicit ByteInput(const std::string& path);
-  /// Takes the bytes as they are.
+  /// Takes the bytes as they are; they must outlive it.
   ByteInput(std::string_view bytes, const std::string& name);
 
   /// The first piece, which tells what kind of file this is, until read() has handed it out.
@@ -24,6 +24,8 @@ class ByteInput {
   bool read(std::string& bytes);
   /// All pieces that are left.
   [[nodiscard]] std::string read_all();
+  /// Begins again. Returns whether it can, which a pipe cannot.
+  [[nodiscard]] bool rewind();
 
   /// What messages call the file.
   [[nodiscard]] const std::string& name() const noexcept { return name_; }
@@ -35,6 +37,7 @@ class ByteInput {
 
   std::string name_;
   std::unique_ptr<gzFile_s, Close> file_;  // zlib passes on what is not packed.
+  std::string_view given_;                 // instead of a file
   std::string start_;
 };
 

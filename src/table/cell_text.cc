@@ -167,19 +167,12 @@ bool spells_number(std::string_view field) {
   return is_count || number_in(field, '.') || number_in(field, ',');
 }
 
-std::optional<char> decimal_in(std::string_view field) {
-  if (field.find('.') == std::string_view::npos && field.find(',') == std::string_view::npos) {
-    return std::nullopt;
-  }
-  const bool by_point = number_in(field, '.').has_value();
-  // Three points are rather those of an IP address than of a thousand millions.
-  const bool by_comma = number_in(field, ',') && std::count(field.begin(), field.end(), '.') < 3;
-  return by_point == by_comma ? std::nullopt : std::optional(by_point ? '.' : ',');
-}
-
-bool is_ambiguous_number(std::string_view field) {
-  const std::optional<double> by_point = number_in(field, '.');
-  return by_point && number_in(field, ',').value_or(*by_point) != *by_point;
+bool spells_gap(std::string_view field) {
+  field = formats::trimmed(field);
+  const auto is_field = [field](std::string_view gap) {
+    return gap[0] == field[0] && gap == field;
+  };
+  return field.empty() || std::any_of(kGaps.begin(), kGaps.end(), is_field);
 }
 
 Cell cell_of(std::string_view field, char decimal, TextPool& texts) {
@@ -196,10 +189,7 @@ Cell cell_of(std::string_view field, char decimal, TextPool& texts) {
   if (number) {
     return std::isfinite(*number) ? Cell::of_number(*number) : Cell();
   }
-  const auto is_field = [field](std::string_view gap) {
-    return gap[0] == field[0] && gap == field;
-  };
-  if (field.empty() || std::any_of(kGaps.begin(), kGaps.end(), is_field)) {
+  if (spells_gap(field)) {
     return {};
   }
   return Cell::of_text(texts.place_of(field));

@@ -16,11 +16,8 @@ namespace gradmill::table {
 /// Whether a field spells a number with either decimal sign.
 [[nodiscard]] bool spells_number(std::string_view field);
 
-/// The decimal sign of a field that is a number with one of them alone, as 1,5 and 0.125 are.
-[[nodiscard]] std::optional<char> decimal_in(std::string_view field);
-
-/// Whether a field is another number with each decimal sign, as 1,234 is.
-[[nodiscard]] bool is_ambiguous_number(std::string_view field);
+/// Whether a field is empty, or what programs write in the place of such a one.
+[[nodiscard]] bool spells_gap(std::string_view field);
 
 /// A gap for an empty field, for what programs write in its place (NA, NaN, ?, NULL and the like),
 /// and for what no double holds, such as inf; a number; or else a text, which `texts` then has.

@@ -6,6 +6,7 @@
 #include <optional>
 
 #include "table/cell_text.h"
+#include "table/decimal_vote.h"
 
 namespace gradmill::table {
 namespace {
@@ -155,6 +156,17 @@ Cut cut_of(std::string_view sample, char delimiter) {
   return {even / static_cast<double>(rows.size()), plausible / fields / (is_in_values ? 2 : 1)};
 }
 
+std::vector<Votes> votes_in(const std::vector<Fields>& rows) {
+  std::vector<Votes> columns;
+  for (const Fields& row : rows) {
+    columns.resize(std::max(columns.size(), row.size()));
+    for (std::size_t n = 0; n < row.size(); ++n) {
+      ++columns[n][vote_of(row[n])];
+    }
+  }
+  return columns;
+}
+
 }  // namespace
 
 FieldEnd read_field(const char*& at,
@@ -250,18 +262,11 @@ Dialect dialect_of(std::string_view sample, std::optional<char> delimiter) {
 }
 
 std::vector<bool> number_columns(std::string_view sample, char delimiter) {
-  std::vector<int> surplus;  // of numbers over words
-  for (const Fields& row : sample_rows(sample, {delimiter})) {
-    surplus.resize(std::max(surplus.size(), row.size()));
-    TextPool texts;
-    for (std::size_t n = 0; n < row.size(); ++n) {
-      surplus[n] += spells_number(row[n]) ? 1 : cell_of(row[n], '.', texts).is_text() ? -1 : 0;
-    }
+  const std::vector<Fields> rows = sample_rows(sample, {delimiter});
+  std::vector<bool> are_numbers;
+  for (const Votes& votes : votes_in(rows)) {
+    are_numbers.push_back(votes.are_of_numbers(rows.size()));
   }
-  std::vector<bool> are_numbers(surplus.size());
-  // One word may be the name.
-  std::transform(
-      surplus.begin(), surplus.end(), are_numbers.begin(), [](int n) { return n >= -1; });
   return are_numbers;
 }
 
@@ -270,29 +275,8 @@ std::optional<char> decimal_of(std::string_view sample, char delimiter) {
       sample.find(delimiter == ',' ? '"' : ',') == std::string_view::npos) {
     return std::nullopt;
   }
-  const std::vector<bool> are_numbers = number_columns(sample, delimiter);
-  std::size_t commas = 0;
-  std::size_t points = 0;
-  std::size_t unsure_points = 0;  // as that of 4.217
-  for (const Fields& row : sample_rows(sample, {delimiter})) {
-    for (std::size_t n = 0; n < row.size(); ++n) {
-      if (!are_numbers[n]) {
-        continue;
-      }
-      const std::optional<char> sign = decimal_in(row[n]);
-      commas += sign == ',' ? 1 : 0;
-      points += sign == '.' ? 1 : 0;
-      unsure_points +=
-          !sign && row[n].find('.') != std::string::npos && is_ambiguous_number(row[n]) ? 1U : 0U;
-    }
-  }
-  // Between commas "1,2" may be a list or a slip, so that a single point outweighs it, and so do
-  // many that might stand between thousands.
-  constexpr std::size_t kUnsureOfOne = 10;
-  if (delimiter == ',' && (points > 0 || unsure_points > kUnsureOfOne * (commas + 1))) {
-    return '.';
-  }
-  return commas + points == 0 ? std::nullopt : std::optional(commas > points ? ',' : '.');
+  const std::vector<Fields> rows = sample_rows(sample, {delimiter});
+  return decimal_by(votes_in(rows), rows.size(), delimiter);
 }
 
 std::size_t usual_width(std::string_view sample, const Dialect& dialect) {

@@ -18,6 +18,8 @@ namespace gradmill::table {
 struct PlainNumber {
   const char* end = nullptr;  ///< Null if there is none.
   double value = 0;           ///< Finite, and never -0.
+  /// 0: no decimal sign; 1: a sure one; 2: one that might group digits, as in 1.234.
+  unsigned sign = 0;
 };
 
 /// The nearest double for any digits and exponent: std::from_chars is fast_float since GCC 12.
@@ -121,6 +123,7 @@ inline constexpr auto kPowersOfTen =
   }
   std::ptrdiff_t count = scan - at - minus;
   std::ptrdiff_t places = 0;
+  unsigned sign = 0;
   if (*scan == decimal) {
     const char* const fraction = ++scan;
     for (; end - scan >= 8 && EightBytes(scan).digits() == 8; scan += 8) {
@@ -130,6 +133,11 @@ inline constexpr auto kPowersOfTen =
       digits = digits * 10 + static_cast<std::uint64_t>(*scan++ - '0');
     }
     places = scan - fraction;
+    sign = 1;
+    if (places == 3) {
+      sign +=
+          static_cast<unsigned>(count >= 1 && count <= 3) & static_cast<unsigned>(at[minus] != '0');
+    }
     count += places;
   }
   if (count == 0) {
@@ -139,13 +147,15 @@ inline constexpr auto kPowersOfTen =
     places -= take_short_exponent(scan);
     const bool is_all = count <= kDigitsMax && *scan != 'e' && *scan != 'E';
     const double size = is_all ? long_quotient(digits, places) : 0;
-    return size > 0 ? PlainNumber{scan, size * static_cast<double>(1 - 2 * minus)}
-                    : read_long_number(at, end, decimal);
+    PlainNumber number = size > 0 ? PlainNumber{scan, size * static_cast<double>(1 - 2 * minus)}
+                                  : read_long_number(at, end, decimal);
+    number.sign = sign;
+    return number;
   }
   // Both parts of the quotient are exact, so that it is the nearest double: Clinger, How to Read
   // Floating Point Numbers Accurately, 1990.
   const auto whole = static_cast<double>(static_cast<std::int64_t>(digits) * (1 - 2 * minus));
-  return {scan, places == 0 ? whole : whole / kPowersOfTen[static_cast<std::size_t>(places)]};
+  return {scan, places == 0 ? whole : whole / kPowersOfTen[static_cast<std::size_t>(places)], sign};
 }
 
 }  // namespace gradmill::table

@@ -3,11 +3,13 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <utility>
 
 #include "base/error.h"
 #include "formats/text.h"
 #include "table/cell_text.h"
+#include "table/decimal_vote.h"
 #include "table/names.h"
 #include "table/plain_number.h"
 #include "table/preamble.h"
@@ -62,7 +64,17 @@ class TextReader {
  public:
   explicit TextReader(ByteInput& bytes) : input_(bytes) { file_.name = bytes.name(); }
 
-  FileTable read() {
+  /// For a file of which decimal() is known.
+  TextReader(ByteInput& bytes, std::optional<char> decimal) : TextReader(bytes) {
+    file_.decimal = decimal;
+    is_guessing_ = false;
+  }
+
+  /// By all rows, once they are read.
+  [[nodiscard]] std::optional<char> decimal() const { return file_.decimal; }
+
+  /// Nothing if numbers were read by a guess at the decimal sign that has proved wrong.
+  std::optional<FileTable> read() {
     read_sample();
     skip_preamble();
     add_columns();
@@ -83,10 +95,46 @@ class TextReader {
                                   std::to_string(first_skipped_) + ", are no rows");
     }
     flush_tile();
+    if (is_guessing_ && !settle_decimal()) {
+      return std::nullopt;
+    }
     return std::move(file_);
   }
 
  private:
+  /// Lets all rows decide, so that their order does not. Returns whether the cells hold with that.
+  bool settle_decimal() {
+    const char used = plain_decimal();
+    const std::optional<char> guess =
+        std::exchange(file_.decimal, decimal_by(votes_, file_.table.rows(), dialect_.delimiter));
+    if (guess == file_.decimal || (!guess && file_.decimal == '.')) {
+      return true;
+    }
+    const auto has = [&](Vote vote) {
+      return std::any_of(
+          votes_.begin(), votes_.end(), [&](const Votes& one) { return one[vote] > 0; });
+    };
+    // Where the guess was no comma, 2,5 is still a text.
+    file_.has_ambiguous_numbers |= has(Vote::kComma);
+    return used != ',' && !(used == '.' && has(Vote::kUnsurePoint)) &&
+           !(guess && has(Vote::kUnsureComma));
+  }
+
+  /// Of plain numbers. Until it is known, cell_in() has to see fractions: no UTF-8 has the byte FF.
+  [[nodiscard]] char plain_decimal() const {
+    return file_.decimal.value_or(dialect_.delimiter == ',' || dialect_.delimiter == ' ' ? '.'
+                                                                                         : '\xFF');
+  }
+
+  /// Takes back the votes of what was read as a row and is none, or no whole one yet.
+  void take_back_votes(const char* at, const char* end) {
+    const std::uint64_t lines = quoted_lines_;
+    vote_ = -1;
+    read_row(at, end);
+    vote_ = 1;
+    quoted_lines_ = lines;
+  }
+
   /// Doubles the text at least, so that a long row is not parsed once for each of its pieces.
   bool read_more() {
     const std::size_t before = text_.size();
@@ -118,8 +166,11 @@ class TextReader {
     dialect_ = preamble.dialect;
     has_comments_ = preamble.has_comments;
     file_.delimiter = dialect_.delimiter;
-    file_.decimal = decimal_of(text_, dialect_.delimiter);
-    if (!file_.decimal) {
+    if (is_guessing_) {
+      file_.decimal = decimal_of(text_, dialect_.delimiter);
+    }
+    // A guess amid the rows is for speed, where all fractions would go the slow way without one.
+    if (is_guessing_ && !file_.decimal && plain_decimal() != '.') {
       number_columns_ = number_columns(text_, dialect_.delimiter);
     }
     file_.comment_names = std::move(preamble.names);
@@ -149,6 +200,7 @@ class TextReader {
     file_.table.columns = numbered_columns(width_, file_.name);
     // With an odd number of rows the columns do not compete for the same sets of the cache.
     tile_rows_ = std::max(kTileCells / width_, kTileRowsMin) | 1U;
+    votes_.resize(width_);
     tile_.resize(tile_rows_ * width_);
     // R puts names in quotes, even if they are numbers.
     const bool is_of_r = dialect_.delimiter == ' ' && text_.starts_with('"');
@@ -175,10 +227,12 @@ class TextReader {
       quoted_lines_ = 0;
       const std::size_t fields = read_row(at, end);
       if (fields == 0) {
+        take_back_votes(begin, end);
         at = begin;
         break;
       }
       if (is_no_row({begin, static_cast<std::size_t>(at - begin)}, fields)) {
+        take_back_votes(begin, end);
         first_skipped_ = first_skipped_ == 0 ? line_ : first_skipped_;
       } else {
         has_skipped_amid_rows_ = first_skipped_ > 0;
@@ -257,9 +311,7 @@ class TextReader {
   /// Reads fields as long as they are plain numbers, and counts them. True if that ends the row.
   bool read_numbers(const char*& from, const char* end, std::size_t& fields) {
     const char delimiter = dialect_.delimiter;
-    // Until the decimal sign is known, cell_in() has to see fractions. No UTF-8 has this byte.
-    const char unknown = delimiter == ',' || delimiter == ' ' ? '.' : '\xFF';
-    const char decimal = file_.decimal.value_or(unknown);
+    const char decimal = plain_decimal();
     if (decimal == delimiter) {
       return false;
     }
@@ -268,6 +320,10 @@ class TextReader {
     Cell* const row = tile_.data() + tile_row_;
     const char* at = from;
     std::size_t n = fields;
+    const Vote sure = decimal == ',' ? Vote::kComma : Vote::kPoint;
+    const Vote unsure = decimal == ',' ? Vote::kUnsureComma : Vote::kUnsurePoint;
+    Votes* const votes = votes_.data();
+    const std::int64_t vote = vote_;
     bool ends_row = false;
     while (n < width && !ends_row) {
       PlainNumber number = read_plain_number(at, end, decimal);
@@ -285,6 +341,9 @@ class TextReader {
         if (!ends_row) {
           break;
         }
+      }
+      if (number.sign > 0) {
+        votes[n][number.sign == 1 ? sure : unsure] += vote;
       }
       row[n++ * stride] = Cell::of_number(number.value);
       at = behind + 1;
@@ -316,14 +375,18 @@ class TextReader {
 
   Cell cell_in(std::string_view field, std::size_t column) {
     TextPool& texts = file_.table.columns[column].texts;
+    const Vote vote = vote_of(field);
+    votes_[column][vote] += vote_;
     if (!file_.decimal) {
-      const std::optional<char> shown = decimal_in(field);
       const bool decides = column < number_columns_.size() && number_columns_[column];
-      if (is_ambiguous_number(field) || (shown == ',' && !decides)) {
+      if (vote == Vote::kUnsurePoint || vote == Vote::kUnsureComma ||
+          (vote == Vote::kComma && !decides)) {
         file_.has_ambiguous_numbers = true;
         return Cell::of_text(texts.place_of(field));
       }
-      file_.decimal = decides ? shown : std::nullopt;
+      if (decides && (vote == Vote::kPoint || vote == Vote::kComma)) {
+        file_.decimal = vote == Vote::kPoint ? '.' : ',';
+      }
     }
     return cell_of(field, file_.decimal.value_or('.'), texts);
   }
@@ -347,6 +410,9 @@ class TextReader {
   FileTable file_;
   Dialect dialect_;
   std::vector<bool> number_columns_;  // that may show the decimal sign, if the first rows do not
+  bool is_guessing_ = true;           // at the decimal sign
+  std::vector<Votes> votes_;          // of each column
+  int vote_ = 1;                      // what a field adds to them
   bool has_comments_ = false;
   std::uint64_t first_skipped_ = 0;  // line; 0: none
   bool has_skipped_amid_rows_ = false;
@@ -363,6 +429,19 @@ class TextReader {
 
 }  // namespace
 
-FileTable read_text_table(ByteInput& bytes) { return TextReader(bytes).read(); }
+FileTable read_text_table(ByteInput& bytes) {
+  auto reader = std::make_unique<TextReader>(bytes);
+  if (std::optional<FileTable> file = reader->read()) {
+    return *std::move(file);
+  }
+  const std::optional<char> decimal = reader->decimal();
+  reader.reset();  // Else the cells would be there twice.
+  if (!bytes.rewind()) {
+    throw invalid_input(bytes.name() +
+                        ": its first rows suggest another decimal sign than all of them do, and a "
+                        "pipe cannot be read twice; save it as a file");
+  }
+  return TextReader(bytes, decimal).read().value();
+}
 
 }  // namespace gradmill::table

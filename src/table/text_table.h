@@ -7,7 +7,8 @@
 namespace gradmill::table {
 
 /// Reads all rows, with no more memory than their cells and a piece of the text take. Throws
-/// Error(kInvalidInput) with one line that names the file and what is wrong with it.
+/// Error(kInvalidInput) with one line that names the file and what is wrong with it. Reads them
+/// twice if the first rows have another decimal sign than most.
 [[nodiscard]] FileTable read_text_table(ByteInput& bytes);
 
 }  // namespace gradmill::table

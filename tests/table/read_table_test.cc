@@ -1,11 +1,16 @@
 #include "table/read_table.h"
 
+#include <unistd.h>
 #include <zlib.h>
 
+#include <algorithm>
+#include <array>
 #include <cmath>
 #include <cstddef>
 #include <deque>
+#include <memory>
 #include <random>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -427,6 +432,66 @@ TEST(ReadTable, LetsNoOddCellTurnFractionsIntoThousands) {
       EXPECT_EQ(words_of(table_of(text), 0).back(), "4.217") << odd << place;
     }
   }
+}
+
+std::string repeated(const std::string& row, std::size_t times) {
+  std::string text;
+  for (std::size_t n = 0; n < times; ++n) {
+    text += row;
+  }
+  return text;
+}
+
+TEST(ReadTable, ReadsMixedDecimalSignsAlikeInAnyOrder) {
+  const std::vector<std::string> cells = {"0.5",
+                                          "\"2,5\"",
+                                          "1.234",
+                                          "\"5,678\"",
+                                          "0.125",
+                                          "\"1.234,5\"",
+                                          "$7.25",
+                                          "1.500e3",
+                                          "7",
+                                          "NA",
+                                          "ok"};
+  std::mt19937 random(1);
+  for (std::size_t trial = 0; trial < 60; ++trial) {
+    const char delimiter = ";,\t|"[trial % 4];
+    std::vector<std::string> runs;
+    while (runs.size() < 4) {
+      std::string row = cells[random() % cells.size()] + delimiter;
+      row += cells[random() % cells.size()] + '\n';
+      runs.push_back(repeated(row, random() % 3 == 0 ? 1 : 200 + random() % 99));
+    }
+    const auto read = [&] {
+      const std::string names = {'a', delimiter, 'b', '\n'};
+      const std::vector<std::string> wanted = {"a", "b"};
+      auto rows =
+          rows_of(table_of_text(names + runs[0] + runs[1] + runs[2] + runs[3], "t", wanted));
+      return std::set(rows.begin(), rows.end());
+    };
+    const auto first = read();
+    for (int turn = 1; turn < 4; ++turn) {
+      std::rotate(runs.begin(), runs.begin() + 1, runs.end());
+      ASSERT_EQ(read(), first) << trial;
+    }
+  }
+}
+
+TEST(ReadTable, RefusesAPipeWhoseFirstRowsMisleadAboutTheDecimalSign) {
+  const auto piped = [](const std::string& text) {
+    std::array<int, 2> ends{};
+    EXPECT_EQ(::pipe(ends.data()), 0);
+    const std::shared_ptr<int> closing(ends.data(), [](const int* end) { ::close(*end); });
+    EXPECT_EQ(::write(ends[1], text.data(), text.size()), std::ssize(text));
+    ::close(ends[1]);
+    return read_table(std::vector{"/dev/fd/" + std::to_string(ends[0])});
+  };
+  const std::string few = repeated("0.5;1.234\n", 210);
+  const std::string most = repeated("0,5;1.234\n", 300);
+  EXPECT_EQ(words_of(table_of(few + most), 1).front(), "1234");
+  EXPECT_EQ(words_of(piped(most + few), 1).back(), "1234");
+  EXPECT_THAT(error_of([&] { return piped(few + most); }), testing::HasSubstr("decimal sign"));
 }
 
 TEST(ReadTable, TakesOneLineOfValuesForARow) {

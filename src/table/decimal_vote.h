@@ -1,0 +1,37 @@
+// Which decimal sign the numbers of a file have.
+#pragma once
+
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <span>
+#include <string_view>
+
+namespace gradmill::table {
+
+/// What a field says about the decimal sign. 1.234 and 1,234 are unsure: numbers with either.
+enum class Vote : std::uint8_t { kWhole, kPoint, kUnsurePoint, kComma, kUnsureComma, kWord, kGap };
+
+[[nodiscard]] Vote vote_of(std::string_view field);
+
+/// How many fields of a column say each. Whole numbers need not be counted.
+class Votes {
+ public:
+  std::int64_t& operator[](Vote vote) { return counts_[static_cast<std::size_t>(vote)]; }
+  std::int64_t operator[](Vote vote) const { return counts_[static_cast<std::size_t>(vote)]; }
+
+  /// Whether half of so many fields are numbers, gaps and a name aside. Other columns say nothing
+  /// of the decimal sign: "1,2" in a remark is no fraction.
+  [[nodiscard]] bool are_of_numbers(std::size_t rows) const;
+
+ private:
+  std::array<std::int64_t, static_cast<std::size_t>(Vote::kGap) + 1> counts_{};
+};
+
+/// The sign of most numbers that show one, in columns of numbers: a point, or a comma.
+[[nodiscard]] std::optional<char> decimal_by(std::span<const Votes> columns,
+                                             std::size_t rows,
+                                             char delimiter);
+
+}  // namespace gradmill::table
