@@ -72,7 +72,7 @@ class LocalTraining {
   };
 
   [[nodiscard]] ml::Samples samples(std::size_t n) const {
-    return ml::prepare_samples(formats::decode_shard(*shards_[n].blob.bytes), plan_.rule);
+    return ml::prepare_samples(formats::borrow_shard(*shards_[n].blob.bytes), plan_.rule);
   }
 
   void train_members() {

@@ -133,6 +133,49 @@ Header checked_header(std::string_view bytes) {
   return header;
 }
 
+/// Checks all of a blob, and decodes all but its features.
+ml::Shard without_features(std::string_view bytes) {
+  const Header header = checked_header(bytes);
+  bytes.remove_prefix(kHeaderBytes);
+  ml::Shard shard;
+  shard.rows = header.rows;
+  shard.features = header.features;
+  shard.classes = header.classes;
+  shard.amounts = header.amounts;
+  if (header.weighted != 0) {
+    std::string_view last = bytes.substr(bytes.size() - shard.rows * sizeof(float));
+    shard.weights = take<float>(last, shard.rows);
+    if (!all_finite(shard.weights) ||
+        *std::min_element(shard.weights.begin(), shard.weights.end()) <= 0) {
+      throw bad("has a weight that is not finite and above 0");
+    }
+  }
+  const std::size_t count = std::size_t{shard.rows} * shard.features;
+  const bool has_floats = header.element == kElementFloat;
+  for (std::size_t n = 0; has_floats && n < count; ++n) {
+    float feature = 0;
+    std::memcpy(&feature, bytes.data() + n * sizeof feature, sizeof feature);
+    if (!std::isfinite(feature)) {
+      throw bad("has a feature that is not finite");
+    }
+  }
+  bytes.remove_prefix(count * (has_floats ? sizeof(float) : 1));
+  if (shard.amounts > 0) {
+    shard.targets = take<double>(bytes, std::size_t{shard.rows} * shard.amounts);
+    if (!all_finite(shard.targets)) {
+      throw bad("has a target that is not finite");
+    }
+    return shard;
+  }
+  shard.labels = take<std::uint16_t>(bytes, shard.rows);
+  const std::uint32_t classes = classes_of(shard.labels);
+  if (classes != shard.classes) {
+    throw bad("says " + std::to_string(shard.classes) + " classes; its labels make " +
+              std::to_string(classes));
+  }
+  return shard;
+}
+
 }  // namespace
 
 std::string encode_shard(const ml::Shard& shard) {
@@ -207,45 +250,25 @@ ml::Shard decode_rows(const ShardView& shard,
 }
 
 ml::Shard decode_shard(std::string_view bytes) {
-  const Header header = checked_header(bytes);
-  bytes.remove_prefix(kHeaderBytes);
-  ml::Shard shard;
-  shard.rows = header.rows;
-  shard.features = header.features;
-  shard.classes = header.classes;
-  shard.amounts = header.amounts;
-  if (header.weighted != 0) {
-    std::string_view last = bytes.substr(bytes.size() - shard.rows * sizeof(float));
-    shard.weights = take<float>(last, shard.rows);
-    if (!all_finite(shard.weights) ||
-        *std::min_element(shard.weights.begin(), shard.weights.end()) <= 0) {
-      throw bad("has a weight that is not finite and above 0");
-    }
-  }
+  ml::Shard shard = without_features(bytes);
+  ShardView view = view_shard(bytes);
   const std::size_t count = std::size_t{shard.rows} * shard.features;
-  if (header.element == kElementByte) {
-    shard.values = take<std::uint8_t>(bytes, count);
+  if (view.has_floats) {
+    shard.values = take<float>(view.values, count);
   } else {
-    auto floats = take<float>(bytes, count);
-    if (!all_finite(floats)) {
-      throw bad("has a feature that is not finite");
-    }
-    shard.values = std::move(floats);
-  }
-  if (shard.amounts > 0) {
-    shard.targets = take<double>(bytes, std::size_t{shard.rows} * shard.amounts);
-    if (!all_finite(shard.targets)) {
-      throw bad("has a target that is not finite");
-    }
-    return shard;
-  }
-  shard.labels = take<std::uint16_t>(bytes, shard.rows);
-  const std::uint32_t classes = classes_of(shard.labels);
-  if (classes != shard.classes) {
-    throw bad("says " + std::to_string(shard.classes) + " classes; its labels make " +
-              std::to_string(classes));
+    shard.values = take<std::uint8_t>(view.values, count);
   }
   return shard;
+}
+
+ml::BorrowedShard borrow_shard(std::string_view bytes) {
+  const ml::Shard shard = without_features(bytes);
+  const ShardView view = view_shard(bytes);
+  if (!view.has_floats) {
+    return {shard, reinterpret_cast<const std::uint8_t*>(view.values.data())};
+  }
+  GRADMILL_CHECK(reinterpret_cast<std::uintptr_t>(view.values.data()) % alignof(float) == 0);
+  return {shard, reinterpret_cast<const float*>(view.values.data())};
 }
 
 }  // namespace gradmill::formats

@@ -51,4 +51,8 @@ struct ShardView {
 /// features and targets. Allocates nothing before the sizes are checked.
 [[nodiscard]] ml::Shard decode_shard(std::string_view bytes);
 
+/// As decode_shard(), but the features stay in `bytes`, which must be aligned as a string's own
+/// are.
+[[nodiscard]] ml::BorrowedShard borrow_shard(std::string_view bytes);
+
 }  // namespace gradmill::formats

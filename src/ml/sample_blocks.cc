@@ -8,7 +8,7 @@
 namespace gradmill::ml {
 
 template <class T>
-SampleBlocks<T>::SampleBlocks(const Shard& shard, const Standardization& standardization)
+SampleBlocks<T>::SampleBlocks(const BorrowedShard& shard, const Standardization& standardization)
     : rows_(shard.rows), features_(shard.features) {
   static_assert(kBlockRows % kLanes<T> == 0);
   // The transposition works on whole vectors of features; those beyond the last are overwritten by
@@ -16,7 +16,7 @@ SampleBlocks<T>::SampleBlocks(const Shard& shard, const Standardization& standar
   const std::size_t spare = (padded_features() - features_) * kBlockRows;
   values_ = AlignedArray<T>::unset(blocks() * features_ * kBlockRows + spare);
   labels_ = AlignedArray<std::int32_t>(blocks() * kBlockRows);
-  const auto* const bytes = std::get_if<std::vector<std::uint8_t>>(&shard.values);
+  const auto* const bytes = std::get_if<const std::uint8_t*>(&shard.values);
   if (bytes != nullptr && standardization.empty()) {
     take_bytes(*bytes);
   } else {
@@ -45,13 +45,13 @@ T* SampleBlocks<T>::place_of(std::size_t row) {
 }
 
 template <class T>
-void SampleBlocks<T>::take_bytes(const std::vector<std::uint8_t>& values) {
+void SampleBlocks<T>::take_bytes(const std::uint8_t* values) {
   static_assert(kBlockRows % kRowsOfBytes == 0);
   const KernelTable<T>& table = kernels().table<T>();
   for (std::size_t first = 0; first < rows_; first += kRowsOfBytes) {
     table.transpose_from_bytes(place_of(first),
                                kBlockRows,
-                               values.data() + first * features_,
+                               values + first * features_,
                                std::min(kRowsOfBytes, rows_ - first),
                                features_);
   }

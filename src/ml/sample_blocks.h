@@ -24,7 +24,7 @@ inline constexpr std::size_t kBlockRows = 384;
 template <class T>
 class SampleBlocks {
  public:
-  SampleBlocks(const Shard& shard, const Standardization& standardization);
+  SampleBlocks(const BorrowedShard& shard, const Standardization& standardization);
 
   [[nodiscard]] std::size_t rows() const { return rows_; }
   [[nodiscard]] std::size_t blocks() const { return (rows_ + kBlockRows - 1) / kBlockRows; }
@@ -48,7 +48,7 @@ class SampleBlocks {
  private:
   [[nodiscard]] std::size_t padded_features() const;
   T* place_of(std::size_t row);
-  void take_bytes(const std::vector<std::uint8_t>& values);
+  void take_bytes(const std::uint8_t* values);
   void take_rows(const StandardizedRows<T>& rows);
 
   std::size_t rows_;

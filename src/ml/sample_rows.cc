@@ -6,7 +6,7 @@
 namespace gradmill::ml {
 
 template <class T>
-SampleRows<T>::SampleRows(const Shard& shard, const Standardization& standardization)
+SampleRows<T>::SampleRows(const BorrowedShard& shard, const Standardization& standardization)
     : rows_(shard.rows),
       features_(shard.features),
       amounts_(shard.amounts),

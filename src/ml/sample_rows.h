@@ -25,7 +25,7 @@ template <class T>
 template <class T>
 class SampleRows {
  public:
-  SampleRows(const Shard& shard, const Standardization& standardization);
+  SampleRows(const BorrowedShard& shard, const Standardization& standardization);
   /// With these of its features alone.
   SampleRows(const SampleRows& all, std::span<const std::uint32_t> features);
 

@@ -14,7 +14,7 @@ bool uses_blocks(const TrainingRule& rule) {
          parameter_count(rule.topology) <= BlockKernel<float>::kParametersBest;
 }
 
-Samples prepare_samples(const Shard& shard, const TrainingRule& rule) {
+Samples prepare_samples(const BorrowedShard& shard, const TrainingRule& rule) {
   const bool in_double = rule.precision == Precision::kDouble;
   if (uses_blocks(rule)) {
     return in_double ? Samples{SampleBlocks<double>(shard, rule.standardization)}

@@ -27,7 +27,7 @@ struct Samples {
 [[nodiscard]] bool uses_blocks(const TrainingRule& rule);
 
 /// Lays `shard` out for `rule`.
-[[nodiscard]] Samples prepare_samples(const Shard& shard, const TrainingRule& rule);
+[[nodiscard]] Samples prepare_samples(const BorrowedShard& shard, const TrainingRule& rule);
 
 /// Names the layout: rules with equal keys can share the samples of a shard.
 [[nodiscard]] std::string samples_key(const TrainingRule& rule);

@@ -31,4 +31,33 @@ struct Shard {
   }
 };
 
+/// A shard whose features, which are nearly all of it, stay where they are: their owner must
+/// outlive it.
+struct BorrowedShard {
+  using Values = std::variant<const std::uint8_t*, const float*>;
+
+  BorrowedShard(const Shard& shard, Values lent)
+      : rows(shard.rows),
+        features(shard.features),
+        classes(shard.classes),
+        amounts(shard.amounts),
+        values(lent),
+        labels(shard.labels),
+        targets(shard.targets),
+        weights(shard.weights) {}
+  // NOLINTNEXTLINE(google-explicit-constructor): as a string gives its view
+  BorrowedShard(const Shard& shard)
+      : BorrowedShard(
+            shard, std::visit([](const auto& own) { return Values(own.data()); }, shard.values)) {}
+
+  std::uint32_t rows;
+  std::uint32_t features;
+  std::uint32_t classes;
+  std::uint32_t amounts;
+  Values values;
+  std::vector<std::uint16_t> labels;
+  std::vector<double> targets;
+  std::vector<float> weights;
+};
+
 }  // namespace gradmill::ml

@@ -94,10 +94,10 @@ void write_standardized(std::span<const float> row, const Standardization& by, T
 }
 
 template <class T>
-StandardizedRows<T>::StandardizedRows(const Shard& shard, const Standardization& standardization)
+StandardizedRows<T>::StandardizedRows(const BorrowedShard& shard,
+                                      const Standardization& standardization)
     : shard_(shard), standardization_(standardization) {
-  if (shard.rows >= kByteValues &&
-      std::holds_alternative<std::vector<std::uint8_t>>(shard.values)) {
+  if (shard.rows >= kByteValues && std::holds_alternative<const std::uint8_t*>(shard.values)) {
     of_byte_ = standardized_bytes<T>(standardization, shard.features);
   }
 }
@@ -105,12 +105,11 @@ StandardizedRows<T>::StandardizedRows(const Shard& shard, const Standardization&
 template <class T>
 void StandardizedRows<T>::write(std::size_t row, T* target) const {
   const std::size_t features = shard_.features;
-  if (const auto* bytes = std::get_if<std::vector<std::uint8_t>>(&shard_.values)) {
-    write_standardized<T>(
-        {bytes->data() + row * features, features}, standardization_, of_byte_, target);
+  if (const auto* bytes = std::get_if<const std::uint8_t*>(&shard_.values)) {
+    write_standardized<T>({*bytes + row * features, features}, standardization_, of_byte_, target);
   } else {
-    const auto& floats = std::get<std::vector<float>>(shard_.values);
-    write_standardized<T>({floats.data() + row * features, features}, standardization_, target);
+    const float* const floats = std::get<const float*>(shard_.values);
+    write_standardized<T>({floats + row * features, features}, standardization_, target);
   }
 }
 

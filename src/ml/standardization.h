@@ -63,13 +63,13 @@ void write_standardized(std::span<const float> row, const Standardization& by, T
 template <class T>
 class StandardizedRows {
  public:
-  StandardizedRows(const Shard& shard, const Standardization& standardization);
+  StandardizedRows(const BorrowedShard& shard, const Standardization& standardization);
 
   /// Writes the features of `row` to `target`.
   void write(std::size_t row, T* target) const;
 
  private:
-  const Shard& shard_;
+  const BorrowedShard& shard_;
   const Standardization& standardization_;
   std::vector<T> of_byte_;  // where that is worth it
 };

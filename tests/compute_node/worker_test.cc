@@ -8,12 +8,33 @@
 #include "formats/shard_blob.h"
 #include "ml/parameter_bytes.h"
 #include "ml/train_shard.h"
+#include "table/peak_memory.h"
 
 namespace gradmill::node {
 namespace {
 
 using std::chrono::milliseconds;
 using std::chrono::seconds;
+
+TEST(PreparedShard, IsMadeWithoutACopyOfTheFeatures) {
+  ml::Shard shard;
+  shard.rows = table::has_plain_allocator() ? 100'000 : 1000;
+  shard.features = 80;  // The kernels pad such rows with nothing.
+  shard.classes = 1;
+  shard.values = std::vector<float>(std::size_t{shard.rows} * shard.features, 0.25F);
+  shard.labels.resize(shard.rows);
+  const std::string blob = formats::encode_shard(shard);
+  ml::TrainingRule rule;
+  rule.topology = {{shard.features, 2, 2}};
+  for (const ml::Optimizer optimizer : {ml::Optimizer::kGd, ml::Optimizer::kAdam}) {
+    rule.optimizer = optimizer;
+    const double peak =
+        table::peak_memory_of([&] { EXPECT_NE(prepare_shard(blob, rule), nullptr); });
+    if (table::has_plain_allocator()) {
+      EXPECT_LT(peak, 1.4 * static_cast<double>(blob.size()));
+    }
+  }
+}
 
 TEST_F(WorkerTest, AsksForWhatItLacksAndTrains) {
   Worker worker({}, load(0));

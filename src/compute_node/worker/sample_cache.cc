@@ -68,7 +68,7 @@ std::uint64_t SampleCache::bytes() const {
 
 std::shared_ptr<const PreparedShard> prepare_shard(std::string_view blob,
                                                    const ml::TrainingRule& rule) {
-  const ml::Shard shard = formats::decode_shard(blob);
+  const ml::BorrowedShard shard = formats::borrow_shard(blob);
   if (shard.features != rule.topology.features() ||
       shard.amounts != ml::amounts_of(rule.objective, rule.topology)) {
     throw invalid_input("the shard does not suit the topology");
