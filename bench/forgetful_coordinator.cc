@@ -12,6 +12,7 @@
 #include "coordinator/adapter/coordinator_handler.h"
 #include "coordinator/adapter/thrift_node_link.h"
 #include "coordinator/service/coordinator.h"
+#include "coordinator/service/memory_accounts.h"
 #include "coordinator/service/memory_store.h"
 #include "coordinator/service/prediction/registered_models.h"
 #include "formats/node_list.h"
@@ -29,6 +30,7 @@ int serve(const std::vector<std::string>& words) {
   const formats::NodeList list =
       formats::parse_node_list(read_file(kNodes, kNodeListBytesMax), kNodes);
   MemoryStore store;
+  MemoryAccounts users;
   StoredState state = store.load();
   const NodeLinkFactories links =
       make_thrift_node_links({.coordinator = state.coordinator, .epoch = state.epoch});
@@ -42,7 +44,8 @@ int serve(const std::vector<std::string>& words) {
   rpc::Server server(options,
                      make_coordinator_handlers(
                          [&] {
-                           return CoordinatorParts{*coordinator, no_faults, *predictor};
+                           return CoordinatorParts{
+                               *coordinator, no_faults, *predictor, users.accounts, users.audit};
                          },
                          rpc::waiting_calls_max(options.clients_max)));
   coordinator.emplace(CoordinatorOptions{},

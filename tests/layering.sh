@@ -15,15 +15,18 @@ declare -A may=(
   [protocol]="base ml"
   [faults]="base protocol"
   [rpc]="base"
-  [wire]="base ml protocol"
+  [http]="base rpc"
+  [wire]="base ml protocol table"
   [program]="base"
   [coordinator/core]="base ml protocol"
   [coordinator/ports]="base protocol coordinator/core"
   [coordinator/service]="base ml evaluation faults formats protocol wire coordinator/core coordinator/ports"
   [coordinator/store]="base ml formats protocol coordinator/core coordinator/ports"
-  [coordinator/adapter]="base ml protocol rpc wire coordinator/core coordinator/ports coordinator/service"
-  [coordinator/command_line]="base ml program coordinator/core coordinator/service"
-  [coordinator]="base faults formats ml program protocol rpc coordinator/core coordinator/service coordinator/store coordinator/adapter coordinator/command_line"
+  [coordinator/access]="base rpc wire coordinator/ports"
+  [coordinator/web]="base engine evaluation exchange formats http ml protocol rpc table wire coordinator/access coordinator/adapter coordinator/ports coordinator/service"
+  [coordinator/adapter]="base ml protocol rpc wire coordinator/access coordinator/core coordinator/ports coordinator/service"
+  [coordinator/command_line]="base ml program coordinator/core coordinator/service coordinator/web"
+  [coordinator]="base faults formats ml program protocol rpc coordinator/core coordinator/service coordinator/store coordinator/access coordinator/adapter coordinator/web coordinator/command_line"
   [compute_node/worker]="base ml formats protocol compute_node/prediction"
   [compute_node/membership]="base protocol"
   [compute_node/prediction]="base ml formats protocol"
@@ -33,7 +36,7 @@ declare -A may=(
   [client/request]="base ml formats program protocol table engine"
   [client/link]="base protocol rpc wire"
   [client/report]="base evaluation ml formats program protocol table exchange engine wire client/request"
-  [client/commands]="base evaluation ml formats program protocol table exchange engine client/request client/report client/link wire"
+  [client/commands]="base evaluation ml formats program protocol table exchange engine client/request client/report client/link rpc wire"
   [client/adapter]="base protocol rpc wire client/link"
   [client]="base program protocol client/request client/report client/commands client/link client/adapter"
 )
@@ -66,6 +69,7 @@ while IFS=: read -r file include; do
     "<thrift/"* | "<wire/"*)
       case "$file" in
         rpc/* | wire/* | client/* | */main.cc | *_handler.h | *_handler.cc | *_link.cc | coordinator/service/*) ;;
+        coordinator/access/* | coordinator/web/*) ;;
         *) echo "src/$file includes $include: Thrift stays in the adapters"; failures=1 ;;
       esac
       ;;
@@ -81,6 +85,9 @@ while IFS=: read -r file include; do
       ;;
     "<boost/program_options"*)
       [ "$from" = program ] || { echo "src/$file includes $include: options stay in program"; failures=1; }
+      ;;
+    "<boost/asio/"* | "<boost/beast/"*)
+      [ "$file" = http/connection.cc ] || { echo "src/$file includes $include: Beast stays in one source"; failures=1; }
       ;;
     "<boost/"*)
       [ "$file" = coordinator/service/statistics/duration_sketch.cc ] ||

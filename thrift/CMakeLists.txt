@@ -1,8 +1,9 @@
 # The generated types and services: a box of their own, in the build folder, without our warnings.
 set(generated "${CMAKE_CURRENT_BINARY_DIR}/generated")
-set(idl common coordinator node)
+set(idl common coordinator node web)
 set(sources
-    common_constants.cpp common_types.cpp coordinator_types.cpp node_types.cpp CoordinatorService.cpp NodeService.cpp)
+    common_constants.cpp common_types.cpp coordinator_types.cpp node_types.cpp web_types.cpp
+    CoordinatorService.cpp NodeService.cpp)
 list(TRANSFORM sources PREPEND "${generated}/wire/")
 # Named as outputs, so that what includes them is compiled again in the same build as they change.
 list(TRANSFORM sources REPLACE "cpp$" "h" OUTPUT_VARIABLE headers)
@@ -13,19 +14,16 @@ foreach(file IN LISTS idl_files)
   list(APPEND commands COMMAND ${THRIFT_COMPILER} --gen cpp:no_skeleton,moveable_types
        -out "${generated}/wire" "${file}")
 endforeach()
-# What the compiler says of coordinator.thrift and what it includes, for JSON: src/wire/description.h.
+# What the compiler says of web.thrift and what it includes, for JSON: src/wire/description.h.
 set(description "${generated}/wire/description.cc")
 list(APPEND commands
-     COMMAND ${THRIFT_COMPILER} --gen json:merge --gen xml:merge -out "${generated}/wire"
-             "${CMAKE_CURRENT_SOURCE_DIR}/coordinator.thrift"
-     COMMAND ${CMAKE_COMMAND} "-DJSON=${generated}/wire/coordinator.json"
-             "-DXML=${generated}/wire/coordinator.xml" "-DTO=${description}"
+     COMMAND ${CMAKE_COMMAND} "-DCOMPILER=${THRIFT_COMPILER}" "-DWORK=${generated}/described" "-DTO=${description}"
              -P "${CMAKE_CURRENT_SOURCE_DIR}/embed.cmake")
 # An enumeration takes any i32 that a peer sends, so its underlying type must hold them all: without
 # one, most values are undefined behaviour. src/wire asserts that this is so.
 list(APPEND commands COMMAND sed -i "s/^  enum type {/  enum type : std::int32_t {/"
      "${generated}/wire/common_types.h" "${generated}/wire/coordinator_types.h"
-     "${generated}/wire/node_types.h")
+     "${generated}/wire/node_types.h" "${generated}/wire/web_types.h")
 # Each service ends with a client for several threads, which nobody uses and which takes seconds to compile.
 list(APPEND commands COMMAND sed -i "/ConcurrentClient::/,$c}}"
      "${generated}/wire/CoordinatorService.cpp" "${generated}/wire/NodeService.cpp")
@@ -34,7 +32,7 @@ add_custom_command(OUTPUT ${sources} ${headers} "${description}" DEPENDS ${idl_f
                    VERBATIM)
 # Compiled as two sources, since reading the same headers for each would take as long as the rest.
 set(batches types services)
-set(types common_constants common_types coordinator_types node_types)
+set(types common_constants common_types coordinator_types node_types web_types)
 set(services CoordinatorService NodeService)
 foreach(batch IN LISTS batches)
   list(TRANSFORM ${batch} REPLACE "(.+)" "#include \"wire/\\1.cpp\"\n")

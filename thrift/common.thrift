@@ -87,6 +87,7 @@ struct HelloResponse {
   3: string program_version,  // of the server, for logs
   4: string kernel_id,        // node: kernels with equal ids give equal bits
   5: i32 slots,               // node: tasks it trains at a time
+  7: double load_probability, // node: share of its offers that simulated load meets
   6: string incarnation       // node: random, new with each start of the process
 }
 
@@ -159,7 +160,7 @@ struct FaultSettings {
   2: double drop_replies,   // share of calls that are executed, and then end the connection
   3: i32 delay_ms,          // before each call is executed, at most 60,000
   4: double corrupt,        // nodes: share of results that are spoiled
-  5: double slow,           // nodes: a task takes so many times as long; 1: as long as it takes
+  5: double slow = 1,       // nodes: a task takes so many times as long; 1: as long as it takes
   6: i64 crash_after        // dies as the so manyth task (coordinator: call) begins; 0: never
 }
 

@@ -22,8 +22,8 @@ struct PredictionPlan {
   4: i32 features,          // of a row
   5: list<string> labels,   // the original label of each class
   6: i32 batch_rows,        // rows of a task, 1 to 1000000; setBatchRows changes it
-  7: bool labelled,         // the rows' labels are true: indices of `labels`, or their number for
-                            // one that the model does not know; else all of them are 0
+  7: bool labelled,         // the rows' labels are true: indices of `labels`, else all are 0. From the
+                            // number of `labels` on they are the marks of src/protocol/row_mark.h
   8: i32 amounts,           // as in ServedModelResponse
   9: i32 probabilities      // as in ServedModelResponse
 }
@@ -121,7 +121,7 @@ struct PredictionStatus {
   1: i64 rows,                  // of the whole job
   2: i64 rows_done,             // from the first on: durable, so that jobPredictions has them
   3: optional i64 wrong,        // of the rows done, if they have labels
-  4: optional double accuracy,  // share of the rows done that is right, if they have labels
+  4: optional double accuracy,  // share that is right of the rows done that have a label
   5: i32 batch_size,            // rows of the batches to come
   6: string model,              // as in PredictionPlan
   7: i32 version                // as in PredictionPlan
@@ -372,8 +372,8 @@ struct DeleteJobResponse {
 /** Applies the retention rule: ended jobs beyond those to keep, and files that no job needs. */
 struct CollectGarbageRequest {
   1: bool dry_run,      // tell, and remove nothing
-  2: i32 keep_jobs,     // newest ended jobs to keep; -1: as the coordinator was told
-  3: i64 keep_for_ms    // ended jobs younger than this stay; -1: as the coordinator was told
+  2: i32 keep_jobs = -1,   // newest ended jobs to keep; -1: as the coordinator was told
+  3: i64 keep_for_ms = -1  // ended jobs younger than this stay; -1: as the coordinator was told
 }
 
 struct CollectGarbageResponse {
@@ -518,7 +518,7 @@ struct Remeasurement {
 /** Points an alias at a version. */
 struct PromoteModelRequest {
   1: string reference,  // NAME@VERSION or NAME@ALIAS
-  2: string alias_name,      // champion, or any other
+  2: string alias_name = "champion",  // champion, or any other
   3: bool force,        // even if its validation error is not lower than the present one's
   4: common.CallId call_id,
   5: optional Remeasurement measured  // needed unless both were validated on the same rows
@@ -532,7 +532,7 @@ struct PromoteModelResponse {
 /** Points an alias at the version that it stood for before. */
 struct RollbackModelRequest {
   1: string model,
-  2: string alias_name,
+  2: string alias_name = "champion",
   3: i64 from_version,  // that the alias stands for
   4: common.CallId call_id
 }
@@ -588,6 +588,7 @@ struct NodeStatus {
   17: i64 bytes_received,                      // from the node, since the coordinator's start
   18: i64 member_since (format = "time"),      // at the earliest the coordinator's start
   19: optional double last_query_seconds_ago,  // a task with a result that counted, or predictions
+  21: double load_probability,                 // share of its offers that simulated load meets
   20: list<NodeTask> doing                     // the tasks that it has now
 }
 
@@ -720,6 +721,41 @@ struct PredictResponse {
   7: common.Digest file  // of the model file: another model may have the same name later
 }
 
+/** What a user may do: look and predict; also train, change and read data; also manage users. */
+enum UserRole { UNKNOWN = 0, VIEWER = 1, OPERATOR = 2, ADMIN = 3 }
+
+/** Somebody who signs in at the page. */
+struct User {
+  1: string name,
+  2: UserRole role,
+  3: i64 created (format = "time")
+}
+
+/** May be sent again: a user with this role and password is the same one. */
+struct AddUserRequest {
+  1: string name,      // 1 to 64 letters, digits and - _ . @
+  2: string password,  // 8 to 1024 bytes
+  3: UserRole role     // if none is given, admin for the first user and viewer for others
+}
+
+struct ChangeUserRequest {
+  1: string name,
+  2: UserRole role,             // stays if none is given
+  3: optional string password   // a new one ends his sessions
+}
+
+/** His sessions and tokens end with him. */
+struct DeleteUserRequest {
+  1: string name
+}
+
+struct ListUsersRequest {
+}
+
+struct ListUsersResponse {
+  1: list<User> users  // by name
+}
+
 service CoordinatorService {
   common.HelloResponse hello(1: common.HelloRequest request)
       throws (1: common.InvalidRequest invalid, 2: common.Internal internal,
@@ -826,6 +862,22 @@ service CoordinatorService {
               3: common.NotFound missing, 4: common.Unavailable unavailable,
               5: common.NotAllowed refused),
   CoordinatorStatus getCoordinator(1: GetCoordinatorRequest request)
+      throws (1: common.InvalidRequest invalid, 2: common.Internal internal,
+              3: common.NotFound missing, 4: common.Unavailable unavailable,
+              5: common.NotAllowed refused),
+  User addUser(1: AddUserRequest request)
+      throws (1: common.InvalidRequest invalid, 2: common.Internal internal,
+              3: common.NotFound missing, 4: common.Unavailable unavailable,
+              5: common.NotAllowed refused),
+  User changeUser(1: ChangeUserRequest request)
+      throws (1: common.InvalidRequest invalid, 2: common.Internal internal,
+              3: common.NotFound missing, 4: common.Unavailable unavailable,
+              5: common.NotAllowed refused),
+  User deleteUser(1: DeleteUserRequest request)
+      throws (1: common.InvalidRequest invalid, 2: common.Internal internal,
+              3: common.NotFound missing, 4: common.Unavailable unavailable,
+              5: common.NotAllowed refused),
+  ListUsersResponse listUsers(1: ListUsersRequest request)
       throws (1: common.InvalidRequest invalid, 2: common.Internal internal,
               3: common.NotFound missing, 4: common.Unavailable unavailable,
               5: common.NotAllowed refused),

@@ -1,9 +1,19 @@
 # Makes a C++ source of the description that the Thrift compiler gives of the IDL:
-# cmake -DJSON=… -DXML=… -DTO=… -P embed.cmake
-file(READ "${JSON}" description)
+# cmake -DCOMPILER=… -DWORK=FOLDER -DTO=… -P embed.cmake
+
+# The compiler keeps only the comments that stand before a field, so it reads copies that have them there.
+foreach(name common coordinator web)
+  file(READ "${CMAKE_CURRENT_LIST_DIR}/${name}.thrift" idl)
+  string(REGEX REPLACE "\n       +// " " " idl "${idl}")
+  string(REGEX REPLACE "\n  ([0-9]+: [^\n/]*)// ([^\n]*)" "\n  /** \\2 */ \\1" idl "${idl}")
+  file(WRITE "${WORK}/${name}.thrift" "${idl}")
+endforeach()
+execute_process(COMMAND "${COMPILER}" --gen json:merge --gen xml:merge -out "${WORK}" "${WORK}/web.thrift"
+                COMMAND_ERROR_IS_FATAL ANY)
+file(READ "${WORK}/web.json" description)
 string(REGEX REPLACE "\n +" "\n" description "${description}")
 # The JSON takes enumerations for integers. The XML names the type of each field, or of its elements.
-file(READ "${XML}" xml)
+file(READ "${WORK}/web.xml" xml)
 string(REGEX REPLACE " doc=\"[^\"]*\"" "" xml "${xml}")
 string(REGEX MATCHALL "<[a-zA-Z]+ name=[^>]*>|<(elem|value)Type [^>]*>" elements "${xml}")
 set(types)

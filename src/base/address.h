@@ -26,4 +26,9 @@ struct Address {
 /// `host` without the brackets that may be around an IPv6 address; other brackets stay.
 [[nodiscard]] std::string_view without_brackets(std::string_view host);
 
+/// Whether only this machine can reach a server on `host`.
+[[nodiscard]] bool is_loopback(const std::string& host);
+/// Whether `host` is an address of IPv4 or IPv6, and no name.
+[[nodiscard]] bool is_ip_address(const std::string& host);
+
 }  // namespace gradmill

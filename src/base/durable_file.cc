@@ -13,6 +13,7 @@
 #include <sys/stat.h>
 #include <sys/xattr.h>
 
+#include "base/descriptor.h"
 #include "base/error.h"
 #include "base/random_id.h"
 
@@ -26,20 +27,6 @@ constexpr mode_t kPermissions = 0777;
 constexpr const char* kAccessList = "system.posix_acl_access";
 
 std::string reason() { return std::generic_category().message(errno); }
-
-/// Owns a file descriptor.
-class Descriptor {
- public:
-  explicit Descriptor(int fd) : fd_(fd) {}
-  Descriptor(const Descriptor&) = delete;
-  Descriptor& operator=(const Descriptor&) = delete;
-  ~Descriptor() { static_cast<void>(close()); }
-  [[nodiscard]] int get() const { return fd_; }
-  [[nodiscard]] bool close() { return fd_ < 0 || ::close(std::exchange(fd_, -1)) == 0; }
-
- private:
-  int fd_;
-};
 
 bool write_all(int fd, std::string_view data) {
   while (!data.empty()) {

@@ -1,6 +1,7 @@
 #include "base/utc_time.h"
 
 #include <array>
+#include <chrono>
 #include <cstddef>
 #include <cstdio>
 #include <ctime>
@@ -44,6 +45,12 @@ std::optional<std::int64_t> utc_time_from(const std::string& text) {
     ms = *fraction;
   }
   return ::timegm(&parts) * std::int64_t{1000} + ms;
+}
+
+std::int64_t wall_now_ms() {
+  using std::chrono::milliseconds;
+  const auto wall = std::chrono::system_clock::now().time_since_epoch();
+  return std::chrono::duration_cast<milliseconds>(wall).count();
 }
 
 }  // namespace gradmill

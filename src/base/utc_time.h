@@ -13,4 +13,7 @@ namespace gradmill {
 /// Nothing if `text` is not spelled so. Milliseconds may be absent.
 [[nodiscard]] std::optional<std::int64_t> utc_time_from(const std::string& text);
 
+/// Milliseconds since 1970, by the clock on the wall.
+[[nodiscard]] std::int64_t wall_now_ms();
+
 }  // namespace gradmill

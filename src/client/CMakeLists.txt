@@ -6,7 +6,8 @@ gradmill_library(gradmill_client_core
           commands/model_commands.cc commands/model_source.cc commands/node_commands.cc
           commands/predict_command.cc commands/prediction_fetching.cc commands/prediction_job.cc
           commands/prediction_submission.cc commands/questions.cc commands/remeasurement.cc
-          commands/submission.cc commands/training_command.cc link/coordinator_client.cc
+          commands/submission.cc commands/training_command.cc commands/up_command.cc
+          commands/user_commands.cc link/coordinator_client.cc
           link/lookups.cc link/retry_timer.cc report/candidate_table.cc report/explanation_table.cc report/fault_table.cc
           report/job_tables.cc report/json_output.cc report/metric_output.cc report/model_output.cc
           report/model_tables.cc report/node_tables.cc report/output_file.cc

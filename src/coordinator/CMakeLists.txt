@@ -41,13 +41,15 @@ gradmill_library(gradmill_coordinator_store
           store/members_file.cc store/model_files.cc store/own_folder.cc store/predicted_files.cc
           store/sqlite/database.cc store/sqlite/database_content.cc store/sqlite/database_reader.cc
           store/sqlite/sqlite_session.cc store/state_folder_store.cc store/state_garbage.cc
-          store/store_entry.cc
+          store/store_entry.cc store/account_files.cc store/table_files.cc
   LINK gradmill_protocol gradmill_soci nlohmann_json::nlohmann_json Threads::Threads)
 gradmill_library(gradmill_coordinator_adapter
-  SOURCES adapter/access_list.cc adapter/coordinator_handler.cc adapter/thrift_node_link.cc
-  LINK gradmill_coordinator_service gradmill_rpc gradmill_wire)
+  SOURCES access/access_list.cc access/accounts.cc access/audit_log.cc access/login_limit.cc access/password.cc
+          access/signing_key.cc adapter/coordinator_handler.cc adapter/thrift_node_link.cc
+  LINK gradmill_coordinator_service gradmill_rpc gradmill_wire PkgConfig::Jwt PkgConfig::Sodium)
+add_subdirectory(web)
 gradmill_library(gradmill_coordinator_command_line
   SOURCES command_line/command_line.cc
   LINK gradmill_coordinator_service gradmill_program)
 gradmill_program(coordinator LINK gradmill_coordinator_adapter gradmill_coordinator_command_line
-                 gradmill_coordinator_store)
+                 gradmill_coordinator_store gradmill_coordinator_web)

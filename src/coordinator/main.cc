@@ -10,7 +10,7 @@
 #include "base/durable_file.h"
 #include "base/error.h"
 #include "base/event_log.h"
-#include "coordinator/adapter/access_list.h"
+#include "coordinator/access/access_list.h"
 #include "coordinator/adapter/coordinator_handler.h"
 #include "coordinator/adapter/thrift_node_link.h"
 #include "coordinator/command_line/command_line.h"
@@ -18,12 +18,16 @@
 #include "coordinator/service/fault_relay.h"
 #include "coordinator/service/prediction/predictor.h"
 #include "coordinator/service/prediction/registered_models.h"
+#include "coordinator/store/account_files.h"
 #include "coordinator/store/state_folder_store.h"
+#include "coordinator/store/table_files.h"
+#include "coordinator/web/site.h"
 #include "faults/fault_injector.h"
 #include "formats/node_list.h"
 #include "ml/kernel/kernels.h"
 #include "program/exit_code.h"
 #include "program/process.h"
+#include "rpc/listener.h"
 #include "rpc/server.h"
 #include "rpc/tls.h"
 
@@ -104,6 +108,7 @@ rpc::CallFaults call_faults(std::optional<faults::FaultInjector>& injector) {
 /// How connections are protected; nothing is set without TLS.
 struct Protection {
   std::shared_ptr<rpc::TlsContext> context;
+  std::shared_ptr<rpc::TlsContext> of_page;
   std::shared_ptr<const AccessList> access;
   rpc::ClientTls to_nodes;
   std::function<void()> on_hangup = program::ignore_hangup;
@@ -120,7 +125,15 @@ Protection protection_of(const ServeRequest& request) {
   protection.to_nodes = {.context = protection.context,
                          .names = std::make_shared<rpc::AllowedNames>(
                              rpc::AllowedNames{{nodes.begin(), nodes.end()}, kNodesOption})};
-  protection.on_hangup = [context = protection.context] { context->reload(); };
+  if (request.http) {
+    protection.of_page = std::make_shared<rpc::TlsContext>(*request.tls, rpc::TlsRole::kWebServer);
+  }
+  protection.on_hangup = [context = protection.context, of_page = protection.of_page] {
+    context->reload();
+    if (of_page != nullptr) {
+      of_page->reload();
+    }
+  };
   return protection;
 }
 
@@ -132,6 +145,91 @@ void prepare_process(const ServeRequest& request) {
   program::hold_hangups();
 }
 
+StoredState load_state(JobStore& store) {
+  StoredState state = store.load();
+  for (const std::string& note : state.notes) {
+    log_event({.level = LogLevel::kWarning, .event = "state_repaired", .message = note});
+  }
+  return state;
+}
+
+/// All that stands behind the ports, in the order in which it needs each other.
+struct Services {
+  /// Takes the policy out of the request. `address` is who holds the state folder.
+  Services(ServeRequest& request,
+           const std::vector<Address>& nodes,
+           const Address& address,
+           const Protection& protection,
+           faults::FaultInjector* injector)
+      : folder(state_folder(request)),
+        store(open_state_folder(folder, address.text())),
+        state(load_state(*store)),
+        links(make_thrift_node_links({.coordinator = state.coordinator, .epoch = state.epoch},
+                                     heartbeat_deadline(request.options.scheduler.detection),
+                                     protection.to_nodes)),
+        coordinator(request.options,
+                    std::move(request.policy),
+                    nodes,
+                    links.for_tasks,
+                    *store,
+                    std::move(state)),
+        relay([this] { return coordinator.members(); }, links.for_tasks, injector),
+        predictor(request.predictions, links.for_predictions, models) {
+    predictor.record_in(coordinator.models().recorders());
+    coordinator.tell_of_nodes(predictor);
+  }
+  // NOLINTNEXTLINE(bugprone-exception-escape): as that of the coordinator
+  ~Services() { coordinator.stop(); }  // Before those end whom it tells of its work.
+
+  CoordinatorParts parts() { return {coordinator, relay, predictor, accounts, audit}; }
+
+  const std::string folder;
+  const std::unique_ptr<JobStore> store;
+  StoredState state;
+  const std::unique_ptr<AccountStore> account_store = open_account_file(folder);
+  const std::unique_ptr<AuditStore> audit_store = open_audit_files(folder);
+  Accounts accounts{*account_store};
+  AuditLog audit{*audit_store};
+  const NodeLinkFactories links;
+  Coordinator coordinator;
+  FaultRelay relay;
+  RegisteredModels models{coordinator};
+  Predictor predictor;
+  std::unique_ptr<http::Handler> site;  ///< Null without --http.
+};
+
+/// Listens, and puts into `http` what came of its wishes.
+std::unique_ptr<rpc::Server> make_page_server(web::SiteOptions& http,
+                                              const Protection& protection,
+                                              const std::optional<Services>& services) {
+  // Browsers must leave descriptors for nodes and other clients.
+  http.clients_max = static_cast<int>(
+      std::clamp<std::uint64_t>(rpc::descriptors_for_connections() / 2, 1, http.clients_max));
+  auto server = std::make_unique<rpc::Server>(
+      rpc::ServerOptions{.name = "page",
+                         .address = http.address,
+                         .tls = protection.of_page,
+                         .clients_max = http.clients_max},
+      http::conversation([&]() -> http::Handler& { return *services->site; }));
+  http.address.port = server->port();
+  return server;
+}
+
+void announce_page(const ServeRequest& request, const Accounts& accounts) {
+  const std::string url = (request.tls ? "https://" : "http://") + request.http->address.text();
+  log_event(
+      {.event = "page", .fields = {{"url", url}}, .message = "page on " + url, .plain = true});
+  if (!accounts.has_users()) {
+    log_event(
+        {.event = "no_users",
+         .message = request.http->is_open_without_users
+                        ? "it has no users: whoever reaches the page may do everything, until "
+                          "gradmill user add NAME makes one"
+                        : "the page serves nobody until gradmill user add NAME makes a first user",
+         .plain = true});
+  }
+}
+
 int serve(const std::vector<std::string>& words) {
   std::optional<ServeRequest> request = parse_command_line(words);
   if (!request) {
@@ -139,55 +237,38 @@ int serve(const std::vector<std::string>& words) {
   }
   prepare_process(*request);
   const std::vector<Address> nodes = read_nodes(*request);
-
-  rpc::ServerOptions server_options;
-  server_options.name = "coordinator";
-  server_options.address = request->listen;
-  server_options.clients_max = request->clients_max;
   const Protection protection = protection_of(*request);
-  server_options.tls = protection.context;
-  // The server makes no handler before it is started; its port says who holds the state folder.
+
+  // Ports come first: one says who holds the state folder. Servers ask for nothing before they are
+  // started.
   std::optional<faults::FaultInjector> injector;
-  std::optional<FaultRelay> relay;
-  std::unique_ptr<JobStore> store;  // Outlives the coordinator, also if that cannot start.
-  std::optional<Coordinator> coordinator;
-  if (request->fault_injection) {
-    server_options.faults = call_faults(injector);
-  }
-  std::optional<RegisteredModels> models;
-  std::optional<Predictor> predictor;
-  const auto parts = [&] { return CoordinatorParts{*coordinator, *relay, *predictor}; };
+  std::optional<Services> services;
   rpc::Server server(
-      server_options,
-      make_coordinator_handlers(
-          parts, rpc::waiting_calls_max(server_options.clients_max), protection.access));
-  const Address address{server_options.address.host, server.port()};
-  store = open_state_folder(state_folder(*request), address.text());
-  StoredState state = store->load();
-  for (const std::string& note : state.notes) {
-    log_event({.level = LogLevel::kWarning, .event = "state_repaired", .message = note});
-  }
-  const NodeLinkFactories links =
-      make_thrift_node_links({.coordinator = state.coordinator, .epoch = state.epoch},
-                             heartbeat_deadline(request->options.scheduler.detection),
-                             protection.to_nodes);
-  coordinator.emplace(request->options,
-                      std::move(request->policy),
-                      nodes,
-                      links.for_tasks,
-                      *store,
-                      std::move(state));
+      {.name = "coordinator",
+       .address = request->listen,
+       .tls = protection.context,
+       .clients_max = request->clients_max,
+       .faults = request->fault_injection ? call_faults(injector) : rpc::CallFaults()},
+      make_coordinator_handlers([&] { return services->parts(); },
+                                rpc::waiting_calls_max(request->clients_max),
+                                protection.access));
+  const std::unique_ptr<rpc::Server> page =
+      request->http ? make_page_server(*request->http, protection, services) : nullptr;
+  const Address address{request->listen.host, server.port()};
   if (request->fault_injection) {
     injector.emplace(request->options.scheduler.seed, address.text());
   }
-  relay.emplace(
-      [&] { return coordinator->members(); }, links.for_tasks, injector ? &*injector : nullptr);
-  models.emplace(*coordinator);
-  predictor.emplace(request->predictions, links.for_predictions, *models);
-  predictor->record_in(coordinator->models().recorders());
-  coordinator->tell_of_nodes(*predictor);
-  coordinator->start();
+  services.emplace(*request, nodes, address, protection, injector ? &*injector : nullptr);
+  if (page != nullptr) {
+    services->site = web::make_site(
+        *request->http, protection.of_page, services->parts(), open_table_files(services->folder));
+  }
+  services->coordinator.start();
   server.start();
+  if (page != nullptr) {
+    page->start();
+    announce_page(*request, services->accounts);
+  }
   program::announce_listening(address);
 
   program::wait_for_stop_signal(protection.on_hangup);
@@ -196,9 +277,9 @@ int serve(const std::vector<std::string>& words) {
   if (injector) {
     injector->stop();
   }
-  coordinator->stop();
-  predictor->stop();
-  if (!server.stop()) {
+  services->coordinator.stop();
+  services->predictor.stop();
+  if (!server.stop() || (page != nullptr && !page->stop())) {
     program::leave_at_once(program::kSucceeded);
   }
   return program::kSucceeded;

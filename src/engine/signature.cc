@@ -218,6 +218,14 @@ void Signature::adopt(table::Table& table, const std::string& name, Rows* incomp
   throw invalid_input(name + ": " + error.what());
 }
 
+void Signature::check_room(std::size_t rows, std::uint64_t bytes_max) const {
+  if (const std::uint64_t bytes = rows * encoder.features() * sizeof(float); bytes > bytes_max) {
+    throw invalid_input("the features of the table take " + std::to_string(bytes) +
+                        " bytes; the coordinator keeps at most " + std::to_string(bytes_max) +
+                        " (its --cache-bytes)");
+  }
+}
+
 Rows Signature::labelled_rows(const table::Table& table) const {
   Rows rows = rows_from(0, table.rows());
   for (const std::string& name : encoder.header().targets) {

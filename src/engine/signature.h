@@ -38,6 +38,9 @@ struct Signature {
   /// listed there, ascending, and have zeros instead, so that their predictions mean nothing.
   void adopt(table::Table& table, const std::string& name, Rows* incomplete = nullptr) const;
 
+  /// Sees to it, before they are made, that the features of so many rows take at most `bytes_max`.
+  void check_room(std::size_t rows, std::uint64_t bytes_max) const;
+
   /// The rows that have all targets.
   [[nodiscard]] Rows labelled_rows(const table::Table& table) const;
 

@@ -93,6 +93,8 @@ class JobMaker {
     understand();
     choose_labels();
     choose_plan();
+    signature_.check_room(data_.training.rows() + (data_.validation ? data_.validation->rows() : 0),
+                          wishes_.feature_bytes_max);
     weigh_rows();
     choose_shards();
     choose_validation_shards();

@@ -42,6 +42,11 @@ struct ClassWeights {
   [[nodiscard]] bool empty() const { return !balanced && by_label.empty(); }
 };
 
+/// What is known of the recipe before the data are.
+[[nodiscard]] inline ml::TrainingRule rule_of_recipe() {
+  return {.optimizer = ml::Optimizer::kAdam, .batch_size = 1, .schedule = ml::Schedule::kCosine};
+}
+
 struct TrainingWishes {
   table::SchemaWishes columns;
   std::optional<std::uint32_t> classes;  ///< The labels are 0, 1, ... below this.
@@ -50,6 +55,7 @@ struct TrainingWishes {
   std::string metric;     ///< As in TrainingPlan.
   std::string init_from;  ///< The model file to start from; empty: the seed.
 
+  std::uint64_t feature_bytes_max = UINT64_MAX;  ///< For a coordinator that makes the job itself.
   Effort effort = Effort::kAuto;
   /// For a search, of one processor such as this; 0: the rule says whether there is one.
   std::chrono::milliseconds budget{0};

@@ -11,6 +11,7 @@ namespace gradmill::evaluation {
 namespace {
 
 constexpr std::uint64_t kProbabilitiesKept = 1U << 20U;
+constexpr std::uint64_t kExamplesKept = 1000;
 constexpr std::size_t kClassesNamed = 1000;
 
 /// The mean of some values; not a number of none.
@@ -49,6 +50,7 @@ Metrics finite_ones(Metrics metrics) {
 Scores::Scores(std::vector<std::string> labels, std::uint64_t rows)
     : labels_(std::move(labels)),
       sampled_every_(1 + rows * labels_.size() / kProbabilitiesKept),
+      example_every_(1 + rows / kExamplesKept),
       classes_(labels_.size()) {}
 
 void Scores::add(std::uint32_t label, std::uint32_t answer, std::span<const double> probabilities) {
@@ -80,7 +82,9 @@ void Scores::add(std::uint32_t label, std::uint32_t answer, std::span<const doub
 
 void Scores::add(std::span<const double> targets, std::span<const double> amounts) {
   targets_.resize(targets.size());
-  ++rows_;
+  if (rows_++ % example_every_ == 0) {
+    examples_.emplace_back(targets.front(), amounts.front());
+  }
   for (std::size_t k = 0; k < targets.size(); ++k) {
     OfTarget& sums = targets_[k];
     const long double target = targets[k];

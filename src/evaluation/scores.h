@@ -30,6 +30,8 @@ class Scores {
   [[nodiscard]] std::uint64_t rows() const { return rows_; }
   [[nodiscard]] const Confusions& confusions() const { return confusions_; }
 
+  /// The first target and its amount, of evenly spread rows: 1000 at most.
+  [[nodiscard]] const std::vector<std::pair<double, double>>& examples() const { return examples_; }
   /// Those of kMetrics that the rows allow. auc, of each class against the rest, f1 and
   /// balanced_accuracy are means over the classes, r2 is one over the targets. Beyond a million
   /// probabilities, auc compares the rows of a class with an even sample of the others.
@@ -59,12 +61,14 @@ class Scores {
 
   std::vector<std::string> labels_;
   std::uint64_t sampled_every_;
+  std::uint64_t example_every_;
   std::uint64_t rows_ = 0;
   std::uint64_t rows_with_probabilities_ = 0;
   double log_loss_ = 0;
   std::vector<OfClass> classes_;
   std::vector<OfTarget> targets_;
   Confusions confusions_;
+  std::vector<std::pair<double, double>> examples_;
 };
 
 }  // namespace gradmill::evaluation

@@ -7,12 +7,14 @@
 #include <limits>
 #include <numeric>
 
+#include "exchange/onnx_file.h"
 #include "ml/parameter_bytes.h"
 
 namespace gradmill::exchange {
 namespace {
 
 using onnx::TensorProto;
+using Element = GraphInput::Element;
 
 /// Whether rounding to float would cost the column its digits, by the rule in onnx_file.h.
 bool needs_double(const table::NumberInput& input) {
@@ -29,12 +31,18 @@ bool needs_double(const table::NumberInput& input) {
          (!input.is_bent && input.mean != 0);
 }
 
-OnnxGraph::Type type_of(const table::EncodedColumn& column) {
+OnnxGraph::Type type_of(Element element) {
+  return element == Element::kText     ? TensorProto::STRING
+         : element == Element::kDouble ? TensorProto::DOUBLE
+                                       : TensorProto::FLOAT;
+}
+
+Element element_of(const table::EncodedColumn& column) {
   const auto* const number = std::get_if<table::NumberInput>(&column.input);
   if (number == nullptr) {
-    return TensorProto::STRING;
+    return Element::kText;
   }
-  return needs_double(*number) ? TensorProto::DOUBLE : TensorProto::FLOAT;
+  return needs_double(*number) ? Element::kDouble : Element::kFloat;
 }
 
 /// The column's own name, unless that is an output's or empty.
@@ -204,21 +212,32 @@ bool is_amount(const table::EncodedColumn& column) {
 
 }  // namespace
 
+std::vector<GraphInput> graph_inputs(const table::Encoder& encoder) {
+  const std::vector<table::EncodedColumn>& columns = encoder.columns();
+  if (std::all_of(columns.begin(), columns.end(), is_amount)) {
+    const bool is_double = std::any_of(columns.begin(), columns.end(), [](const auto& one) {
+      return element_of(one) == Element::kDouble;
+    });
+    return {{kFeatures, is_double ? Element::kDouble : Element::kFloat, columns.size()}};
+  }
+  std::vector<GraphInput> inputs;
+  inputs.reserve(columns.size());
+  for (const table::EncodedColumn& column : columns) {
+    inputs.push_back({input_name(column.name, columns), element_of(column)});
+  }
+  return inputs;
+}
+
 std::string add_encoder(OnnxGraph& graph, const table::Encoder& encoder) {
   const std::vector<table::EncodedColumn>& columns = encoder.columns();
   const bool is_matrix = std::all_of(columns.begin(), columns.end(), is_amount);
   std::vector<std::string> inputs;
   std::vector<std::string> numbers;
+  for (const GraphInput& input : graph_inputs(encoder)) {
+    inputs.push_back(graph.input(input.name, type_of(input.element), input.columns));
+  }
   if (is_matrix) {
-    const bool is_double = std::any_of(columns.begin(), columns.end(), [](const auto& one) {
-      return type_of(one) == TensorProto::DOUBLE;
-    });
-    const auto type = is_double ? TensorProto::DOUBLE : TensorProto::FLOAT;
-    numbers.push_back(as_doubles(graph, graph.input(kFeatures, type, columns.size())));
-  } else {
-    for (const table::EncodedColumn& column : columns) {
-      inputs.push_back(graph.input(input_name(column.name, columns), type_of(column), 1));
-    }
+    numbers.push_back(as_doubles(graph, inputs.front()));
   }
   FeatureNodes features(graph, encoder.features());
   std::size_t place = 0;

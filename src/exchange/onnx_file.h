@@ -13,8 +13,10 @@
 #pragma once
 
 #include <string>
+#include <vector>
 
 #include "formats/model_file.h"
+#include "table/encoder.h"
 
 namespace gradmill::exchange {
 
@@ -23,5 +25,16 @@ namespace gradmill::exchange {
 /// number is too large for that (a deviation also if too small), the model does not say its
 /// activation, its encoder does not fit it, or its metadata is not UTF-8.
 [[nodiscard]] std::string encode_onnx(const formats::ModelFile& model);
+
+/// A tensor [N, columns] that the graph takes.
+struct GraphInput {
+  enum class Element { kFloat, kDouble, kText };
+  std::string name;
+  Element element = Element::kFloat;
+  std::size_t columns = 1;
+};
+
+/// One for all columns of the encoder, or one for each.
+[[nodiscard]] std::vector<GraphInput> graph_inputs(const table::Encoder& encoder);
 
 }  // namespace gradmill::exchange

@@ -3,9 +3,6 @@
 #include <array>
 #include <utility>
 
-#include <arpa/inet.h>
-#include <netinet/in.h>
-
 #include "base/error.h"
 
 namespace gradmill::program {
@@ -16,19 +13,6 @@ constexpr std::array<std::pair<const char*, std::string TlsFiles::*>, 3> kOption
     {"--tls-key", &TlsFiles::key},
     {"--tls-ca", &TlsFiles::ca},
 }};
-
-/// Whether only this machine can reach a server on `host`.
-bool is_loopback(const std::string& host) {
-  in_addr v4{};
-  if (::inet_pton(AF_INET, host.c_str(), &v4) == 1) {
-    return ntohl(v4.s_addr) >> 24U == IN_LOOPBACKNET;
-  }
-  in6_addr v6{};
-  if (::inet_pton(AF_INET6, host.c_str(), &v6) == 1) {
-    return IN6_IS_ADDR_LOOPBACK(&v6);
-  }
-  return host == "localhost";
-}
 
 }  // namespace
 

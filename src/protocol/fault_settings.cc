@@ -38,4 +38,14 @@ void check_coordinator_faults(const FaultSettings& faults) {
   }
 }
 
+FaultSettings fault_preset(std::string_view name) {
+  constexpr std::array<double, kFaultPresets.size()> kDrops = {0.03, 0.3, 0.9};
+  for (std::size_t n = 0; n < kDrops.size(); ++n) {
+    if (kFaultPresets[n] == name) {
+      return {.drop_requests = kDrops[n], .drop_replies = kDrops[n]};
+    }
+  }
+  throw invalid_input("the presets of faults are low, mid and high");
+}
+
 }  // namespace gradmill

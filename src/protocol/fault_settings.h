@@ -1,8 +1,10 @@
 // Faults that a process injects into its own work on purpose, as all programs speak of them.
 #pragma once
 
+#include <array>
 #include <chrono>
 #include <cstdint>
+#include <string_view>
 
 #include "base/address.h"
 
@@ -59,5 +61,9 @@ void check_faults(const FaultSettings& faults);
 
 /// As check_faults(), for a coordinator, which has no results to spoil and no tasks to slow down.
 void check_coordinator_faults(const FaultSettings& faults);
+
+inline constexpr std::array<std::string_view, 3> kFaultPresets = {"low", "mid", "high"};
+/// What one of them sets. Throws Error(kInvalidInput) for another name.
+[[nodiscard]] FaultSettings fault_preset(std::string_view name);
 
 }  // namespace gradmill

@@ -71,9 +71,10 @@ struct Fence {
 
 /// What a node says of itself on each new connection.
 struct NodeHello {
-  std::string incarnation;  ///< Random, new with each start of the process.
-  std::string kernel_id;    ///< Kernels with equal ids give equal bits.
-  std::uint32_t slots = 1;  ///< Tasks it trains at a time.
+  std::string incarnation;      ///< Random, new with each start of the process.
+  std::string kernel_id;        ///< Kernels with equal ids give equal bits.
+  std::uint32_t slots = 1;      ///< Tasks it trains at a time.
+  double load_probability = 0;  ///< Only shown: policies go by what they see of a node.
 };
 
 }  // namespace gradmill

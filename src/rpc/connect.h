@@ -10,7 +10,7 @@
 #include <sys/socket.h>
 
 #include "base/address.h"
-#include "rpc/descriptor.h"
+#include "base/descriptor.h"
 #include "rpc/interrupt.h"
 
 namespace gradmill::rpc {

@@ -3,7 +3,7 @@
 
 #include <atomic>
 
-#include "rpc/descriptor.h"
+#include "base/descriptor.h"
 
 namespace gradmill::rpc {
 

@@ -7,7 +7,7 @@
 #include <string>
 
 #include "base/address.h"
-#include "rpc/descriptor.h"
+#include "base/descriptor.h"
 #include "rpc/interrupt.h"
 
 namespace gradmill::rpc {

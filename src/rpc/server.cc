@@ -53,6 +53,23 @@ void warn_of_refusal() noexcept {
 
 }  // namespace
 
+Conversation thrift_calls(std::shared_ptr<apache::thrift::TProcessorFactory> handlers,
+                          const CallFaults& faults) {
+  const auto serve = [handlers = std::move(handlers), faults](
+                         const auto& socket, const FrameBounds& bounds, const auto& budget) {
+    const auto protocol =
+        std::make_shared<Protocol>(std::make_shared<FramedTransport>(socket, bounds, budget));
+    Guard processor(handlers->getProcessor({protocol, protocol, socket}), faults);
+    while (processor.process(protocol, protocol, nullptr)) {
+    }
+  };
+  const auto refuse = [](const auto& socket) {
+    Protocol out(std::make_shared<FramedTransport>(socket, std::nullopt));
+    answer_with(out, {TApplicationException::INTERNAL_ERROR, std::string(kTooManyClients)});
+  };
+  return {serve, refuse};
+}
+
 // One connection. Made by the accepting thread, run by one of its own, which makes the handler once
 // the peer has proved who it is.
 class Session {
@@ -60,13 +77,11 @@ class Session {
   Session(std::shared_ptr<Socket> socket,
           FrameBounds bounds,
           std::shared_ptr<ByteBudget> budget,
-          std::shared_ptr<apache::thrift::TProcessorFactory> handlers,
-          const CallFaults& faults)
+          const Conversation& conversation)
       : socket_(std::move(socket)),
         bounds_(std::move(bounds)),
         budget_(std::move(budget)),
-        handlers_(std::move(handlers)),
-        faults_(faults) {
+        conversation_(conversation) {
     // Who has just connected is about to speak, or amid the TLS handshake.
     bounds_.idleness->begin(Idleness::Clock::now() + kMessagePatience);
   }
@@ -76,7 +91,7 @@ class Session {
     try {
       socket_->bound(Socket::Clock::now() + bounds_.frame, bounds_.drain.get());
       socket_->handshake();
-      serve();
+      conversation_.serve(socket_, bounds_, budget_);
     } catch (const TlsFailure& error) {
       log_refusal(error);
     } catch (const NoRoomForMessage& error) {
@@ -107,14 +122,6 @@ class Session {
   }
 
  private:
-  void serve() {
-    const auto protocol =
-        std::make_shared<Protocol>(std::make_shared<FramedTransport>(socket_, bounds_, budget_));
-    Guard processor(handlers_->getProcessor({protocol, protocol, socket_}), faults_);
-    while (processor.process(protocol, protocol, nullptr)) {
-    }
-  }
-
   // Whether the connection ends for what the peer sent, and was not just cut, out of time or not
   // wanted any more. The guard has told of an answer that is too large.
   [[nodiscard]] bool breaks_protocol(const TException& error) const noexcept {
@@ -142,8 +149,7 @@ class Session {
   const std::shared_ptr<Socket> socket_;
   const FrameBounds bounds_;
   const std::shared_ptr<ByteBudget> budget_;
-  const std::shared_ptr<apache::thrift::TProcessorFactory> handlers_;
-  const CallFaults faults_;
+  const Conversation& conversation_;
   std::mutex closing_;
 };
 
@@ -155,10 +161,9 @@ struct Worker {
 
 // Shared with the serving thread, which may outlive the Server.
 struct Server::State {
-  State(const ServerOptions& server_options,
-        std::shared_ptr<apache::thrift::TProcessorFactory> processors)
+  State(const ServerOptions& server_options, Conversation spoken)
       : options(server_options),
-        handlers(std::move(processors)),
+        conversation(std::move(spoken)),
         budget(std::make_shared<ByteBudget>(options.message_bytes_max)),
         listener(options.address) {
     GRADMILL_CHECK(options.clients_max >= 1);
@@ -177,7 +182,7 @@ struct Server::State {
   bool wait_for_end(std::chrono::milliseconds timeout);
 
   const ServerOptions options;
-  const std::shared_ptr<apache::thrift::TProcessorFactory> handlers;
+  const Conversation conversation;
   const std::shared_ptr<Interrupt> drain = std::make_shared<Interrupt>();
   const std::shared_ptr<Interrupt> abort = std::make_shared<Interrupt>();
   const std::shared_ptr<ByteBudget> budget;
@@ -276,8 +281,7 @@ void Server::State::refuse(Accepted accepted) const {
   try {
     const std::shared_ptr<Socket> socket = socket_of(std::move(accepted));
     socket->bound(Socket::Clock::now(), nullptr);  // A new connection has room for a few bytes.
-    Protocol out(std::make_shared<FramedTransport>(socket, std::nullopt));
-    answer_with(out, {TApplicationException::INTERNAL_ERROR, std::string(kTooManyClients)});
+    conversation.refuse(socket);
   } catch (const TException&) {  // The peer is gone.
     return;
   }
@@ -312,8 +316,7 @@ void Server::State::start_session(std::shared_ptr<Socket> socket) {
       std::move(socket),
       FrameBounds{options.idle_timeout, options.frame_deadline, drain, abort},
       budget,
-      handlers,
-      options.faults);
+      conversation);
   const std::lock_guard lock(mutex);
   running.push_front({session, std::thread()});
   const auto worker = running.begin();
@@ -368,10 +371,13 @@ std::optional<PeerIdentity> peer_of(const apache::thrift::TConnectionInfo& conne
 }
 
 Server::Server(const ServerOptions& options,
-               std::shared_ptr<apache::thrift::TProcessorFactory> handlers) {
+               std::shared_ptr<apache::thrift::TProcessorFactory> handlers)
+    : Server(options, thrift_calls(std::move(handlers), options.faults)) {}
+
+Server::Server(const ServerOptions& options, Conversation conversation) {
   ignore_sigpipe();
   redirect_thrift_output();
-  state_ = std::make_shared<State>(options, std::move(handlers));
+  state_ = std::make_shared<State>(options, std::move(conversation));
 }
 
 Server::~Server() { stop(); }

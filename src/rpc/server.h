@@ -1,9 +1,10 @@
-// A Thrift server that hostile bytes, failing handlers and missing resources do not end.
+// A server that hostile bytes, failing handlers and missing resources do not end.
 #pragma once
 
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -11,12 +12,28 @@
 #include <thrift/TProcessor.h>
 
 #include "base/address.h"
+#include "base/byte_budget.h"
 #include "rpc/call_faults.h"
 #include "rpc/limits.h"
 #include "rpc/peer_identity.h"
 #include "rpc/tls.h"
 
 namespace gradmill::rpc {
+
+class Socket;
+struct FrameBounds;
+
+/// What is spoken on the connections of a server. Called by any thread.
+struct Conversation {
+  /// Serves a connection after its handshake, to its end. It keeps `bounds`, tells them when it is
+  /// idle, and takes room for large messages from `budget`. May throw what sockets do.
+  std::function<void(const std::shared_ptr<Socket>& socket,
+                     const FrameBounds& bounds,
+                     const std::shared_ptr<ByteBudget>& budget)>
+      serve;
+  /// Tells a peer without TLS, in a few bytes, that it is one too many.
+  std::function<void(const std::shared_ptr<Socket>& socket)> refuse;
+};
 
 /// What a server listens on and what it allows.
 struct ServerOptions {
@@ -46,7 +63,7 @@ struct ServerOptions {
 [[nodiscard]] std::optional<PeerIdentity> peer_of(
     const apache::thrift::TConnectionInfo& connection);
 
-/// Serves one Thrift service on one port, with a thread for each connection. Owns its threads and
+/// Serves one service on one port, with a thread for each connection. Owns its threads and
 /// sockets. Public functions are thread-safe, except that start() and destruction are the owner's.
 class Server {
  public:
@@ -55,6 +72,8 @@ class Server {
   /// handler may keep what it learned from hello; it is called by any thread, its processors by
   /// one thread each.
   Server(const ServerOptions& options, std::shared_ptr<apache::thrift::TProcessorFactory> handlers);
+  /// A server of another protocol than Thrift.
+  Server(const ServerOptions& options, Conversation conversation);
   Server(const Server&) = delete;
   Server& operator=(const Server&) = delete;
   /// Stops.

@@ -12,7 +12,7 @@
 
 #include <thrift/transport/TVirtualTransport.h>
 
-#include "rpc/descriptor.h"
+#include "base/descriptor.h"
 #include "rpc/interrupt.h"
 #include "rpc/peer_identity.h"
 #include "rpc/spin.h"
@@ -54,6 +54,8 @@ class Socket final : public apache::thrift::transport::TVirtualTransport<Socket>
   /// Lets the peer and whoever reads or writes here see the end of the connection. Safe from any
   /// thread while nobody closes it.
   void end() noexcept;
+  /// Lets the peer see that nothing more comes; what it sends can still be read.
+  void end_output() noexcept;
   [[nodiscard]] const std::string getOrigin() const override { return origin_; }
 
   /// What must be over before the first read or write; nothing without TLS.

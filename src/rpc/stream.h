@@ -4,7 +4,7 @@
 #include <cstdint>
 #include <optional>
 
-#include "rpc/descriptor.h"
+#include "base/descriptor.h"
 #include "rpc/peer_identity.h"
 
 namespace gradmill::rpc {

@@ -35,6 +35,15 @@ void TlsContext::reload() {
              .plain = true});
 }
 
+bool TlsContext::is_for(const std::string& host) const {
+  const std::lock_guard lock(mutex_);
+  return X509_check_host(SSL_CTX_get0_certificate(context_.get()),
+                         host.data(),
+                         host.size(),
+                         X509_CHECK_FLAG_NEVER_CHECK_SUBJECT,
+                         nullptr) == 1;
+}
+
 std::unique_ptr<Stream> TlsContext::accept(Descriptor fd) const {
   openssl::Ssl ssl = make_ssl(fd.get());
   SSL_set_accept_state(ssl.get());

@@ -6,8 +6,8 @@
 #include <set>
 #include <string>
 
+#include "base/descriptor.h"
 #include "base/tls_files.h"
-#include "rpc/descriptor.h"
 #include "rpc/openssl.h"
 #include "rpc/stream.h"
 
@@ -16,7 +16,8 @@ namespace gradmill::rpc {
 /// What a program's certificate must be for.
 enum class TlsRole {
   kClient,
-  kServer,  ///< A client as well: servers call each other.
+  kServer,     ///< A client as well: servers call each other.
+  kWebServer,  ///< Asks its clients for no certificate: they sign in.
 };
 
 /// Makes streams that prove our identity and demand the peer's: a certificate that --tls-ca signed,
@@ -29,6 +30,9 @@ class TlsContext {
   /// Reads the files again, for connections to come; those that are open stay as they are. Logs
   /// `tls_reloaded`; or `tls_reload_failed` with the reason, and goes on with what it had.
   void reload();
+
+  /// Whether our certificate is for this name.
+  [[nodiscard]] bool is_for(const std::string& host) const;
 
   /// The server's end of a connection.
   [[nodiscard]] std::unique_ptr<Stream> accept(Descriptor fd) const;

@@ -171,6 +171,10 @@ openssl::Context load_credentials(const TlsFiles& files, TlsRole role) {
   ERR_clear_error();
   openssl::Context context = make_context();
   SSL_CTX* const raw = context.get();
+  if (role == TlsRole::kWebServer) {
+    SSL_CTX_set_verify(raw, SSL_VERIFY_NONE, nullptr);
+    SSL_CTX_set_mode(raw, SSL_MODE_RELEASE_BUFFERS);  // Thousands of its connections may be idle.
+  }
   const Certificates own = read_certificates(files.cert);
   const openssl::Key key = read_key(files.key);
   for (const openssl::Certificate& authority : read_certificates(files.ca)) {

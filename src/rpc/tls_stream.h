@@ -8,8 +8,8 @@
 
 #include <thrift/transport/TTransportException.h>
 
+#include "base/descriptor.h"
 #include "base/error.h"
-#include "rpc/descriptor.h"
 #include "rpc/openssl.h"
 #include "rpc/stream.h"
 

@@ -21,21 +21,31 @@ Error unreadable(const std::string& name, int fault) {
   return invalid_input(name + ": cannot be read: " + std::generic_category().message(fault));
 }
 
+std::string name_of_input(const std::string& path) {
+  return path == "-" ? "stdin" : plain_line(path);
+}
+
+Descriptor open_input(const std::string& path) {
+  Descriptor file(path == "-" ? ::dup(STDIN_FILENO) : ::open(path.c_str(), O_RDONLY | O_CLOEXEC));
+  if (const int fault = errno; file.get() < 0) {
+    throw unreadable(name_of_input(path), fault);
+  }
+  return file;
+}
+
 }  // namespace
 
 void ByteInput::Close::operator()(gzFile_s* file) const noexcept { ::gzclose(file); }
 
-ByteInput::ByteInput(const std::string& path) : name_(path == "-" ? "stdin" : plain_line(path)) {
-  const int descriptor =
-      path == "-" ? ::dup(STDIN_FILENO) : ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
-  if (descriptor < 0) {
-    throw unreadable(name_, errno);
-  }
-  file_.reset(::gzdopen(descriptor, "rb"));
+ByteInput::ByteInput(const std::string& path)
+    : ByteInput(open_input(path), name_of_input(path), UINT64_MAX) {}
+
+ByteInput::ByteInput(Descriptor file, const std::string& name, std::uint64_t bytes_max)
+    : name_(plain_line(name)), file_(::gzdopen(file.get(), "rb")), bytes_max_(bytes_max) {
   if (file_ == nullptr) {
-    ::close(descriptor);
     throw unreadable(name_, ENOMEM);
   }
+  file.release();
   ::gzbuffer(file_.get(), kPieceBytes / 4);
   read(start_);
 }
@@ -63,6 +73,10 @@ bool ByteInput::read(std::string& bytes) {
   }
   if (fault != Z_OK && fault != Z_STREAM_END) {
     throw invalid_input(name_ + ": is damaged or cut off: gzip cannot unpack it to its end");
+  }
+  if (static_cast<std::uint64_t>(::gztell(file_.get())) > bytes_max_) {
+    throw invalid_input(name_ + ": has more than " + std::to_string(bytes_max_) +
+                        " bytes once it is unpacked");
   }
   return count > 0;
 }

@@ -1,9 +1,12 @@
 // The bytes of tables, from wherever people keep them.
 #pragma once
 
+#include <cstdint>
 #include <memory>
 #include <string>
 #include <string_view>
+
+#include "base/descriptor.h"
 
 struct gzFile_s;
 
@@ -15,6 +18,8 @@ class ByteInput {
  public:
   /// Opens the file, or standard input for "-".
   explicit ByteInput(const std::string& path);
+  /// Reads on where `file` stands, and refuses more than `bytes_max` once they are unpacked.
+  ByteInput(Descriptor file, const std::string& name, std::uint64_t bytes_max);
   /// Takes the bytes as they are; they must outlive it.
   ByteInput(std::string_view bytes, const std::string& name);
 
@@ -39,6 +44,7 @@ class ByteInput {
   std::unique_ptr<gzFile_s, Close> file_;  // zlib passes on what is not packed.
   std::string_view given_;                 // instead of a file
   std::string start_;
+  std::uint64_t bytes_max_ = UINT64_MAX;
 };
 
 }  // namespace gradmill::table

@@ -72,16 +72,22 @@ void write(const CategoryInput& input, std::optional<std::size_t> place, float* 
   }
 }
 
-Error unfit(const Column& column, Cell cell, std::uint32_t row, const std::string& wanted) {
-  return invalid_input("column " + formats::in_quotes(column.name) + " has " +
-                       (cell.is_gap() ? "no value" : formats::in_quotes(column.in_words(cell))) +
-                       " in row " + std::to_string(row + 1) + "; the model takes " + wanted +
-                       " there");
+/// What it takes to read the cells of a column, and to name it.
+struct CellSource {
+  const std::string& name;
+  const TextPool& texts;
+};
+
+Error unfit(const CellSource& column, Cell cell, std::uint32_t row, const std::string& wanted) {
+  return invalid_input(
+      "column " + formats::in_quotes(column.name) + " has " +
+      (cell.is_gap() ? "no value" : formats::in_quotes(column.texts.in_words(cell))) + " in row " +
+      std::to_string(row + 1) + "; the model takes " + wanted + " there");
 }
 
 /// The number in a cell; nothing for a gap. The row is for messages.
 std::optional<double> value_for(const NumberInput& input,
-                                const Column& column,
+                                const CellSource& column,
                                 Cell cell,
                                 std::uint32_t row) {
   if (cell.is_number()) {
@@ -102,10 +108,10 @@ std::optional<double> value_for(const NumberInput& input,
 
 /// The place of a cell among the values; nothing for others.
 std::optional<std::size_t> value_for(const CategoryInput& input,
-                                     const Column& column,
+                                     const CellSource& column,
                                      Cell cell,
                                      std::uint32_t /*row*/) {
-  const std::string text = column.in_words(cell);
+  const std::string text = column.texts.in_words(cell);
   const auto found = std::lower_bound(input.values.begin(), input.values.end(), text);
   return found != input.values.end() && *found == text
              ? std::optional(static_cast<std::size_t>(found - input.values.begin()))
@@ -220,12 +226,31 @@ std::vector<float> Encoder::encode(const Table& table, std::span<const std::uint
           for (std::size_t n = 0; n < rows.size(); ++n) {
             const std::uint32_t origin = table.origins.empty() ? rows[n] : table.origins[rows[n]];
             write(input,
-                  value_for(input, from, from.cells[rows[n]], origin),
+                  value_for(input, {from.name, from.texts}, from.cells[rows[n]], origin),
                   &features[n * features_ + first]);
           }
         },
         column.input);
     first += column.features();
+  }
+  return features;
+}
+
+std::vector<float> Encoder::encode(const CellRows& rows,
+                                   std::size_t first,
+                                   std::size_t count) const {
+  std::vector<float> features(count * features_);
+  float* to = features.data();
+  const Cell* cell = rows.cells.data() + first * columns_.size();
+  for (auto row = static_cast<std::uint32_t>(first); row < first + count; ++row) {
+    for (const EncodedColumn& column : columns_) {
+      std::visit(
+          [&](const auto& input) {
+            write(input, value_for(input, {column.name, rows.texts}, *cell++, row), to);
+            to += features_of(input);
+          },
+          column.input);
+    }
   }
   return features;
 }

@@ -77,6 +77,12 @@ struct EncoderOptions {
   bool scales = true;
 };
 
+/// Rows as they come in a request, where a Table would cost more than their prediction.
+struct CellRows {
+  std::vector<Cell> cells;  ///< Row by row, one for each column of an encoder.
+  TextPool texts;
+};
+
 /// From rows of a table to rows of features. Immutable.
 class Encoder {
  public:
@@ -113,6 +119,10 @@ class Encoder {
   [[nodiscard]] std::vector<float> encode(const Table& table,
                                           std::span<const std::uint32_t> rows) const;
 
+  /// As encode() of a table, for `count` rows from `first` on.
+  [[nodiscard]] std::vector<float> encode(const CellRows& rows,
+                                          std::size_t first,
+                                          std::size_t count) const;
   /// The columns that gave these features, as far as the features tell: numbers to a float's
   /// digits, dates as seconds, and gaps for rare words.
   [[nodiscard]] Table decode(std::span<const float> features) const;

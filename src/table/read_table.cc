@@ -107,4 +107,14 @@ Table table_of_text(std::string_view text,
   return join_files(std::move(tables), wanted);
 }
 
+Table read_received_table(ByteInput input, std::span<const std::string> wanted) {
+  if (begins_as_arrays(input.start())) {
+    throw invalid_input(input.name() +
+                        ": has arrays, which only the command line reads; save it as CSV");
+  }
+  std::vector<FileTable> tables;
+  tables.push_back(read_text_table(input));
+  return join_files(std::move(tables), wanted);
+}
+
 }  // namespace gradmill::table

@@ -6,6 +6,7 @@
 #include <string_view>
 #include <vector>
 
+#include "table/byte_input.h"
 #include "table/table.h"
 
 namespace gradmill::table {
@@ -29,5 +30,9 @@ namespace gradmill::table {
 [[nodiscard]] Table table_of_text(std::string_view text,
                                   const std::string& name,
                                   std::span<const std::string> wanted = {});
+
+/// As read_table() of one file that came from elsewhere. It must be text, since nothing bounds what
+/// the arrays of an archive unpack to.
+[[nodiscard]] Table read_received_table(ByteInput input, std::span<const std::string> wanted = {});
 
 }  // namespace gradmill::table

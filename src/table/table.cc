@@ -31,12 +31,12 @@ std::uint32_t TextPool::place_of(std::string_view text) {
   return slot - 1;
 }
 
-std::string Column::in_words(Cell cell) const {
+std::string TextPool::in_words(Cell cell) const {
   if (cell.is_gap()) {
     return "";
   }
   if (cell.is_text()) {
-    return texts[cell.text()];
+    return texts_[cell.text()];
   }
   // The shortest form of 100000 is 1e+05, which nobody would know for a label.
   const double number = cell.number();

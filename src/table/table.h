@@ -19,6 +19,8 @@ class TextPool {
   [[nodiscard]] std::uint32_t place_of(std::string_view text);
   [[nodiscard]] const std::string& operator[](std::uint32_t place) const { return texts_[place]; }
   [[nodiscard]] std::size_t size() const { return texts_.size(); }
+  /// As Column::in_words(), of a cell whose text is here.
+  [[nodiscard]] std::string in_words(Cell cell) const;
 
  private:
   [[nodiscard]] std::uint32_t& slot_of(std::string_view text);
@@ -35,7 +37,7 @@ struct Column {
 
   /// What stands in the cell, as people write it: a number in its shortest form, "" for a gap. So
   /// 1, 1.0 and 01 are one label.
-  [[nodiscard]] std::string in_words(Cell cell) const;
+  [[nodiscard]] std::string in_words(Cell cell) const { return texts.in_words(cell); }
   /// These rows alone, in this order.
   [[nodiscard]] Column part(std::span<const std::uint32_t> rows) const;
 };

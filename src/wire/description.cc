@@ -78,6 +78,13 @@ TypeDescription type_in(Description& all,
   return type;
 }
 
+/// On one line.
+std::string comment_in(const json& part) {
+  std::string comment = part.value("doc", "");
+  std::replace(comment.begin(), comment.end(), '\n', ' ');
+  return comment.erase(comment.find_last_not_of(' ') + 1);
+}
+
 Description read_description() {
   Description all;
   const json text = json::parse(kDescriptionText);
@@ -87,6 +94,7 @@ Description read_description() {
   for (const json& one : text.at("structs")) {
     StructDescription& structure = all.structs[one.at("name")];
     structure.name = one.at("name");
+    structure.comment = comment_in(one);
     for (const json& field : one.at("fields")) {
       json annotations = field.value("annotations", json::object());
       annotations["type"] =
@@ -95,7 +103,8 @@ Description read_description() {
           {field.at("key"),
            annotations.value("name", field.at("name")),
            field.at("required") == "optional",
-           type_in(all, field.at("typeId"), field.value("type", json::object()), annotations)});
+           type_in(all, field.at("typeId"), field.value("type", json::object()), annotations),
+           comment_in(field)});
     }
   }
   for (const json& one : text.at("services").at(0).at("functions")) {

@@ -42,12 +42,14 @@ struct FieldDescription {
   std::string name;  ///< The IDL may give one that Thrift keeps for itself in an annotation.
   bool is_optional = false;
   TypeDescription type;
+  std::string comment;
 };
 
 /// Fields in the order of the IDL.
 struct StructDescription {
   std::string name;
   std::vector<FieldDescription> fields;
+  std::string comment;
 
   /// Null if there is none.
   [[nodiscard]] const FieldDescription* find(std::int16_t id) const;

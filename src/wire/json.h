@@ -47,14 +47,20 @@ template <class Struct>
   return json_of(bytes, describe(bytes.name()));
 }
 
+/// What the IDL says of a generated struct.
+template <class Struct>
+[[nodiscard]] const StructDescription& describe() {
+  StructBytes named;
+  Struct().write(&named);
+  return describe(named.name());
+}
+
 /// The struct that `json` describes; throws as write_struct().
 template <class Struct>
 [[nodiscard]] Struct from_json(const nlohmann::ordered_json& json) {
   Struct value;
-  StructBytes named;
-  value.write(&named);
   StructBytes bytes;
-  write_struct(json, describe(named.name()), bytes);
+  write_struct(json, describe<Struct>(), bytes);
   value.read(&bytes);
   return value;
 }

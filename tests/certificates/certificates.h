@@ -8,7 +8,7 @@
 
 namespace gradmill::test {
 
-/// What scripts/make-certs makes: coordinator, node, operator and viewer. Throws
+/// What scripts/make-certs makes: coordinator, node, admin, operator and viewer. Throws
 /// std::runtime_error where openssl fails.
 class Certificates {
  public:

@@ -29,8 +29,8 @@ sockaddr_in loopback_address(std::uint16_t port) {
   return address;
 }
 
-rpc::Descriptor make_socket() {
-  return rpc::Descriptor(::socket(AF_INET, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
+Descriptor make_socket() {
+  return Descriptor(::socket(AF_INET, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
 }
 
 void send_at_once(int fd) {
@@ -39,7 +39,7 @@ void send_at_once(int fd) {
 }
 
 /// Closes with RST instead of FIN.
-void reset(rpc::Descriptor& end) {
+void reset(Descriptor& end) {
   const linger at_once{.l_onoff = 1, .l_linger = 0};
   ::setsockopt(end.get(), SOL_SOCKET, SO_LINGER, &at_once, sizeof at_once);
   end.close();
@@ -154,8 +154,8 @@ void Proxy::run() {
 void Proxy::accept(Link& link) {
   Connection connection;
   connection.link = &link;
-  connection.ends[0] = rpc::Descriptor(
-      ::accept4(link.listener.get(), nullptr, nullptr, SOCK_NONBLOCK | SOCK_CLOEXEC));
+  connection.ends[0] =
+      Descriptor(::accept4(link.listener.get(), nullptr, nullptr, SOCK_NONBLOCK | SOCK_CLOEXEC));
   if (connection.ends[0].get() < 0) {
     return;
   }

@@ -11,8 +11,8 @@
 #include <thread>
 #include <vector>
 
+#include "base/descriptor.h"
 #include "chaos/lane.h"
-#include "rpc/descriptor.h"
 #include "simulation/dice.h"
 
 namespace gradmill::chaos {
@@ -48,7 +48,7 @@ class Proxy {
 
  private:
   struct Link {
-    rpc::Descriptor listener;
+    Descriptor listener;
     std::uint16_t port = 0;
     std::atomic<std::uint16_t> target{0};
     LinkConditions conditions;  // guarded by mutex_
@@ -57,7 +57,7 @@ class Proxy {
   /// Ends and lanes: 0 is the one that connected and what it sends, 1 the server.
   struct Connection {
     Link* link = nullptr;
-    std::array<rpc::Descriptor, 2> ends;
+    std::array<Descriptor, 2> ends;
     std::array<Lane, 2> lanes;
     bool reset = false;
   };
@@ -77,7 +77,7 @@ class Proxy {
   std::list<Connection> open_;
   std::atomic<std::size_t> connections_ = 0;
   std::atomic<bool> stopping_ = false;
-  rpc::Descriptor wake_;
+  Descriptor wake_;
   std::thread thread_;
 };
 

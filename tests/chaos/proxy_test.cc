@@ -29,7 +29,7 @@ std::string frame(const std::string& content) {
 /// What a read brought: bytes, "" for nothing in time, or "end" or "reset".
 class Peer {
  public:
-  explicit Peer(rpc::Descriptor fd) : fd_(std::move(fd)) {}
+  explicit Peer(Descriptor fd) : fd_(std::move(fd)) {}
 
   void send(const std::string& bytes) const {
     EXPECT_EQ(::send(fd_.get(), bytes.data(), bytes.size(), MSG_NOSIGNAL),
@@ -58,13 +58,13 @@ class Peer {
   void close() { fd_.close(); }
 
  private:
-  rpc::Descriptor fd_;
+  Descriptor fd_;
 };
 
 class ChaosProxy : public testing::Test {
  protected:
   ChaosProxy() {
-    listener_ = rpc::Descriptor(::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0));
+    listener_ = Descriptor(::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0));
     sockaddr_in address{};
     address.sin_family = AF_INET;
     address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
@@ -80,8 +80,8 @@ class ChaosProxy : public testing::Test {
     server_ = std::make_unique<Peer>(accept());
   }
 
-  rpc::Descriptor connect() const {
-    rpc::Descriptor fd(::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0));
+  Descriptor connect() const {
+    Descriptor fd(::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0));
     sockaddr_in address{};
     address.sin_family = AF_INET;
     address.sin_port = htons(proxy_.port(0));
@@ -90,8 +90,8 @@ class ChaosProxy : public testing::Test {
     return fd;
   }
 
-  rpc::Descriptor accept() const {
-    return rpc::Descriptor(::accept4(listener_.get(), nullptr, nullptr, SOCK_CLOEXEC));
+  Descriptor accept() const {
+    return Descriptor(::accept4(listener_.get(), nullptr, nullptr, SOCK_CLOEXEC));
   }
 
   /// Changes the link, and waits until a message each way went through under the old conditions.
@@ -103,7 +103,7 @@ class ChaosProxy : public testing::Test {
     proxy_.set(0, conditions);
   }
 
-  rpc::Descriptor listener_;
+  Descriptor listener_;
   Proxy proxy_{1};
   std::unique_ptr<Peer> client_;
   std::unique_ptr<Peer> server_;

@@ -97,17 +97,20 @@ TEST(Verb, NamesWhatIsWrong) {
       {{"node", "kill"},
        "node: 'kill' is none of list, stats, join, leave; see client node --help"},
       {{"jobs", "list"},
-       "'jobs' is none of job, model, node, fault, coordinator, describe, gc, train, predict, "
+       "'jobs' is none of job, model, node, fault, coordinator, user, describe, gc, train, "
+       "predict, up, "
        "<coordinator_ip>; see "
        "client "
        "--help"},
       {{"models"},
-       "'models' is none of job, model, node, fault, coordinator, describe, gc, train, predict, "
+       "'models' is none of job, model, node, fault, coordinator, user, describe, gc, train, "
+       "predict, up, "
        "<coordinator_ip>; "
        "see client "
        "--help"},
       {{"jobs", "show", "j"},
-       "'jobs' is none of job, model, node, fault, coordinator, describe, gc, train, predict, "
+       "'jobs' is none of job, model, node, fault, coordinator, user, describe, gc, train, "
+       "predict, up, "
        "<coordinator_ip>; see "
        "client "
        "--help"},

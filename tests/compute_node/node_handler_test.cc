@@ -24,8 +24,7 @@ class NodeHandlerTest : public WorkerTest {
  protected:
   NodeHandlerTest() {
     const auto socket = std::make_shared<rpc::Socket>(
-        std::make_unique<rpc::PlainStream>(rpc::Descriptor(::socket(AF_UNIX, SOCK_STREAM, 0))),
-        "test");
+        std::make_unique<rpc::PlainStream>(Descriptor(::socket(AF_UNIX, SOCK_STREAM, 0))), "test");
     processor_ = make_node_handlers([this] {
                    return NodeParts{worker_, nullptr};
                  })->getProcessor({calls_, answers_, socket});

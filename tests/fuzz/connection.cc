@@ -14,8 +14,8 @@
 #include <wire/NodeService.h>
 #include <wire/common_constants.h>
 
+#include "base/descriptor.h"
 #include "fuzz/target.h"
-#include "rpc/descriptor.h"
 #include "rpc/framed_transport.h"
 #include "rpc/guard.h"
 #include "rpc/protocol.h"
@@ -35,11 +35,11 @@ struct Pipe {
     std::array<int, 2> fds{};
     const int type = SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC;
     GRADMILL_CHECK(::socketpair(AF_UNIX, type, 0, fds.data()) == 0);
-    client = rpc::Descriptor(fds[0]);
-    server = rpc::Descriptor(fds[1]);
+    client = Descriptor(fds[0]);
+    server = Descriptor(fds[1]);
   }
-  rpc::Descriptor client;
-  rpc::Descriptor server;
+  Descriptor client;
+  Descriptor server;
 };
 
 void append_frame(std::string& stream, std::string_view message) {
@@ -114,7 +114,7 @@ std::string stream_of(std::string_view input) {
 }
 
 /// All that has come so far.
-void receive(const rpc::Descriptor& client, std::string& bytes) {
+void receive(const Descriptor& client, std::string& bytes) {
   std::array<char, 4096> piece{};
   for (;;) {
     const auto got = ::recv(client.get(), piece.data(), piece.size(), 0);

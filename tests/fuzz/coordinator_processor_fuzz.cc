@@ -10,6 +10,7 @@
 #include "coordinator/adapter/coordinator_handler.h"
 #include "coordinator/service/coordinator.h"
 #include "coordinator/service/fault_relay.h"
+#include "coordinator/service/memory_accounts.h"
 #include "coordinator/service/memory_store.h"
 #include "faults/fault_injector.h"
 #include "fuzz/connection.h"
@@ -71,7 +72,9 @@ class World {
                          store_.load());
     coordinator_->start();
   }
-  [[nodiscard]] CoordinatorParts parts() { return {*coordinator_, relay_, predictor_}; }
+  [[nodiscard]] CoordinatorParts parts() {
+    return {*coordinator_, relay_, predictor_, users_.accounts, users_.audit};
+  }
 
  private:
   static std::unique_ptr<NodeLink> make_link(const Address& /*address*/) {
@@ -79,6 +82,7 @@ class World {
   }
 
   MemoryStore store_;
+  MemoryAccounts users_;
   std::optional<Coordinator> coordinator_;
   faults::FaultInjector injector_{1, "fuzz"};  // Told what to do, and never asked.
   NoModels models_;

@@ -14,9 +14,9 @@
 
 #include <thrift/TProcessor.h>
 
+#include "base/descriptor.h"
 #include "rpc/connect.h"
 #include "rpc/connection.h"
-#include "rpc/descriptor.h"
 #include "rpc/server.h"
 #include "wire/NodeService.h"
 

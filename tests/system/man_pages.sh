@@ -25,13 +25,14 @@ general=$(sed -n '/^OPTIONS OF ALL/,/^COMMANDS/p' <<<"$page")
 for noun in $("$2/bin/client" --complete= | tail -n +2); do
   for verb in $("$2/bin/client" --complete= "$noun" | tail -n +2); do
     case $noun:$verb in
-      gc:* | predict:* | job:gc | job:submit) continue ;;
+      gc:* | predict:* | up:* | job:gc | job:submit) continue ;;
     esac
     section=$(sed -n "/^   client $noun $verb/,/^   client/p" <<<"$page")
     [ -n "$section" ] || fail "the page of client lacks $noun $verb"
     expect_all "$section$general" "$2/bin/client" "$noun" "$verb"
   done
 done
+expect_all "$(sed -n '/^   client up/,/^[A-Z]/p' <<<"$page")$general" "$2/bin/client" up
 for code in $(sed -nE 's/^  k[A-Za-z]+ = ([0-9]+),.*/\1/p' "$1/src/program/exit_code.h"); do
   sed -n '/^EXIT STATUS/,/^ENVIRONMENT/p' <<<"$page" | grep -qE "^ +$code +[a-z]" ||
     fail "the page of client lacks exit code $code"

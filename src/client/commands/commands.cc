@@ -26,6 +26,8 @@
 #include "client/commands/prediction_job.h"
 #include "client/commands/questions.h"
 #include "client/commands/training_command.h"
+#include "client/commands/up_command.h"
+#include "client/commands/user_commands.h"
 #include "client/request/describe_request.h"
 #include "client/request/fault_request.h"
 #include "client/request/job_request.h"
@@ -72,7 +74,8 @@ std::vector<Noun> nouns() {
   for (const auto& [noun, verbs] : {std::pair("job", job_verbs()),
                                     std::pair("model", model_verbs()),
                                     std::pair("node", node_verbs()),
-                                    std::pair("fault", fault_verbs())}) {
+                                    std::pair("fault", fault_verbs()),
+                                    std::pair("user", user_verbs())}) {
     for (const Verb& verb : verbs) {
       add(noun, verb);
     }
@@ -82,11 +85,12 @@ std::vector<Noun> nouns() {
 
 /// Commands of one word.
 std::span<const Verb> lone_verbs() {
-  static const std::array<Verb, 4> verbs = {{
+  static const std::array<Verb, 5> verbs = {{
       {"describe", "", "describe FILE", "what a table holds, and what looks wrong", parse_describe},
       {"gc", "", "gc", "as job gc", parse_collect_garbage},
       {"train", "", "train FILE", "a model of any table", parse_train},
       {"predict", "", "predict MODEL", "classes or amounts of rows, by a model", parse_predict},
+      {"up", "", "up", "a cluster on this machine, and its page", parse_up},
   }};
   return verbs;
 }
@@ -145,10 +149,10 @@ bool may_be_positional() { return program_name() == "client"; }
 std::optional<Request> parse_bare(const Words& words) {
   CommandLine line(program_name(),
                    "Learns models from tables, on this machine or on a cluster of them.");
-  line.epilogue(
-      all_verbs_text() +
-      "\ntrain, predict and describe need nothing else. Those that begin with job, model, node "
-      "or fault\ntake --coordinator HOST:PORT or GRADMILL_COORDINATOR. Each has --help.\n");
+  line.epilogue(all_verbs_text() +
+                "\nup, train, predict and describe need nothing else. Those that begin with job, "
+                "model, node, fault or\nuser take --coordinator HOST:PORT or GRADMILL_COORDINATOR. "
+                "Each has --help.\n");
   return answer(
       line,
       lone_verbs(),

@@ -60,14 +60,23 @@ Values nodes(const program::Completion& /*asked*/, CoordinatorClient& link) {
   return addresses;
 }
 
+Values users(const program::Completion& /*asked*/, CoordinatorClient& link) {
+  Values names;
+  for (const wire::User& user : link.call(&Service::listUsers).users) {
+    names.push_back(user.name);
+  }
+  return names;
+}
+
 using Source = Values (*)(const program::Completion&, CoordinatorClient&);
 
-constexpr std::array<std::pair<std::string_view, Source>, 5> kSources = {{
+constexpr std::array<std::pair<std::string_view, Source>, 6> kSources = {{
     {"<id>", jobs},
     {"<model>", models},
     {"--model", models},
     {"--alias", aliases},
     {"<node>", nodes},
+    {"<user>", users},
 }};
 
 Source source_of(const program::Completion& asked) {

@@ -118,21 +118,6 @@ table::Table read_rows_for(const engine::Signature& signature,
   return table;
 }
 
-std::vector<std::string> truth_notices(const ServedModel& model,
-                                       const engine::Signature& signature,
-                                       const table::Table& table,
-                                       const engine::Rows& labelled) {
-  std::vector<std::string> lines;
-  if (labelled.size() < table.rows()) {
-    lines.push_back("rows without a label: " + std::to_string(table.rows() - labelled.size()) +
-                    " of " + std::to_string(table.rows()) + "; they are not counted");
-  }
-  if (const std::string unknown = signature.unknown_labels(table, labelled); !unknown.empty()) {
-    lines.push_back("rows with a label that " + reference_of(model) + " does not know: " + unknown);
-  }
-  return lines;
-}
-
 std::string label_notice(const engine::Signature& signature, const table::Table& table) {
   const table::Header& header = signature.encoder.header();
   if ((table.has_names && header.has_names) || table.columns.size() != header.names.size()) {

@@ -42,13 +42,6 @@ namespace gradmill::client {
                                          const std::vector<std::string>& tables,
                                          engine::Rows* incomplete = nullptr);
 
-/// For rows that are said to be labelled, of which these are: a line about the others, and one
-/// about labels that the model does not know, if there are any.
-[[nodiscard]] std::vector<std::string> truth_notices(const ServedModel& model,
-                                                     const engine::Signature& signature,
-                                                     const table::Table& table,
-                                                     const engine::Rows& labelled);
-
 /// For rows that are not said to be labelled: a line if a column is taken for the label by its
 /// place alone; else empty.
 [[nodiscard]] std::string label_notice(const engine::Signature& signature,

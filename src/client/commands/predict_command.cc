@@ -22,6 +22,7 @@
 #include "client/report/text.h"
 #include "client/request/program_name.h"
 #include "engine/local_prediction.h"
+#include "engine/prediction_job.h"
 #include "exchange/model_format.h"
 #include "program/exit_code.h"
 #include "table/read_table.h"
@@ -118,7 +119,7 @@ class Comparison {
         truth_(answers.signature().truth(table, rows_)),
         scores_(answers.model().labels, rows_.size()) {
     for (const std::string& line :
-         truth_notices(answers.model(), answers.signature(), table, rows_)) {
+         engine::truth_notices(reference_of(answers.model()), answers.signature(), table, rows_)) {
       console.err << program_name() << ": " << line << '\n';
     }
   }

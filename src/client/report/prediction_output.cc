@@ -10,32 +10,14 @@
 #include "client/report/json_output.h"
 #include "client/report/metric_output.h"
 #include "client/report/text.h"
+#include "engine/prediction_json.h"
 
 namespace gradmill::client {
 namespace {
 
 using nlohmann::ordered_json;
 
-constexpr const char* kIncomplete = "the row lacks a number that the model can take";
-constexpr const char* kTooLarge = "the values of the row are too large for the model";
-
 std::string in_json(const std::string& text) { return json_text(ordered_json(text), -1); }
-
-void write_amounts(std::ostream& to, const std::vector<double>& amounts, Format format) {
-  const bool is_json = format == Format::kJson;
-  std::string numbers;
-  for (const double amount : amounts) {
-    numbers += numbers.empty() ? "" : is_json ? ", " : " ";
-    numbers += number_text(amount);
-  }
-  if (!is_json) {
-    to << numbers << '\n';
-  } else if (amounts.size() == 1) {
-    to << "{\"value\": " << numbers << '}';
-  } else {
-    to << "{\"values\": [" << numbers << "]}";
-  }
-}
 
 }  // namespace
 
@@ -87,12 +69,17 @@ void PredictionOutput::write(const PredictionsView& predictions, std::uint32_t r
   for (std::size_t row = 0; row < rows; ++row) {
     const std::optional<RowPrediction> prediction = predictions.at(row);
     if (format_ == Format::kJson) {
-      to_ << (rows_ == 0 ? "\n" : ",\n") << "    ";
+      std::string text = rows_ == 0 ? "\n    " : ",\n    ";
+      engine::append_json(text, predictions, row, labels_);
+      to_ << text;
+    } else if (!format_) {
+      write_csv_row(prediction);
+    } else if (prediction) {
+      write_row(*prediction);
+    } else {
+      to_ << "error: " << engine::why_none(predictions, row) << '\n';
     }
-    const bool is_incomplete = !prediction && predictions.is_incomplete(row);
-    incomplete_ += is_incomplete ? 1U : 0U;
-    format_ ? write_row(prediction, is_incomplete ? kIncomplete : kTooLarge)
-            : write_csv_row(prediction);
+    incomplete_ += !prediction && predictions.is_incomplete(row) ? 1U : 0U;
     ++rows_;
     if (!prediction && ++errors_ == 1) {
       first_error_ = rows_;
@@ -101,26 +88,15 @@ void PredictionOutput::write(const PredictionsView& predictions, std::uint32_t r
   to_ << std::flush;
 }
 
-void PredictionOutput::write_row(const std::optional<RowPrediction>& prediction,
-                                 const char* why_none) {
-  if (!prediction && format_ == Format::kJson) {
-    to_ << "{\"error\": " << in_json(why_none) << '}';
-  } else if (!prediction) {
-    to_ << "error: " << why_none << '\n';
-  } else if (model_.layout.amounts > 0) {
-    write_amounts(to_, prediction->amounts, *format_);
-  } else if (format_ == Format::kJson) {
-    to_ << "{\"class\": " << prediction->index << ", \"label\": " << labels_.at(prediction->index)
-        << ", \"probability\": " << number_text(prediction->probability);
-    for (std::size_t k = 0; k < prediction->probabilities.size(); ++k) {
-      to_ << (k == 0 ? ", \"probabilities\": {" : ", ") << labels_[k] << ": "
-          << number_text(prediction->probabilities[k]);
-    }
-    to_ << (prediction->probabilities.empty() ? "}" : "}}");
-  } else {
-    to_ << prediction->index << ' ' << labels_.at(prediction->index) << ' '
-        << number_text(prediction->probability) << '\n';
+void PredictionOutput::write_row(const RowPrediction& prediction) {
+  for (std::size_t k = 0; k < prediction.amounts.size(); ++k) {
+    to_ << (k == 0 ? "" : " ") << number_text(prediction.amounts[k]);
   }
+  if (prediction.amounts.empty()) {
+    to_ << prediction.index << ' ' << labels_.at(prediction.index) << ' '
+        << number_text(prediction.probability);
+  }
+  to_ << '\n';
 }
 
 std::string PredictionOutput::errors_notice() const {

@@ -34,7 +34,7 @@ class PredictionOutput {
   [[nodiscard]] std::string errors_notice() const;
 
  private:
-  void write_row(const std::optional<RowPrediction>& prediction, const char* why_none);
+  void write_row(const RowPrediction& prediction);
   void write_csv_row(const std::optional<RowPrediction>& prediction);
 
   std::ostream& to_;

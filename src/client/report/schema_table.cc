@@ -12,6 +12,8 @@
 #include "base/plain_text.h"
 #include "client/report/json_output.h"
 #include "client/report/table.h"
+#include "wire/json.h"
+#include "wire/schema_convert.h"
 
 namespace gradmill::client {
 namespace {
@@ -20,10 +22,6 @@ using nlohmann::ordered_json;
 
 std::string type_name(table::ColumnType type) {
   return std::string(table::kColumnTypeNames[static_cast<std::size_t>(type)]);
-}
-
-std::string task_name(table::Task task) {
-  return std::string(table::kTaskNames[static_cast<std::size_t>(task)]);
 }
 
 /// elm: 17, ash: 12, oak, and 3 more
@@ -39,14 +37,6 @@ std::string values_text(const std::vector<table::ValueRows>& values, std::uint64
             (values[n].rows == 1 ? "" : ": " + std::to_string(values[n].rows));
   }
   return text + (all > shown ? ", and " + std::to_string(all - shown) + " more" : "");
-}
-
-ordered_json in_json(const std::vector<table::ValueRows>& values) {
-  auto list = ordered_json::array();
-  for (const table::ValueRows& one : values) {
-    list.push_back({{"value", one.value}, {"rows", one.rows}});
-  }
-  return list;
 }
 
 std::string label_text(const table::Schema& schema) {
@@ -121,26 +111,7 @@ void write_summary(std::ostream& to, const table::Schema& schema) {
 }
 
 ordered_json schema_in_json(const table::Schema& schema) {
-  ordered_json json = {{"rows", schema.rows}, {"task", task_name(schema.task)}};
-  json["labels"] = ordered_json::array();
-  for (const std::size_t target : schema.targets) {
-    json["labels"].push_back(schema.columns[target].name);
-  }
-  json["classes"] = in_json(schema.classes);
-  json["columns"] = ordered_json::array();
-  for (const table::ColumnSummary& column : schema.columns) {
-    json["columns"].push_back({{"name", column.name},
-                               {"type", type_name(column.type)},
-                               {"used", column.is_used},
-                               {"gaps", column.gaps},
-                               {"values", column.values},
-                               {"least", column.least},
-                               {"largest", column.largest},
-                               {"commonest", in_json(column.commonest)}});
-  }
-  json["notes"] = schema.notes;
-  json["warnings"] = schema.warnings;
-  return json;
+  return wire::to_json(wire::to_wire(schema));
 }
 
 }  // namespace gradmill::client

@@ -20,9 +20,6 @@ constexpr const char* kPreset = "<preset>";
 
 // Besides a node's address.
 constexpr std::array<std::string_view, 2> kOtherTargets = {"all", "coordinator"};
-constexpr std::array<std::string_view, 3> kPresets = {"low", "mid", "high"};
-// Of requests, and again of replies.
-constexpr std::array<double, 3> kPresetDrops = {0.03, 0.3, 0.9};
 
 /// HOST:PORT, all or coordinator.
 FaultTarget target_of(const Arguments& arguments) {
@@ -44,10 +41,7 @@ FaultSettings preset_of(const Arguments& arguments) {
   }
   FaultSettings faults;
   if (by_word || arguments.given("--preset")) {
-    const std::string& name = arguments.choice(by_word ? kPreset : "--preset", kPresets);
-    const auto at = std::find(kPresets.begin(), kPresets.end(), name) - kPresets.begin();
-    faults.drop_requests = kPresetDrops.at(static_cast<std::size_t>(at));
-    faults.drop_replies = faults.drop_requests;
+    faults = fault_preset(arguments.choice(by_word ? kPreset : "--preset", kFaultPresets));
   }
   return faults;
 }
@@ -87,12 +81,12 @@ CommandLine set_line() {
   line.positional(kNode, "HOST:PORT of the node, all (nodes), or coordinator")
       .values(kOtherTargets)
       .optional_positional(kPreset, "low, mid or high")
-      .values(kPresets)
+      .values(kFaultPresets)
       .option("--preset",
               "NAME",
               std::nullopt,
               "drop requests, and replies: low 0.03, mid 0.3, high 0.9; other options win")
-      .values(kPresets)
+      .values(kFaultPresets)
       .option("--drop-requests", "P", std::nullopt, "share of calls that are not executed")
       .option("--drop-replies", "P", std::nullopt, "share of calls that are not answered")
       .option("--delay-ms", "N", std::nullopt, "milliseconds before each call is executed")

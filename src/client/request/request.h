@@ -178,6 +178,15 @@ struct DescribeRequest : CommonRequest {
   table::SchemaWishes wishes;
 };
 
+/// Run a cluster on this machine.
+struct UpRequest : CommonRequest {
+  std::optional<std::uint16_t> port;  ///< Absent: the usual one, if it is free.
+  std::optional<std::uint16_t> http_port;
+  int nodes = 0;             ///< 0: by the processors.
+  std::string state_folder;  ///< Empty: the user's own.
+  bool opens_browser = true;
+};
+
 /// Asks the coordinator for something, and shows the answer.
 using Ask = std::function<void(CoordinatorClient& link, const Console& console, Format format)>;
 
@@ -207,6 +216,7 @@ using Request = std::variant<AskRequest,
                              SetFaultsRequest,
                              ClearFaultsRequest,
                              PredictRequest,
-                             DescribeRequest>;
+                             DescribeRequest,
+                             UpRequest>;
 
 }  // namespace gradmill::client

@@ -88,14 +88,9 @@ bool asks_for_rounds(const Arguments& arguments) {
          (arguments.given("<dir>") && !arguments.given("--preset"));
 }
 
-/// What is known of the recipe before the data are.
 const Preset& recipe() {
-  static const Preset preset = {.name = "auto",
-                                .hidden = {},
-                                .rule = {.optimizer = ml::Optimizer::kAdam,
-                                         .batch_size = 1,
-                                         .schedule = ml::Schedule::kCosine},
-                                .server = {}};
+  static const Preset preset = {
+      .name = "auto", .hidden = {}, .rule = engine::rule_of_recipe(), .server = {}};
   return preset;
 }
 

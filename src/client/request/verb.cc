@@ -12,9 +12,10 @@ namespace gradmill::client {
 namespace {
 
 // Any other option takes a value, in a word of its own unless the option holds a '='.
-constexpr std::array<std::string_view, 12> kFlags = {"--help",
+constexpr std::array<std::string_view, 13> kFlags = {"--help",
                                                      "--version",
                                                      "--no-wait",
+                                                     "--no-open",
                                                      "--standardize",
                                                      "--dry-run",
                                                      "--follow",

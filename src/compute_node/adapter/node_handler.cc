@@ -72,6 +72,7 @@ class NodeHandler final : public wire::NodeServiceIf {
     gate_.open(response, request, wire::Role::NODE);
     const NodeHello hello = worker_.hello();
     response.kernel_id = hello.kernel_id;
+    response.load_probability = hello.load_probability;
     response.slots = static_cast<std::int32_t>(hello.slots);
     response.incarnation = hello.incarnation;
   }

@@ -17,6 +17,7 @@ class LoadSimulation {
   /// `probability` is in [0, 1]; `address` is where the node listens, host:port.
   LoadSimulation(double probability, std::uint64_t seed, std::string address);
 
+  [[nodiscard]] double probability() const { return probability_; }
   /// Whether the load refuses this offer, where the rule lets it.
   [[nodiscard]] bool refuses(const Digest& job_digest, const TaskId& task, LoadRule rule) const;
   /// Whether the load delays the accepted task.

@@ -59,7 +59,10 @@ Worker::~Worker() {
 }
 
 NodeHello Worker::hello() const {
-  return {.incarnation = incarnation_, .kernel_id = ml::kernel_id(), .slots = options_.slots};
+  return {.incarnation = incarnation_,
+          .kernel_id = ml::kernel_id(),
+          .slots = options_.slots,
+          .load_probability = load_.probability()};
 }
 
 TaskAnswer Worker::run(const Fence& fence, TaskRequest request, std::chrono::milliseconds wait) {

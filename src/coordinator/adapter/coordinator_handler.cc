@@ -28,10 +28,7 @@ constexpr std::int32_t kWaitMax = 1000;
 static_assert(wire::kListBytesMax < rpc::kFrameBytesMax &&
               wire::kListElementsMax <= rpc::kContainerElementsMax);
 
-/// Places of calls that wait for news.
-using WaitPlaces = std::counting_semaphore<>;
-
-/// Holds one of them for as long as a call may wait, if there is one.
+/// Holds a place for as long as a call may wait, if there is one.
 class Wait {
  public:
   Wait(WaitPlaces& places, std::int32_t wait_ms)
@@ -62,6 +59,7 @@ std::size_t skip_of(const Request& request) {
 struct Caller {
   std::string name;
   std::shared_ptr<const AccessList> access;
+  std::optional<std::string> address;  ///< None: what he does is audited elsewhere.
 };
 
 /// One connection of one client: decodes, asks the coordinator, encodes.
@@ -71,6 +69,8 @@ class CoordinatorHandler final : public wire::CoordinatorServiceIf {
       : coordinator_(parts.coordinator),
         faults_(parts.faults),
         predictor_(parts.predictor),
+        accounts_(parts.accounts),
+        audit_(parts.audit),
         waits_(waits),
         caller_(std::move(caller)),
         receiver_(parts.coordinator.blob_bytes_max(), &parts.coordinator.room()),
@@ -96,6 +96,7 @@ class CoordinatorHandler final : public wire::CoordinatorServiceIf {
           coordinator_.submit(request.job_id, specification, wire::submit_options_from(request));
       if (digests.empty()) {
         held_.release();
+        audit("submitJob", request);
       } else {
         held_.hold(specification.blobs());
       }
@@ -129,6 +130,7 @@ class CoordinatorHandler final : public wire::CoordinatorServiceIf {
                                   Wait(waits_, request.wait_ms).time(),
                                   wire::call_from(request.call_id));
     });
+    audit("controlJob", request);
   }
 
   void listJobs(wire::ListJobsResponse& response, const wire::ListJobsRequest& request) override {
@@ -158,6 +160,7 @@ class CoordinatorHandler final : public wire::CoordinatorServiceIf {
                                   wire::call_from(request.call_id));
     });
     response.mode = request.mode;
+    audit("setScheduling", request);
   }
 
   void getScheduling(wire::GetSchedulingResponse& response,
@@ -195,6 +198,7 @@ class CoordinatorHandler final : public wire::CoordinatorServiceIf {
           wire::call_from(request.call_id));
     });
     response.job_id = request.job_id;
+    audit("setBatchRows", request);
   }
 
   void jobStatistics(wire::JobStatisticsResponse& response,
@@ -206,6 +210,7 @@ class CoordinatorHandler final : public wire::CoordinatorServiceIf {
                  const wire::DeleteJobRequest& request) override {
     wire::translate([&] { coordinator_.remove(request.job_id, wire::call_from(request.call_id)); });
     response.job_id = request.job_id;
+    audit("deleteJob", request);
   }
 
   void collectGarbage(wire::CollectGarbageResponse& response,
@@ -216,6 +221,9 @@ class CoordinatorHandler final : public wire::CoordinatorServiceIf {
     wire::AnswerRoom room;
     response.more_jobs = wire::shorten(response.jobs, room);
     response.more_files = wire::shorten(response.files, room);
+    if (!request.dry_run) {
+      audit("collectGarbage", request);
+    }
   }
 
   void listModels(wire::ListModelsResponse& response,
@@ -252,6 +260,7 @@ class CoordinatorHandler final : public wire::CoordinatorServiceIf {
           .version;
     });
     held_.release();
+    audit("importModel", request);
   }
 
   void promoteModel(wire::PromoteModelResponse& response,
@@ -271,6 +280,7 @@ class CoordinatorHandler final : public wire::CoordinatorServiceIf {
                                            wire::call_from(request.call_id),
                                            measured);
     });
+    audit("promoteModel", request);
   }
 
   void rollbackModel(wire::RollbackModelResponse& response,
@@ -283,6 +293,7 @@ class CoordinatorHandler final : public wire::CoordinatorServiceIf {
           wire::unsigned_from<std::uint32_t>(request.from_version, "the version"),
           wire::call_from(request.call_id));
     });
+    audit("rollbackModel", request);
   }
 
   void deleteModel(wire::DeleteModelResponse& response,
@@ -297,6 +308,7 @@ class CoordinatorHandler final : public wire::CoordinatorServiceIf {
         coordinator_.models().delete_model(request.model, wire::call_from(request.call_id));
       }
     });
+    audit("deleteModel", request);
   }
 
   void join(wire::JoinResponse& response, const wire::JoinRequest& request) override {
@@ -311,6 +323,7 @@ class CoordinatorHandler final : public wire::CoordinatorServiceIf {
       return coordinator_.add_node(wire::address_from(request.host, request.port),
                                    wire::call_from(request.call_id));
     });
+    audit("addNode", request);
   }
 
   void removeNode(wire::RemoveNodeResponse& response,
@@ -320,6 +333,7 @@ class CoordinatorHandler final : public wire::CoordinatorServiceIf {
                                       Wait(waits_, request.wait_ms).time(),
                                       wire::call_from(request.call_id));
     });
+    audit("removeNode", request);
   }
 
   void listNodes(wire::ListNodesResponse& response,
@@ -337,11 +351,32 @@ class CoordinatorHandler final : public wire::CoordinatorServiceIf {
     response = wire::translate([&] { return coordinator_.status(); });
   }
 
+  void addUser(wire::User& response, const wire::AddUserRequest& request) override {
+    response = wire::translate([&] { return accounts_.add(request); });
+    audit("addUser", response);
+  }
+
+  void changeUser(wire::User& response, const wire::ChangeUserRequest& request) override {
+    response = wire::translate([&] { return accounts_.change(request); });
+    audit("changeUser", request);
+  }
+
+  void deleteUser(wire::User& response, const wire::DeleteUserRequest& request) override {
+    response = wire::translate([&] { return accounts_.remove(request.name); });
+    audit("deleteUser", request);
+  }
+
+  void listUsers(wire::ListUsersResponse& response,
+                 const wire::ListUsersRequest& /*request*/) override {
+    response.users = accounts_.users();
+  }
+
   void setFaults(wire::SetFaultsResponse& response,
                  const wire::SetFaultsRequest& request) override {
     response.reports = wire::translate([&] {
       return faults_.set(wire::fault_target_from(request), wire::faults_from(request.faults));
     });
+    audit("setFaults", request);
   }
 
   void listFaults(wire::ListFaultsResponse& response,
@@ -404,6 +439,19 @@ class CoordinatorHandler final : public wire::CoordinatorServiceIf {
   }
 
  private:
+  /// Of a change that was made. A coordinator that never had users keeps no log of its Thrift port.
+  template <class Request>
+  void audit(const char* action, const Request& request) const {
+    if (caller_.address && accounts_.key() != nullptr) {
+      wire::AuditEntry entry;
+      entry.user = caller_.name;
+      entry.address = *caller_.address;
+      entry.action = action;
+      entry.subject = subject_of(request);
+      audit_.add(std::move(entry));
+    }
+  }
+
   void allow(Right right) const {
     if (caller_.access != nullptr) {
       wire::translate([&] { caller_.access->check(caller_.name, right); });
@@ -418,6 +466,8 @@ class CoordinatorHandler final : public wire::CoordinatorServiceIf {
   Coordinator& coordinator_;
   const FaultRelay& faults_;
   Predictor& predictor_;
+  Accounts& accounts_;
+  AuditLog& audit_;
   WaitPlaces& waits_;
   const Caller caller_;
   wire::HelloGate gate_;
@@ -485,7 +535,9 @@ class ProcessorFactory final : public apache::thrift::TProcessorFactory {
       : parts_(std::move(parts)), waits_(waits_max), access_(std::move(access)) {}
   std::shared_ptr<apache::thrift::TProcessor> getProcessor(
       const apache::thrift::TConnectionInfo& connection) override {
-    Caller caller{rpc::peer_of(connection).value_or(rpc::PeerIdentity{}).name, access_};
+    Caller caller{rpc::peer_of(connection).value_or(rpc::PeerIdentity{}).name,
+                  access_,
+                  parse_address(connection.transport->getOrigin()).value_or(Address()).host};
     return std::make_shared<CheckingProcessor>(
         std::make_shared<CoordinatorHandler>(parts_(), waits_, std::move(caller)));
   }
@@ -503,6 +555,11 @@ std::shared_ptr<apache::thrift::TProcessorFactory> make_coordinator_handlers(
     std::ptrdiff_t waits_max,
     std::shared_ptr<const AccessList> access) {
   return std::make_shared<ProcessorFactory>(std::move(parts), waits_max, std::move(access));
+}
+
+std::unique_ptr<wire::CoordinatorServiceIf> make_coordinator_service(const CoordinatorParts& parts,
+                                                                     WaitPlaces& waits) {
+  return std::make_unique<CoordinatorHandler>(parts, waits, Caller());
 }
 
 }  // namespace gradmill::coordinator

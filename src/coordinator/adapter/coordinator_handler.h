@@ -4,13 +4,20 @@
 #include <cstddef>
 #include <functional>
 #include <memory>
+#include <semaphore>
 
 #include <thrift/TProcessor.h>
 
-#include "coordinator/adapter/access_list.h"
+#include "coordinator/access/access_list.h"
+#include "coordinator/access/accounts.h"
+#include "coordinator/access/audit_log.h"
 #include "coordinator/service/coordinator.h"
 #include "coordinator/service/fault_relay.h"
 #include "coordinator/service/prediction/predictor.h"
+
+namespace gradmill::wire {
+class CoordinatorServiceIf;
+}
 
 namespace gradmill::coordinator {
 
@@ -19,7 +26,17 @@ struct CoordinatorParts {
   Coordinator& coordinator;
   const FaultRelay& faults;
   Predictor& predictor;
+  Accounts& accounts;
+  AuditLog& audit;
 };
+
+/// Places of calls that wait for news.
+using WaitPlaces = std::counting_semaphore<>;
+
+/// The calls for another way in than Thrift, which has to ask the table of calls, and to keep the
+/// audit log, itself. For one thread; the arguments must outlive it.
+[[nodiscard]] std::unique_ptr<wire::CoordinatorServiceIf> make_coordinator_service(
+    const CoordinatorParts& parts, WaitPlaces& waits);
 
 /// Makes a handler for each connection, over what `parts` returns then; that must outlive all of
 /// them. At most `waits_max` calls wait for news at a time; the others are answered at once. With

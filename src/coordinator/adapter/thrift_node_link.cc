@@ -195,7 +195,9 @@ class ThriftNodeLink final : public NodeLink {
     }
     hello_ = {.incarnation = response.incarnation,
               .kernel_id = response.kernel_id,
-              .slots = wire::unsigned_from<std::uint32_t>(response.slots, "the number of slots")};
+              .slots = wire::unsigned_from<std::uint32_t>(response.slots, "the number of slots"),
+              .load_probability =
+                  response.load_probability > 0 ? std::min(response.load_probability, 1.0) : 0};
   }
 
   /// Sends a blob in pieces, each by `send`.

@@ -7,6 +7,7 @@
 #include <string_view>
 
 #include "base/error.h"
+#include "base/number.h"
 #include "program/arguments.h"
 #include "program/log_options.h"
 #include "program/tls_options.h"
@@ -19,6 +20,22 @@ constexpr std::chrono::seconds kBatchDelayMax{1};
 constexpr std::chrono::hours kForever{24 * 3650};
 // Each heartbeat names them all, and nodes refuse longer lists.
 constexpr std::int64_t kJobsMax = 60'000;
+
+void add_http_options(program::CommandLine& line) {
+  line.option("--http",
+              "[HOST:]PORT",
+              std::nullopt,
+              "serve the page and the HTTP API (default HOST 127.0.0.1)")
+      .option("--http-hosts",
+              "LIST",
+              std::nullopt,
+              "more names that browsers may call it by, as behind a proxy")
+      .option("--max-http-clients", "N", "2048", "HTTP connections served at a time")
+      .option("--max-table-bytes",
+              "N",
+              "1073741824",
+              "of a table that is uploaded, also once it is unpacked");
+}
 
 program::CommandLine command_line() {
   program::CommandLine line("coordinator",
@@ -66,12 +83,13 @@ program::CommandLine command_line() {
       .option("--max-clients", "N", "256", "connections served at a time")
       .option("--seed", "N", "1", "of the policy's random choices and of injected faults")
       .flag("--enable-fault-injection", "let clients break it on purpose: client fault --help");
+  add_http_options(line);
   program::add_server_tls_options(line);
   line.option(kNodesOption, "LIST", "node", "names in the nodes' certificates")
       .option(kUsersOption,
               "LIST",
-              "operator=operator,viewer=viewer",
-              "names in clients' certificates, each =viewer or =operator");
+              "admin=admin,operator=operator,viewer=viewer",
+              "names in clients' certificates, each =viewer, =operator or =admin");
   program::add_log_options(line);
   return line;
 }
@@ -120,6 +138,43 @@ PredictorOptions read_prediction_options(const program::Arguments& arguments) {
   return options;
 }
 
+std::optional<web::SiteOptions> read_http_options(const program::Arguments& arguments) {
+  if (!arguments.given("--http")) {
+    for (const char* const option : {"--http-hosts", "--max-http-clients", "--max-table-bytes"}) {
+      if (arguments.given(option)) {
+        throw invalid_input(std::string(option) + " does not go without --http");
+      }
+    }
+    return std::nullopt;
+  }
+  const std::string& text = arguments.text("--http");
+  const std::size_t colon = text.rfind(':');
+  const std::optional<std::uint16_t> port = parse_integer<std::uint16_t>(text.substr(colon + 1));
+  if (!port || colon == 0) {
+    throw invalid_input("--http: " + program::in_quotes(text) + " is not PORT or HOST:PORT");
+  }
+  web::SiteOptions http;
+  http.address = {colon == std::string::npos ? "127.0.0.1"
+                                             : std::string(without_brackets(text.substr(0, colon))),
+                  *port};
+  if (arguments.given("--http-hosts")) {
+    http.hosts = arguments.names("--http-hosts");
+  }
+  const bool has_tls = arguments.given("--tls-cert");
+  const bool is_trusted = arguments.flag("--insecure") || is_loopback(http.address.host);
+  if (!is_trusted && !has_tls) {
+    throw invalid_input("--http: other machines can reach " +
+                        program::in_quotes(http.address.host) +
+                        ", which takes TLS and a user; give --tls-cert, --tls-key and --tls-ca, or "
+                        "--insecure on a network that you trust");
+  }
+  // Where a proxy lets strangers in, loopback proves nothing.
+  http.is_open_without_users = arguments.flag("--insecure") || (is_trusted && http.hosts.empty());
+  http.clients_max = static_cast<int>(arguments.integer("--max-http-clients", 2, 100'000));
+  http.table_bytes_max = arguments.integer("--max-table-bytes", 1, INT64_MAX);
+  return http;
+}
+
 }  // namespace
 
 std::optional<ServeRequest> parse_command_line(const std::vector<std::string>& words) {
@@ -142,6 +197,7 @@ std::optional<ServeRequest> parse_command_line(const std::vector<std::string>& w
   request.listen = {arguments->host("--host"), port};
   request.tls = program::read_server_tls_options(
       *arguments, request.listen.host, {kNodesOption, kUsersOption});
+  request.http = read_http_options(*arguments);
   request.tls_nodes = arguments->names(kNodesOption);
   request.tls_users = arguments->names(kUsersOption);
   if (arguments->given("--state-dir")) {

@@ -11,6 +11,7 @@
 #include "coordinator/core/policy/policy.h"
 #include "coordinator/service/coordinator.h"
 #include "coordinator/service/prediction/predictor.h"
+#include "coordinator/web/site_options.h"
 #include "ml/kernel/kernels.h"
 
 namespace gradmill::coordinator {
@@ -19,8 +20,9 @@ inline constexpr const char* kNodesOption = "--tls-nodes";
 
 /// A command line that is understood.
 struct ServeRequest {
-  Address listen;       ///< Port 0 is any free one.
-  int clients_max = 0;  ///< Connections served at a time.
+  Address listen;                        ///< Port 0 is any free one.
+  int clients_max = 0;                   ///< Connections served at a time.
+  std::optional<web::SiteOptions> http;  ///< Absent: no page, and no HTTP API.
   CoordinatorOptions options;
   PredictorOptions predictions;
   std::unique_ptr<Policy> policy;

@@ -383,6 +383,15 @@ void Coordinator::task_accepted(const TaskId& task) {
 
 void Coordinator::task_ended(NodeId node, const TaskId& task, TaskOutcome outcome) {
   handle([&](TimePoint now) {
+    for (WorkListener* const listener : work_listeners_) {
+      // The calls to a node that has failed are cancelled, which is not what became of its tasks.
+      const Node& from = scheduler_.nodes().at(node);
+      const auto* const lost = std::get_if<TaskLost>(&outcome);
+      const bool is_cut_off = from.state == NodeState::kFailed && lost != nullptr &&
+                              lost->reason == LossReason::kCancelled;
+      const TaskOutcome cut_off = TaskLost{LossReason::kNodeFailed, {}};
+      listener->answered(task, from.address, is_cut_off ? cut_off : outcome);
+    }
     return std::visit(
         Overload{[&](TaskRefused&) { return scheduler_.task_refused(node, task, now); },
                  [&](TaskResult& result) { return task_done(node, task, std::move(result), now); },

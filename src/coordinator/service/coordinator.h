@@ -33,6 +33,7 @@
 #include "coordinator/service/server_work.h"
 #include "coordinator/service/sliced_work.h"
 #include "coordinator/service/statistics/job_recorders.h"
+#include "coordinator/service/work_listener.h"
 #include "protocol/job_specification.h"
 #include "protocol/job_status.h"
 #include "protocol/node_status.h"
@@ -51,6 +52,12 @@ struct CoordinatorOptions {
   /// Shards and weights kept in memory, unfinished uploads among them.
   std::uint64_t blob_bytes_max = std::uint64_t{4} << 30U;
   std::uint32_t jobs_max = 1000;  ///< That have not ended.
+};
+
+/// A place in the list of jobs: that of a job, or, once it is gone, of its time.
+struct JobCursor {
+  std::string job;
+  std::int64_t submitted_ms = 0;
 };
 
 /// Serves clients and drives nodes. Thread-safe. One mutex guards the scheduler; no call to a node
@@ -77,6 +84,9 @@ class Coordinator final : private NodeEvents, private ByteRoom {
 
   /// Tells `listener` of nodes, from start() on. It must live until stop().
   void tell_of_nodes(NodeListener& listener) { listener_ = &listener; }
+  /// Tells `listener`, beside any others, of offers and records, from start() on. It must live
+  /// until stop().
+  void tell_of_work(WorkListener& listener) { work_listeners_.push_back(&listener); }
   /// Takes up the jobs of the state where they were.
   void start();
   /// Makes durable what is finished, wakes followers and joins all threads. Within seconds. Jobs go
@@ -100,10 +110,17 @@ class Coordinator final : private NodeEvents, private ByteRoom {
                                    JobCommand command,
                                    std::chrono::milliseconds wait,
                                    const std::string& call = {});
-  /// The newest jobs, newest first; all of them if `limit` is 0.
-  [[nodiscard]] std::vector<wire::JobSummary> jobs(std::uint32_t limit);
+  /// The newest jobs, or those older than `after`, newest first; all of them if `limit` is 0.
+  [[nodiscard]] std::vector<wire::JobSummary> jobs(std::uint32_t limit,
+                                                   const std::optional<JobCursor>& after = {});
+  /// The jobs that have not ended, and those that are not among `ended` by their number. Afterwards
+  /// that has the ids of all ended jobs that are still here.
+  [[nodiscard]] std::vector<wire::JobSummary> jobs_beyond(
+      std::vector<std::pair<JobNumber, std::string>>& ended);
   /// Throws Error(kNotFound).
   [[nodiscard]] wire::GetJobResponse job(const std::string& job);
+  /// As lists have the job. Throws Error(kNotFound).
+  [[nodiscard]] wire::JobSummary summary(const std::string& job);
   /// Which node has what of the job, and why the others do not. Throws Error(kNotFound).
   [[nodiscard]] wire::ExplainJobResponse explain(const std::string& job);
   /// Throws Error(kFailed) if the store cannot take it, as do all changes below.
@@ -142,6 +159,13 @@ class Coordinator final : private NodeEvents, private ByteRoom {
 
   /// How the coordinator itself stands.
   [[nodiscard]] wire::CoordinatorStatus status();
+
+  /// Throws Error(kUnavailable) if the coordinator is stopping.
+  void check_serving() const { static_cast<void>(lock_running()); }
+  /// Throws Error(kFailed) if nothing becomes durable.
+  void check_store();
+  /// Places tasks by the policy of this name until the process ends. Throws Error(kInvalidInput).
+  void set_policy(std::string_view name);
 
   /// A node announces itself.
   [[nodiscard]] JoinAnswer join(const Address& address, const std::string& incarnation);
@@ -302,8 +326,7 @@ class Coordinator final : private NodeEvents, private ByteRoom {
   /// Of the node that answers at the address. Throws Error(kUnavailable) if none does. Not under
   /// the lock.
   [[nodiscard]] std::string incarnation_at(const Address& address);
-  /// Throws Error(kFailed) if nothing becomes durable.
-  void check_store();
+  [[nodiscard]] wire::JobSummary summary_of(const Job& job);
   /// What holds the job up, for people.
   [[nodiscard]] std::string notice_of(const Job& job);
   /// Without reports of rounds.
@@ -395,6 +418,7 @@ class Coordinator final : private NodeEvents, private ByteRoom {
   EventQuota event_quota_;
   TimePoint next_round_logged_{};  // when the log may tell of a round again
   NodeListener* listener_ = nullptr;
+  std::vector<WorkListener*> work_listeners_;
   std::vector<NodeState> told_;  // by NodeId: what the listener knows
   // Jobs whose blobs are: those that run, unless they wait for room, and of those that wait in line
   // the ones whose room nobody needed.

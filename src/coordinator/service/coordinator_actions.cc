@@ -4,6 +4,7 @@
 
 #include "base/error.h"
 #include "base/event_log.h"
+#include "base/utc_time.h"
 #include "coordinator/service/coordinator.h"
 
 namespace gradmill::coordinator {
@@ -14,6 +15,14 @@ using Clock = std::chrono::steady_clock;
 constexpr std::chrono::seconds kWatchRetry{1};
 // A round may take a millisecond: this log tells of one in so long, that of the job of each.
 constexpr std::chrono::seconds kRoundLogPause{10};
+
+/// Since when the task could go to a node; now, if its round has ended with the event that offered
+/// it.
+TimePoint ready_since(const Job* job, const TaskId& task) {
+  const bool is_out = job != nullptr && job->round && job->round->number() == task.round &&
+                      job->round->lease(task.shard, task.offer) != nullptr;
+  return is_out ? job->round->task(task.shard).added_at : Clock::now();
+}
 
 void write_log(const std::string& job, const JobEvent& event) {
   LogEvent line;
@@ -49,6 +58,12 @@ void Coordinator::enact(Actions actions) {
 }
 
 void Coordinator::enact(SendOffer action) {
+  for (WorkListener* const listener : work_listeners_) {
+    const TaskId& task = action.offer.id;
+    listener->offered(task,
+                      scheduler_.nodes().at(action.node).address,
+                      ready_since(scheduler_.find(task.job), task));
+  }
   sessions_[action.node]->offer(std::move(action.offer));
 }
 
@@ -63,6 +78,10 @@ void Coordinator::enact(AggregateRound action) {
 
 void Coordinator::enact(Save action) {
   complete(action.record);
+  for (WorkListener* const listener : work_listeners_) {
+    const Job* const job = scheduler_.find(job_of(action.record));
+    listener->recorded(action.record, job == nullptr ? "" : job->work->name());
+  }
   if (asking_) {
     asked_[job_of(action.record)] = action.ticket;
   }
@@ -144,9 +163,7 @@ void Coordinator::enact(Note action) {
   if (action.job.empty() || !event_quota_.admit(action.job, action.event)) {
     return;
   }
-  using std::chrono::milliseconds;
-  const auto wall = std::chrono::system_clock::now().time_since_epoch();
-  action.event.time_ms = std::chrono::duration_cast<milliseconds>(wall).count();
+  action.event.time_ms = wall_now_ms();
   action.event.sequence = (scheduler_.epoch() << 32U) + ++events_;
   journal_.add(0, JobLogged{std::move(action.job), std::move(action.event)});
 }

@@ -308,22 +308,58 @@ wire::ControlJobResponse Coordinator::control(const std::string& id,
   return response;
 }
 
-std::vector<wire::JobSummary> Coordinator::jobs(std::uint32_t limit) {
+wire::JobSummary Coordinator::summary_of(const Job& job) {
+  wire::JobSummary summary = summarize(scheduler_, job);
+  if (const std::string version = registered(job); !version.empty()) {
+    summary.__set_registered(version);
+  }
+  if (!has_ended(job.state)) {
+    summary.message = notice_of(job);
+  }
+  return summary;
+}
+
+std::vector<wire::JobSummary> Coordinator::jobs(std::uint32_t limit,
+                                                const std::optional<JobCursor>& after) {
   const std::lock_guard lock(mutex_);
   const std::vector<std::string>& all = scheduler_.jobs().all();
-  const std::size_t count = limit == 0 ? all.size() : std::min<std::size_t>(limit, all.size());
+  auto id = all.rbegin();
+  if (after) {
+    id = std::find(id, all.rend(), after->job);
+    id = id != all.rend() && job_at(*id).submitted_ms == after->submitted_ms
+             ? id + 1
+             : std::find_if(all.rbegin(), all.rend(), [&](const std::string& one) {
+                 return job_at(one).submitted_ms <= after->submitted_ms;
+               });
+  }
   std::vector<wire::JobSummary> summaries;
-  for (auto id = all.rbegin(); summaries.size() < count; ++id) {
-    const Job& job = job_at(*id);
-    wire::JobSummary& summary = summaries.emplace_back(summarize(scheduler_, job));
-    if (const std::string version = registered(job); !version.empty()) {
-      summary.__set_registered(version);
-    }
-    if (!has_ended(job.state)) {
-      summary.message = notice_of(job);
-    }
+  for (; id != all.rend() && (limit == 0 || summaries.size() < limit); ++id) {
+    summaries.push_back(summary_of(job_at(*id)));
   }
   return summaries;
+}
+
+std::vector<wire::JobSummary> Coordinator::jobs_beyond(
+    std::vector<std::pair<JobNumber, std::string>>& ended) {
+  const auto known = std::exchange(ended, {});
+  std::vector<wire::JobSummary> summaries;
+  const std::lock_guard lock(mutex_);
+  for (const std::string& id : scheduler_.jobs().all()) {
+    const Job& job = job_at(id);
+    if (has_ended(job.state)) {
+      ended.emplace_back(job.number, id);
+    }
+    if (!has_ended(job.state) || !std::binary_search(known.begin(), known.end(), ended.back())) {
+      summaries.push_back(summary_of(job));
+    }
+  }
+  std::sort(ended.begin(), ended.end());
+  return summaries;
+}
+
+wire::JobSummary Coordinator::summary(const std::string& id) {
+  const std::lock_guard lock(mutex_);
+  return summary_of(job_at(id));
 }
 
 wire::GetJobResponse Coordinator::job(const std::string& id) {

@@ -157,6 +157,13 @@ void Coordinator::set_scheduling(SchedulingMode mode, const std::string& call) {
   await_durable(lock, "");
 }
 
+void Coordinator::set_policy(std::string_view name) {
+  std::unique_ptr<Policy> policy = make_policy(name, options_.scheduler.seed);
+  const std::unique_lock lock = lock_running();
+  scheduler_.set_policy(std::move(policy));
+  time_changed_.notify_all();  // The clock lets it place the tasks that wait.
+}
+
 SchedulingMode Coordinator::scheduling() {
   const std::lock_guard lock(mutex_);
   return scheduler_.job_nodes().mode();

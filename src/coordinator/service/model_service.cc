@@ -5,18 +5,13 @@
 #include <utility>
 
 #include "base/error.h"
+#include "base/utc_time.h"
 #include "coordinator/service/model_building.h"
 #include "coordinator/service/model_report.h"
 #include "protocol/model_name.h"
 
 namespace gradmill::coordinator {
 namespace {
-
-std::int64_t wall_now_ms() {
-  using std::chrono::milliseconds;
-  const auto wall = std::chrono::system_clock::now().time_since_epoch();
-  return std::chrono::duration_cast<milliseconds>(wall).count();
-}
 
 /// What became of an alias at this time; if that is not known any more, what it stands for now.
 AliasMove move_at(const ModelRegistry& registry,

@@ -38,6 +38,7 @@ wire::NodeStatus report_node(const Scheduler& scheduler, NodeId id, TimePoint no
   report.source = wire::to_wire(node.source);
   report.trouble = node.state == NodeState::kAlive ? fault : node.trouble;
   report.incarnation = node.hello.incarnation;
+  report.load_probability = node.hello.load_probability;
   report.slots = static_cast<std::int32_t>(node.slots);
   report.running = static_cast<std::int32_t>(node.offers.size());
   if (node.heard_at) {

@@ -1,4 +1,4 @@
-#include "coordinator/adapter/access_list.h"
+#include "coordinator/access/access_list.h"
 
 #include <gtest/gtest.h>
 

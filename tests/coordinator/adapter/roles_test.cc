@@ -17,6 +17,7 @@
 
 #include "certificates/certificates.h"
 #include "coordinator/adapter/coordinator_handler.h"
+#include "coordinator/service/memory_accounts.h"
 #include "coordinator/service/prediction/registered_models.h"
 #include "coordinator/service/service_fixture.h"
 #include "formats/model_file.h"
@@ -38,45 +39,47 @@ using CallerConnection = rpc::Connection<wire::CoordinatorServiceClient>;
 constexpr std::chrono::seconds kAmple{20};
 constexpr std::int16_t kRefusedField = 5;  // of every result in the IDL
 
-const std::vector<std::string> kCallers = {"node", "viewer", "operator", "stranger"};
+const std::vector<std::string> kCallers = {"node", "viewer", "operator", "admin", "stranger"};
 
 /// The calls that serve no other callers than these. Whoever adds a call decides it here and in the
 /// table of calls.
-const std::map<std::string, std::set<std::string>> kServed = {{"node", {"join"}},
-                                                              {"node viewer operator", {"hello"}},
-                                                              {"viewer operator",
-                                                               {"explainJob",
-                                                                "followJob",
-                                                                "getBlob",
-                                                                "getCoordinator",
-                                                                "getJob",
-                                                                "getModel",
-                                                                "getScheduling",
-                                                                "jobLogs",
-                                                                "jobPredictions",
-                                                                "jobStatistics",
-                                                                "listFaults",
-                                                                "listJobs",
-                                                                "listModels",
-                                                                "listNodes",
-                                                                "modelStatistics",
-                                                                "predict",
-                                                                "servedModel"}},
-                                                              {"operator",
-                                                               {"addNode",
-                                                                "collectGarbage",
-                                                                "controlJob",
-                                                                "deleteJob",
-                                                                "deleteModel",
-                                                                "importModel",
-                                                                "promoteModel",
-                                                                "putBlob",
-                                                                "removeNode",
-                                                                "rollbackModel",
-                                                                "setBatchRows",
-                                                                "setFaults",
-                                                                "setScheduling",
-                                                                "submitJob"}}};
+const std::map<std::string, std::set<std::string>> kServed = {
+    {"node", {"join"}},
+    {"admin", {"addUser", "changeUser", "deleteUser", "listUsers"}},
+    {"node viewer operator admin", {"hello"}},
+    {"viewer operator admin",
+     {"explainJob",
+      "followJob",
+      "getBlob",
+      "getCoordinator",
+      "getJob",
+      "getModel",
+      "getScheduling",
+      "jobLogs",
+      "jobPredictions",
+      "jobStatistics",
+      "listFaults",
+      "listJobs",
+      "listModels",
+      "listNodes",
+      "modelStatistics",
+      "predict",
+      "servedModel"}},
+    {"operator admin",
+     {"addNode",
+      "collectGarbage",
+      "controlJob",
+      "deleteJob",
+      "deleteModel",
+      "importModel",
+      "promoteModel",
+      "putBlob",
+      "removeNode",
+      "rollbackModel",
+      "setBatchRows",
+      "setFaults",
+      "setScheduling",
+      "submitJob"}}};
 
 /// Empty if nobody has decided it.
 std::string served_by(const std::string& call) {
@@ -135,7 +138,7 @@ class Roles : public ServiceTest {
         std::make_shared<rpc::TlsContext>(certificates_.of("coordinator"), rpc::TlsRole::kServer),
         std::make_shared<AccessList>(
             std::vector<std::string>{"node"},
-            std::vector<std::string>{"viewer=viewer", "operator=operator"}));
+            std::vector<std::string>{"viewer=viewer", "operator=operator", "admin=admin"}));
   }
   ~Roles() override { server_.reset(); }
 
@@ -149,7 +152,8 @@ class Roles : public ServiceTest {
         options,
         make_coordinator_handlers(
             [this] {
-              return CoordinatorParts{*coordinator_, *relay_, *predictor_};
+              return CoordinatorParts{
+                  *coordinator_, *relay_, *predictor_, users_.accounts, users_.audit};
             },
             1,
             std::move(access)));
@@ -201,6 +205,7 @@ class Roles : public ServiceTest {
   }
 
   test::Certificates certificates_;
+  MemoryAccounts users_;
   std::optional<RegisteredModels> models_;
   std::optional<Predictor> predictor_;
   std::optional<FaultRelay> relay_;

@@ -100,6 +100,8 @@ class Scheduler final : private WorkHost {
   /// whether that is news.
   bool result_taken(const std::string& job);
 
+  /// Places tasks by another policy from the next event on; those that have a node keep it.
+  void set_policy(std::unique_ptr<Policy> policy) { policy_ = std::move(policy); }
   /// Changes the mode of scheduling: offers that are out stay, and what is queued goes anew.
   [[nodiscard]] Actions set_scheduling(SchedulingMode mode, TimePoint now);
 

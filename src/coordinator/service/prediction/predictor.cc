@@ -125,11 +125,8 @@ void Predictor::stop() {
   }
 }
 
-ModelPredictions Predictor::predict(const std::string& reference, const RawRows& rows) {
-  const auto self = std::make_shared<Request>();
-  self->model = models_.resolve(reference);
-  self->rows = rows;
-  self->arrived = Clock::now();
+void Predictor::await_answer(const std::shared_ptr<Request>& self) {
+  const RawRows& rows = self->rows;
   const ServedModel& model = *self->model;
   if (rows.features != model.features) {
     throw invalid_input("the rows have " + std::to_string(rows.features) + " features; model " +
@@ -171,6 +168,30 @@ ModelPredictions Predictor::predict(const std::string& reference, const RawRows&
   if (self->failure) {
     throw Error(self->failure->code, self->failure->message);
   }
+}
+
+ModelPredictions Predictor::predict(const std::string& reference, const RawRows& rows) {
+  return predict(models_.resolve(reference), rows);
+}
+
+ModelPredictions Predictor::predict(std::shared_ptr<const ServedModel> served,
+                                    const RawRows& rows) {
+  const auto self = std::make_shared<Request>();
+  self->model = std::move(served);
+  self->rows = rows;
+  self->arrived = Clock::now();
+  const ServedModel& model = *self->model;
+  if (listener_ != nullptr) {
+    listener_->asked(model);
+  }
+  try {
+    await_answer(self);
+  } catch (const Error& error) {
+    if (listener_ != nullptr) {
+      listener_->failed(model, error.code());
+    }
+    throw;
+  }
   record(*self);
   Predictions own = copy_of(self->answer->view(model.layout).part(self->first_row, rows.rows));
   own.compute_ns = self->answer->compute_ns;
@@ -182,21 +203,21 @@ ModelPredictions Predictor::predict(const std::string& reference, const RawRows&
 }
 
 void Predictor::record(const Request& request) const {
-  if (recorders_ == nullptr) {
-    return;
-  }
   const auto now = Clock::now();
   const Duration taken = now - request.sent;
   // No node computes for longer than it had the rows, whatever it says.
   const Duration compute =
       std::clamp<Duration>(std::chrono::nanoseconds(request.answer->compute_ns), {}, taken);
-  recorders_->add_request(request.model->model,
-                          request.model->version,
-                          {.queue = request.sent - request.arrived,
-                           .compute = compute,
-                           .total = now - request.arrived,
-                           .rows = request.rows.rows},
-                          now);
+  const QueryTiming timing = {.queue = request.sent - request.arrived,
+                              .compute = compute,
+                              .total = now - request.arrived,
+                              .rows = request.rows.rows};
+  if (recorders_ != nullptr) {
+    recorders_->add_request(request.model->model, request.model->version, timing, now);
+  }
+  if (listener_ != nullptr) {
+    listener_->predicted(*request.model, timing);
+  }
 }
 
 /// Makes the call of a batch whose first request is `self`.
@@ -398,6 +419,9 @@ Predictor::Trip Predictor::start(Batch batch, NodeId id) {
   }
   for (const std::shared_ptr<Request>& request : batch) {
     trip.rows += request->rows.rows;
+  }
+  if (listener_ != nullptr) {
+    listener_->batched(*batch.front()->model, trip.rows);
   }
   choice_.begin(id, trip.rows);
   choice_.holds(id, batch.front()->model->file.digest);

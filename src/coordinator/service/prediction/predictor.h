@@ -20,6 +20,7 @@
 #include "coordinator/service/prediction/batch_queue.h"
 #include "coordinator/service/prediction/model_source.h"
 #include "coordinator/service/prediction/node_choice.h"
+#include "coordinator/service/prediction/prediction_listener.h"
 #include "coordinator/service/statistics/model_recorders.h"
 #include "protocol/node_status.h"
 #include "protocol/prediction.h"
@@ -59,6 +60,9 @@ class Predictor final : public NodeListener {
   /// Error: kNotFound for an unknown model, kInvalidInput for rows of another width, kUnavailable
   /// at once if too many wait or no node serves, and if no node has answered in time.
   [[nodiscard]] ModelPredictions predict(const std::string& model, const RawRows& rows);
+  /// As predict() by a reference, with the model that served() has found for it.
+  [[nodiscard]] ModelPredictions predict(std::shared_ptr<const ServedModel> served,
+                                         const RawRows& rows);
   /// The model that a reference stands for now; throws as predict().
   [[nodiscard]] std::shared_ptr<const ServedModel> served(const std::string& model) const {
     return models_.resolve(model);
@@ -66,6 +70,8 @@ class Predictor final : public NodeListener {
 
   /// Counts what is predicted from now on; before all predictions. `recorders` must outlive it.
   void record_in(ModelRecorders& recorders) { recorders_ = &recorders; }
+  /// Tells `listener` of each request; before all predictions. It must outlive this.
+  void tell(PredictionListener& listener) { listener_ = &listener; }
   /// Adds the last predictions of nodes to what is known of them, and which ones failed lately.
   void tell_of_answers(std::vector<wire::NodeStatus>& nodes);
 
@@ -108,6 +114,8 @@ class Predictor final : public NodeListener {
     std::uint64_t rows = 0;
   };
 
+  /// Returns once the request has its answer; throws as predict().
+  void await_answer(const std::shared_ptr<Request>& self);
   void lead(const std::shared_ptr<Request>& self);
   [[nodiscard]] std::optional<Predictions> ask(const Trip& trip);
   [[nodiscard]] bool may_send_model(const Trip& trip);
@@ -132,6 +140,7 @@ class Predictor final : public NodeListener {
   const NodeLinkFactory make_link_;
   ModelSource& models_;
   ModelRecorders* recorders_ = nullptr;
+  PredictionListener* listener_ = nullptr;
 
   std::mutex mutex_;
   NodeChoice choice_;  // guarded by mutex_, as all below

@@ -25,48 +25,15 @@ void require(bool done) {
   }
 }
 
-/// Owns a file descriptor.
-class Descriptor {
- public:
-  explicit Descriptor(int fd) : fd_(fd) { require(fd >= 0); }
-  Descriptor(const Descriptor&) = delete;
-  Descriptor& operator=(const Descriptor&) = delete;
-  ~Descriptor() {
-    if (fd_ >= 0) {
-      ::close(fd_);
-    }
-  }
-  [[nodiscard]] int get() const { return fd_; }
-  void close() { require(::close(std::exchange(fd_, -1)) == 0); }
-
- private:
-  int fd_;
-};
-
 // Whoever syncs another file may have to wait for as much of this one.
 constexpr std::size_t kPiece = std::size_t{16} << 20U;
-
-void write_all(int fd, std::string_view data) {
-  const bool is_large = data.size() > kPiece;
-  while (!data.empty()) {
-    const ssize_t written = ::write(fd, data.data(), std::min(data.size(), kPiece));
-    if (written < 0) {
-      require(errno == EINTR);
-      continue;
-    }
-    data.remove_prefix(static_cast<std::size_t>(written));
-    if (is_large) {
-      require(::fdatasync(fd) == 0);
-    }
-  }
-}
 
 constexpr std::size_t kSyncsAtOnce = 16;
 
 void sync_one(const std::string& path) {
-  Descriptor file(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
+  Descriptor file = opened(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
   require(::fsync(file.get()) == 0);
-  file.close();
+  require(file.close());
 }
 
 // In a thread of its own, or, if there is none to be had, in whoever asks for the result.
@@ -91,19 +58,19 @@ class RealFileSystem final : public FileSystem {
 
   void write(const std::string& path, std::span<const std::string_view> parts) override {
     remove(path);
-    Descriptor file(::open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600));
+    Descriptor file = opened(::open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600));
     for (const std::string_view part : parts) {
       write_all(file.get(), part);
     }
-    file.close();
+    require(file.close());
   }
 
   void write_front(const std::string& path, std::span<const std::string_view> parts) override {
-    Descriptor file(::open(path.c_str(), O_WRONLY | O_CLOEXEC));
+    Descriptor file = opened(::open(path.c_str(), O_WRONLY | O_CLOEXEC));
     for (const std::string_view part : parts) {
       write_all(file.get(), part);
     }
-    file.close();
+    require(file.close());
   }
 
   void sync(std::span<const std::string> paths) override {
@@ -138,6 +105,26 @@ class RealFileSystem final : public FileSystem {
 FileSystem& real_file_system() {
   static RealFileSystem files;
   return files;
+}
+
+Descriptor opened(int fd) {
+  require(fd >= 0);
+  return Descriptor(fd);
+}
+
+void write_all(int fd, std::string_view data) {
+  const bool is_large = data.size() > kPiece;
+  while (!data.empty()) {
+    const ssize_t written = ::write(fd, data.data(), std::min(data.size(), kPiece));
+    if (written < 0) {
+      require(errno == EINTR);
+      continue;
+    }
+    data.remove_prefix(static_cast<std::size_t>(written));
+    if (is_large) {
+      require(::fdatasync(fd) == 0);
+    }
+  }
 }
 
 }  // namespace gradmill::coordinator

@@ -6,6 +6,8 @@
 #include <string>
 #include <string_view>
 
+#include "base/descriptor.h"
+
 namespace gradmill::coordinator {
 
 /// What the store asks of the disk. Stateless in production, so thread-safe. Every step throws
@@ -30,5 +32,11 @@ class FileSystem {
 
 /// That of the operating system.
 [[nodiscard]] FileSystem& real_file_system();
+
+// For files that are written a piece at a time; both throw as the steps above.
+
+/// Owns what open(2) has returned.
+[[nodiscard]] Descriptor opened(int fd);
+void write_all(int fd, std::string_view data);
 
 }  // namespace gradmill::coordinator

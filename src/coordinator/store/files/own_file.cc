@@ -39,6 +39,9 @@ std::optional<FileKind> kind_named(std::string_view name) {
   if (name == "state") {
     return FileKind::kState;
   }
+  if (name == "accounts") {
+    return FileKind::kAccounts;
+  }
   if (name == "members") {
     return FileKind::kMembers;
   }

@@ -25,7 +25,8 @@ enum class FileKind : std::uint32_t {
   kModel = 5,
   kAliases = 6,
   kPredictions = 7,
-  kMembers = 8
+  kMembers = 8,
+  kAccounts = 9
 };
 
 /// A file whose checksums hold.

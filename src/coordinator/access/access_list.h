@@ -7,17 +7,21 @@
 #include <string_view>
 #include <vector>
 
+#include <wire/coordinator_types.h>
+
 namespace gradmill::coordinator {
 
 /// What a call needs.
 enum class Right {
-  kConnect,  ///< To be known at all.
-  kView,     ///< Look at jobs, models and nodes, fetch results, and predict.
-  kOperate,  ///< Change anything, and read data.
-  kJoin,     ///< Announce a node.
+  kNone,        ///< Nothing: what a stranger needs to sign in, and what tells nothing.
+  kConnect,     ///< To be known at all.
+  kView,        ///< Look at jobs, models and nodes, fetch results, and predict.
+  kOperate,     ///< Change anything, and read data.
+  kAdminister,  ///< Manage users, and read the audit log.
+  kJoin,        ///< Announce a node.
 };
 
-/// What holds for a call of CoordinatorService, whichever way it comes in.
+/// What holds for a call of CoordinatorService or of the HTTP API, whichever way it comes in.
 struct CallRule {
   std::string_view method;
   Right right;
@@ -27,13 +31,20 @@ struct CallRule {
 /// Null: there is no such call, and nobody may make it.
 [[nodiscard]] const CallRule* rule_of(std::string_view method);
 
-/// Roles of a user.
-enum class Role { kViewer, kOperator };
+/// Each has all rights of the one before.
+using Role = wire::UserRole::type;
+
+/// The role that users call so; UNKNOWN if there is none.
+[[nodiscard]] Role role_called(std::string_view word);
+/// The lowest that has a right of users.
+[[nodiscard]] Role role_with(Right right);
+/// Throws Error(kNotAllowed), naming the user and what it takes.
+void check_role(const std::string& user, Role role, Right right);
 
 /// The nodes and users that a coordinator knows, by the names in their certificates. Immutable.
 class AccessList {
  public:
-  /// `users` are NAME=viewer or NAME=operator; an operator has all rights but that of nodes. Throws
+  /// `users` are NAME=ROLE; an admin has all rights but that of nodes. Throws
   /// Error(kInvalidInput) that names --tls-users.
   AccessList(const std::vector<std::string>& nodes, const std::vector<std::string>& users);
 

@@ -6,7 +6,7 @@
 
 #include <utility>
 
-namespace gradmill::rpc {
+namespace gradmill {
 
 /// Closes its file descriptor at the end; negative numbers stand for none.
 class Descriptor {
@@ -19,12 +19,11 @@ class Descriptor {
   }
   ~Descriptor() { close(); }
 
-  void close() noexcept {
-    if (fd_ >= 0) {
-      ::close(std::exchange(fd_, -1));
-    }
-  }
+  /// Whether all that was written got there, as far as the system tells; else errno says why not.
+  bool close() noexcept { return fd_ < 0 || ::close(std::exchange(fd_, -1)) == 0; }
   [[nodiscard]] int get() const noexcept { return fd_; }
+  /// Somebody else closes it.
+  void release() noexcept { fd_ = -1; }
   /// Moves to the lowest number that is free, if that is lower.
   void sink() noexcept {
     Descriptor lower(::fcntl(fd_, F_DUPFD_CLOEXEC, 0));
@@ -37,4 +36,4 @@ class Descriptor {
   int fd_;
 };
 
-}  // namespace gradmill::rpc
+}  // namespace gradmill

@@ -1,9 +1,10 @@
-#include "coordinator/adapter/access_list.h"
+#include "coordinator/access/access_list.h"
 
 #include <algorithm>
 #include <array>
 
 #include "base/error.h"
+#include "wire/description.h"
 
 namespace gradmill::coordinator {
 namespace {
@@ -42,11 +43,72 @@ constexpr auto kCalls = std::to_array<CallRule>({
     {"predict", Right::kView},
     {"putBlob", Right::kOperate},
     {"getBlob", Right::kView},  // Of results; data take kOperate.
+    {"addUser", Right::kAdminister},
+    {"changeUser", Right::kAdminister},
+    {"deleteUser", Right::kAdminister},
+    {"listUsers", Right::kAdminister},
+    // Of the HTTP API alone.
+    {"getPage", Right::kNone},
+    {"getOpenApi", Right::kNone},
+    {"getKeys", Right::kNone},
+    {"getHealth", Right::kNone},
+    {"getSession", Right::kNone},
+    {"signIn", Right::kNone},
+    {"signOut", Right::kView},
+    {"changePassword", Right::kView},
+    {"listTokens", Right::kView},
+    {"addToken", Right::kView},
+    {"revokeToken", Right::kView},
+    {"followEvents", Right::kView},
+    {"getTimeline", Right::kView},
+    {"getMetrics", Right::kView},
+    {"getModelFile", Right::kView},
+    {"listData", Right::kOperate},
+    {"uploadData", Right::kOperate},
+    {"describeData", Right::kOperate},
+    {"deleteData", Right::kOperate},
+    {"jobResiduals", Right::kOperate},
+    {"setPolicy", Right::kOperate},
+    {"listAudit", Right::kAdminister},
 });
 
 [[noreturn]] void refuse(const std::string& why) { throw Error(ErrorCode::kNotAllowed, why); }
 
+std::string what_it_takes(Right right) {
+  return "this takes the role " +
+         (right == Right::kView ? "viewer or operator" : wire::word_of(role_with(right)));
+}
+
 }  // namespace
+
+Role role_called(std::string_view word) {
+  for (const auto& [value, name] : wire::words_of("UserRole")) {
+    if (name == word) {
+      return static_cast<Role>(value);
+    }
+  }
+  return Role::UNKNOWN;
+}
+
+Role role_with(Right right) {
+  switch (right) {
+    case Right::kNone:
+      return Role::UNKNOWN;
+    case Right::kConnect:
+    case Right::kView:
+      return Role::VIEWER;
+    case Right::kOperate:
+      return Role::OPERATOR;
+    default:
+      return Role::ADMIN;
+  }
+}
+
+void check_role(const std::string& user, Role role, Right right) {
+  if (role < role_with(right)) {
+    refuse("'" + user + "' has the role " + wire::word_of(role) + "; " + what_it_takes(right));
+  }
+}
 
 const CallRule* rule_of(std::string_view method) {
   const auto* const found = std::find_if(
@@ -59,11 +121,12 @@ AccessList::AccessList(const std::vector<std::string>& nodes, const std::vector<
   for (const std::string& user : users) {
     const std::size_t equals = user.rfind('=');
     const std::string name = user.substr(0, equals);
-    const std::string role = equals == std::string::npos ? "" : user.substr(equals + 1);
-    if (name.empty() || (role != "viewer" && role != "operator")) {
-      throw invalid_input("--tls-users: '" + user + "' is not NAME=viewer or NAME=operator");
+    const Role role = role_called(equals == std::string::npos ? "" : user.substr(equals + 1));
+    if (name.empty() || role == Role::UNKNOWN) {
+      throw invalid_input("--tls-users: '" + user +
+                          "' is not NAME=viewer or NAME=operator, nor NAME=admin");
     }
-    if (!users_.emplace(name, role == "viewer" ? Role::kViewer : Role::kOperator).second) {
+    if (!users_.emplace(name, role).second) {
       throw invalid_input("--tls-users: '" + name + "' is there twice");
     }
   }
@@ -85,16 +148,15 @@ void AccessList::check(const std::string& name, Right right) const {
     }
     return;
   }
-  if (user != users_.end() && (user->second == Role::kOperator || right == Right::kView)) {
-    return;
+  if (user == users_.end()) {
+    refuse("'" + name + "' is a node; " + what_it_takes(right));
   }
-  refuse("'" + name + "' " + (user == users_.end() ? "is a node" : "has the role viewer") +
-         "; this takes the role " + (right == Right::kView ? "viewer or operator" : "operator"));
+  check_role(name, user->second, right);
 }
 
 bool AccessList::is_operator(const std::string& name) const {
   const auto user = users_.find(name);
-  return user != users_.end() && user->second == Role::kOperator;
+  return user != users_.end() && user->second >= Role::OPERATOR;
 }
 
 }  // namespace gradmill::coordinator

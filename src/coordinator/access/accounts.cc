@@ -1,0 +1,307 @@
+#include "coordinator/access/accounts.h"
+
+#include <algorithm>
+
+#include <nlohmann/json.hpp>
+
+#include "base/error.h"
+#include "base/plain_text.h"
+#include "base/random_id.h"
+#include "base/utc_time.h"
+#include "coordinator/access/password.h"
+#include "wire/json.h"
+
+namespace gradmill::coordinator {
+namespace {
+
+constexpr std::size_t kUsersMax = 1000;
+constexpr std::size_t kTokensOfUserMax = 50;
+constexpr std::size_t kNameOfUserBytesMax = 64;
+constexpr std::int64_t kDaySeconds = 86'400;
+
+void check_user_name(const std::string& name) {
+  const auto is_plain = [](unsigned char one) {
+    return std::isalnum(one) != 0 || one == '-' || one == '_' || one == '.' || one == '@';
+  };
+  if (name.empty() || name.size() > kNameOfUserBytesMax || name.front() == '.' ||
+      name.front() == '-' || !std::all_of(name.begin(), name.end(), is_plain)) {
+    throw invalid_input(
+        quoted_value(name, kNameOfUserBytesMax) +
+        " is no name of a user: 1 to 64 letters, digits and - _ . @, not beginning with - or .");
+  }
+}
+
+Role role_or(Role given, Role fallback) {
+  if (given < Role::UNKNOWN || given > Role::ADMIN) {
+    throw invalid_input("the role is unknown");
+  }
+  return given == Role::UNKNOWN ? fallback : given;
+}
+
+wire::StoredUser& user_in(wire::StoredAccounts& accounts, const std::string& name) {
+  const auto found = accounts.users.find(name);
+  if (found == accounts.users.end()) {
+    throw Error(ErrorCode::kNotFound,
+                "there is no user " + quoted_value(name, kNameOfUserBytesMax));
+  }
+  return found->second;
+}
+
+bool has_admin(const wire::StoredAccounts& accounts) {
+  return std::any_of(accounts.users.begin(), accounts.users.end(), [](const auto& one) {
+    return one.second.user.role == Role::ADMIN;
+  });
+}
+
+wire::Token new_token(const std::string& user, Role role, std::int64_t seconds) {
+  wire::Token token;
+  token.token_id = random_id(32);
+  token.user = user;
+  token.role = role;
+  token.created = wall_now_ms();
+  token.expires = token.created + 1000 * seconds;
+  return token;
+}
+
+}  // namespace
+
+Accounts::Accounts(AccountStore& store) : store_(store) {
+  const std::string text = store.load();
+  publish(text.empty()
+              ? wire::StoredAccounts()
+              : wire::from_json<wire::StoredAccounts>(nlohmann::ordered_json::parse(text)));
+}
+
+std::shared_ptr<const wire::StoredAccounts> Accounts::state() const {
+  const std::lock_guard lock(mutex_);
+  return state_;
+}
+
+std::shared_ptr<const SigningKey> Accounts::key() const {
+  const std::lock_guard lock(mutex_);
+  return key_;
+}
+
+void Accounts::publish(wire::StoredAccounts accounts) {
+  const std::lock_guard lock(mutex_);
+  if (key_ == nullptr && !accounts.signing_key.empty()) {
+    key_ = std::make_shared<const SigningKey>(accounts.signing_key);
+  }
+  state_ = std::make_shared<const wire::StoredAccounts>(std::move(accounts));
+}
+
+void Accounts::commit(const std::function<void(wire::StoredAccounts&)>& edit) {
+  const std::lock_guard lock(commit_mutex_);
+  wire::StoredAccounts accounts = *state();
+  const auto has_expired = [now = wall_now_ms()](const wire::Token& token) {
+    return token.expires <= now;
+  };
+  for (auto& [name, user] : accounts.users) {
+    std::erase_if(user.tokens, has_expired);
+    std::erase_if(user.sessions, has_expired);
+  }
+  edit(accounts);
+  if (has_admin(*state()) && !has_admin(accounts) && !accounts.users.empty()) {
+    throw invalid_input("that is the last admin; make another user one first");
+  }
+  if (accounts.signing_key.empty()) {
+    accounts.signing_key = SigningKey::generate();
+  }
+  store_.save(wire::to_json(accounts).dump());
+  publish(std::move(accounts));
+}
+
+std::vector<wire::User> Accounts::users() const {
+  const auto accounts = state();
+  std::vector<wire::User> all;
+  for (const auto& [name, one] : accounts->users) {
+    all.push_back(one.user);
+  }
+  return all;
+}
+
+wire::User Accounts::add(const wire::AddUserRequest& request) {
+  check_user_name(request.name);
+  wire::StoredUser added;
+  added.password_hash = hash_password(request.password);
+  added.user.name = request.name;
+  added.user.created = wall_now_ms();
+  commit([&](wire::StoredAccounts& accounts) {
+    added.user.role = role_or(request.role, accounts.users.empty() ? Role::ADMIN : Role::VIEWER);
+    const auto [place, is_new] = accounts.users.emplace(request.name, added);
+    added = place->second;
+    if (!is_new && (role_or(request.role, added.user.role) != added.user.role ||
+                    !matches_hash(request.password, added.password_hash))) {
+      throw invalid_input("there is a user '" + request.name + "' already");
+    }
+    if (accounts.users.size() > kUsersMax) {
+      throw invalid_input("a coordinator has at most " + std::to_string(kUsersMax) + " users");
+    }
+  });
+  return added.user;
+}
+
+wire::User Accounts::change(const wire::ChangeUserRequest& request) {
+  const std::string hash = request.__isset.password ? hash_password(request.password) : "";
+  wire::User changed;
+  commit([&](wire::StoredAccounts& accounts) {
+    wire::StoredUser& one = user_in(accounts, request.name);
+    one.user.role = role_or(request.role, one.user.role);
+    if (!hash.empty()) {
+      one.password_hash = hash;
+      one.sessions.clear();
+    }
+    changed = one.user;
+  });
+  return changed;
+}
+
+wire::User Accounts::remove(const std::string& name) {
+  wire::User removed;
+  commit([&](wire::StoredAccounts& accounts) {
+    removed = user_in(accounts, name).user;
+    accounts.users.erase(name);
+  });
+  return removed;
+}
+
+std::optional<Principal> Accounts::by_password(const std::string& name,
+                                               const std::string& password) const {
+  const auto hash_in = [&](const wire::StoredAccounts& accounts) {
+    return accounts.users.contains(name) ? accounts.users.at(name).password_hash : "";
+  };
+  const std::string hash = hash_in(*state());
+  if (!matches_hash(password, hash)) {
+    return std::nullopt;
+  }
+  const auto accounts = state();  // The password may have been changed meanwhile.
+  return hash_in(*accounts) == hash
+             ? std::optional(Principal{name, accounts->users.at(name).user.role})
+             : std::nullopt;
+}
+
+std::optional<Claims> Accounts::claims_in(std::string_view secret) {
+  constexpr std::size_t kVerifiedMax = 4096;
+  const Digest digest = sha256(secret);
+  std::unique_lock lock(mutex_);
+  if (const auto found = verified_.find(digest); found != verified_.end()) {
+    return found->second;
+  }
+  const std::shared_ptr<const SigningKey> signer = key_;
+  lock.unlock();
+  std::optional<Claims> claims =
+      signer == nullptr ? std::nullopt : signer->verify(std::string(secret));
+  if (claims) {
+    lock.lock();
+    if (verified_.size() >= kVerifiedMax) {
+      verified_.clear();
+    }
+    verified_.emplace(digest, *claims);
+  }
+  return claims;
+}
+
+std::optional<Principal> Accounts::by_token(std::string_view secret) {
+  const std::optional<Claims> claims = claims_in(secret);
+  const auto accounts = state();
+  if (!claims || !claims->hold_at(wall_now_ms() / 1000) ||
+      !accounts->users.contains(claims->user)) {
+    return std::nullopt;
+  }
+  const wire::StoredUser& owner = accounts->users.at(claims->user);
+  const auto is_it = [&](const wire::Token& token) { return token.token_id == claims->id; };
+  if (const auto token = std::find_if(owner.tokens.begin(), owner.tokens.end(), is_it);
+      token != owner.tokens.end()) {
+    return Principal{claims->user, std::min(token->role, owner.user.role), claims->id, true};
+  }
+  if (std::any_of(owner.sessions.begin(), owner.sessions.end(), is_it)) {
+    return Principal{claims->user, owner.user.role, claims->id};
+  }
+  return std::nullopt;
+}
+
+wire::NewToken Accounts::with_secret(const wire::Token& token) const {
+  wire::NewToken made;
+  made.token = token;
+  made.secret = key()->sign({token.token_id,
+                             token.user,
+                             wire::word_of(token.role),
+                             token.created / 1000,
+                             token.expires / 1000});
+  return made;
+}
+
+wire::NewToken Accounts::open_session(const std::string& user) {
+  wire::Token session;
+  commit([&](wire::StoredAccounts& accounts) {
+    wire::StoredUser& one = user_in(accounts, user);
+    if (one.sessions.size() >= kTokensOfUserMax) {
+      one.sessions.erase(one.sessions.begin());
+    }
+    session = one.sessions.emplace_back(new_token(user, one.user.role, 7 * kDaySeconds));
+  });
+  return with_secret(session);
+}
+
+wire::NewToken Accounts::add_token(const Principal& owner, const wire::AddTokenRequest& request) {
+  if (request.name.empty() || request.name.size() > kNameOfUserBytesMax ||
+      !is_plain_text(request.name)) {
+    throw invalid_input("'name' says in 1 to 64 plain characters what the token is for");
+  }
+  if (request.seconds < 1 || request.seconds > 3653 * kDaySeconds) {
+    throw invalid_input("'seconds' is from 1 to " + std::to_string(3653 * kDaySeconds));
+  }
+  wire::Token token = new_token(owner.user, role_or(request.role, owner.role), request.seconds);
+  token.name = request.name;
+  if (owner.by_api_token) {
+    throw Error(
+        ErrorCode::kNotAllowed,
+        "a token makes no other one; sign in, or give name and password by Basic authentication");
+  }
+  if (token.role > owner.role) {
+    throw Error(ErrorCode::kNotAllowed,
+                "'" + owner.user + "' has the role " + wire::word_of(owner.role) +
+                    ", and no token can do more");
+  }
+  commit([&](wire::StoredAccounts& accounts) {
+    std::vector<wire::Token>& all = user_in(accounts, owner.user).tokens;
+    if (all.size() >= kTokensOfUserMax) {
+      throw invalid_input("a user has at most " + std::to_string(kTokensOfUserMax) +
+                          " tokens; revoke one");
+    }
+    all.push_back(token);
+  });
+  return with_secret(token);
+}
+
+std::vector<wire::Token> Accounts::tokens(const Principal& caller) const {
+  const auto accounts = state();
+  std::vector<wire::Token> all;
+  for (const auto& [name, one] : accounts->users) {
+    if (name == caller.user || caller.role == Role::ADMIN) {
+      all.insert(all.end(), one.tokens.begin(), one.tokens.end());
+    }
+  }
+  return all;
+}
+
+void Accounts::revoke(const Principal& caller, const std::string& token_id) {
+  commit([&](wire::StoredAccounts& accounts) {
+    std::size_t revoked = 0;
+    for (auto& entry : accounts.users) {
+      wire::StoredUser& one = entry.second;
+      const auto is_it = [&](const wire::Token& token) {
+        return token.token_id == token_id &&
+               (caller.role == Role::ADMIN ||
+                (token.user == caller.user && std::min(token.role, one.user.role) <= caller.role));
+      };
+      revoked += std::erase_if(one.tokens, is_it) + std::erase_if(one.sessions, is_it);
+    }
+    if (revoked == 0) {
+      throw Error(ErrorCode::kNotFound,
+                  "there is no token " + quoted_value(token_id, kNameOfUserBytesMax));
+    }
+  });
+}
+
+}  // namespace gradmill::coordinator

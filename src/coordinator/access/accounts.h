@@ -1,0 +1,79 @@
+// The users who sign in, with their sessions and tokens.
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <unordered_map>
+
+#include <wire/web_types.h>
+
+#include "base/digest.h"
+#include "coordinator/access/access_list.h"
+#include "coordinator/access/signing_key.h"
+#include "coordinator/ports/account_store.h"
+
+namespace gradmill::coordinator {
+
+/// Who has proved to be there.
+struct Principal {
+  std::string user{};  ///< Empty: nobody.
+  Role role = Role::UNKNOWN;
+  std::string token_id{};     ///< Of the session or token by which; empty: by a password.
+  bool by_api_token = false;  ///< Which makes no others: they would outlive its revocation.
+};
+
+/// Thread-safe; no reader waits for the disk or for a hash. Changes are durable on return. They
+/// throw Error: kNotFound for an unknown user or token, kInvalidInput that says what is wrong, and
+/// as the store and password.h do. As long as there are users, one of them stays an admin once one
+/// is.
+class Accounts {
+ public:
+  /// `store` must outlive it. Throws as AccountStore::load().
+  explicit Accounts(AccountStore& store);
+
+  [[nodiscard]] bool has_users() const { return !state()->users.empty(); }
+  /// By name.
+  [[nodiscard]] std::vector<wire::User> users() const;
+  wire::User add(const wire::AddUserRequest& request);
+  wire::User change(const wire::ChangeUserRequest& request);
+  wire::User remove(const std::string& name);
+
+  /// Nothing for an unknown user and for a wrong password alike.
+  [[nodiscard]] std::optional<Principal> by_password(const std::string& name,
+                                                     const std::string& password) const;
+  /// Nothing for what is forged, expired, not valid yet, or revoked.
+  [[nodiscard]] std::optional<Principal> by_token(std::string_view secret);
+
+  /// Lasts a week. The oldest of a user's many ends by it.
+  [[nodiscard]] wire::NewToken open_session(const std::string& user);
+  /// Throws Error(kNotAllowed) for a higher role than the owner has, and to an API token.
+  [[nodiscard]] wire::NewToken add_token(const Principal& owner,
+                                         const wire::AddTokenRequest& request);
+  /// Those of the caller; an admin gets all.
+  [[nodiscard]] std::vector<wire::Token> tokens(const Principal& caller) const;
+  /// Ends one of tokens() whose role is no higher than the caller's, or a session.
+  void revoke(const Principal& caller, const std::string& token_id);
+  /// What verifies tokens; null before the first user.
+  [[nodiscard]] std::shared_ptr<const SigningKey> key() const;
+
+ private:
+  [[nodiscard]] std::shared_ptr<const wire::StoredAccounts> state() const;
+  /// Lets `edit` change a copy, which counts once it is durable.
+  void commit(const std::function<void(wire::StoredAccounts&)>& edit);
+  void publish(wire::StoredAccounts accounts);
+  [[nodiscard]] std::optional<Claims> claims_in(std::string_view secret);
+  [[nodiscard]] wire::NewToken with_secret(const wire::Token& token) const;
+
+  AccountStore& store_;
+  std::mutex commit_mutex_;
+  mutable std::mutex mutex_;  // a leaf; guards all below
+  std::shared_ptr<const wire::StoredAccounts> state_;
+  std::shared_ptr<const SigningKey> key_;
+  // To verify takes longer than to predict. Tokens go by their digests, so that the time of a
+  // comparison tells nothing of them.
+  std::unordered_map<Digest, Claims> verified_;
+};
+
+}  // namespace gradmill::coordinator

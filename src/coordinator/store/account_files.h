@@ -1,0 +1,16 @@
+// The folder `users` of the state folder: `accounts`, `audit.log` and `audit.1.log`. It is made
+// with its first file.
+#pragma once
+
+#include <memory>
+#include <string>
+
+#include "coordinator/ports/account_store.h"
+
+namespace gradmill::coordinator {
+
+// The process must hold the state folder.
+[[nodiscard]] std::unique_ptr<AccountStore> open_account_file(const std::string& state_folder);
+[[nodiscard]] std::unique_ptr<AuditStore> open_audit_files(const std::string& state_folder);
+
+}  // namespace gradmill::coordinator

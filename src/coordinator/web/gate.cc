@@ -1,0 +1,125 @@
+#include "coordinator/web/gate.h"
+
+#include <sodium.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <array>
+
+#include "base/plain_text.h"
+
+namespace gradmill::coordinator::web {
+
+Gate::Gate(SiteOptions options, std::shared_ptr<const rpc::TlsContext> tls, Accounts& accounts)
+    : options_(std::move(options)), tls_(std::move(tls)), accounts_(accounts) {}
+
+bool Gate::is_own_name(const std::string& host) const {
+  const auto is_it = [&](std::string_view name) {
+    return !name.empty() && http::lower_case(name) == host;
+  };
+  if (is_loopback(host) || is_it(options_.address.host) ||
+      std::any_of(options_.hosts.begin(), options_.hosts.end(), is_it)) {
+    return true;
+  }
+  std::array<char, 256> machine{};
+  ::gethostname(machine.data(), machine.size() - 1);
+  return !is_loopback(options_.address.host) &&
+         (is_ip_address(host) || is_it(machine.data()) || (tls_ != nullptr && tls_->is_for(host)));
+}
+
+void Gate::check_source(const http::Request& request) const {
+  const std::string authority = http::lower_case(request.header("host"));
+  if (authority.empty()) {
+    throw http::Refusal(400, "the header Host is missing");
+  }
+  const std::optional<Address> address = parse_address(authority);
+  const std::string host = address ? address->host : std::string(without_brackets(authority));
+  if (!is_own_name(host)) {
+    throw http::Refusal(403,
+                        "the coordinator is not called " + quoted_value(host, 100) +
+                            "; its --http-hosts can give it that name");
+  }
+  const std::string_view origin = request.header("origin");
+  const std::string_view site = request.header("sec-fetch-site");
+  const bool is_link_to_page =
+      request.method == "GET" && request.header("sec-fetch-dest") == "document";
+  if ((!origin.empty() && origin != "https://" + authority &&
+       (tls_ != nullptr || origin != "http://" + authority)) ||
+      (site.ends_with("-site") && !is_link_to_page)) {
+    throw http::Refusal(403, "the request comes from a page of another site");
+  }
+}
+
+Principal Gate::identify(const http::Request& request) const {
+  constexpr std::string_view kBearer = "bearer ";
+  if (!accounts_.has_users()) {
+    return {.role = options_.is_open_without_users ? Role::ADMIN : Role::UNKNOWN};
+  }
+  const std::string_view proof = request.header("authorization");
+  const bool is_bearer = http::lower_case(proof.substr(0, kBearer.size())) == kBearer;
+  return accounts_.by_token(is_bearer ? proof.substr(kBearer.size()) : request.cookie(cookie_))
+      .value_or(Principal());
+}
+
+void Gate::check_right(const Principal& principal, Right right) const {
+  if (principal.role == Role::UNKNOWN && right != Right::kNone) {
+    throw http::Refusal(
+        401,
+        accounts_.has_users()
+            ? "sign in, or give a token that is neither expired nor revoked: Authorization: Bearer "
+              "TOKEN"
+            : "the coordinator has no user yet; gradmill user add NAME makes the first");
+  }
+  check_role(principal.user, principal.role, right);
+}
+
+Principal Gate::sign_in(const http::Request& request,
+                        const std::string& name,
+                        const std::string& password) {
+  std::unique_lock lock(mutex_);
+  if (const auto wait = limit_.attempt(name, request.peer, LoginLimit::Clock::now());
+      wait.count() > 0) {
+    const std::string seconds = std::to_string(wait.count());
+    throw http::Refusal(429,
+                        "too many wrong passwords; try again in " + seconds + " s",
+                        {{"Retry-After", seconds}});
+  }
+  lock.unlock();
+  const std::optional<Principal> principal = accounts_.by_password(name, password);
+  if (!principal) {
+    throw http::Refusal(401, std::string(kWrongPassword));
+  }
+  lock.lock();
+  limit_.forgive(name, request.peer);
+  return *principal;
+}
+
+Principal Gate::sign_in_basic(const http::Request& request) {
+  std::string_view coded = request.header("authorization");
+  coded.remove_prefix(coded.find(' ') + 1);
+  std::string both(coded.size(), '\0');
+  std::size_t size = 0;
+  const bool is_read = sodium_base642bin(reinterpret_cast<unsigned char*>(both.data()),
+                                         both.size(),
+                                         coded.data(),
+                                         coded.size(),
+                                         nullptr,
+                                         &size,
+                                         nullptr,
+                                         sodium_base64_VARIANT_ORIGINAL) == 0;
+  both.resize(size);
+  const std::size_t colon = both.find(':');
+  if (!is_read || colon == std::string::npos) {
+    throw http::Refusal(400, "Authorization is not Basic with NAME:PASSWORD in base64");
+  }
+  return sign_in(request, both.substr(0, colon), both.substr(colon + 1));
+}
+
+http::Fields::value_type Gate::cookie_of(const wire::NewToken& session) const {
+  const std::int64_t seconds = (session.token.expires - session.token.created) / 1000;
+  return {"Set-Cookie",
+          cookie_ + '=' + session.secret + "; Path=/; HttpOnly; SameSite=Strict; Max-Age=" +
+              std::to_string(seconds) + (tls_ == nullptr ? "" : "; Secure")};
+}
+
+}  // namespace gradmill::coordinator::web

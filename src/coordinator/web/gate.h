@@ -1,0 +1,53 @@
+// Where a request comes from, and who makes it.
+#pragma once
+
+#include <memory>
+#include <mutex>
+
+#include "coordinator/access/accounts.h"
+#include "coordinator/access/login_limit.h"
+#include "coordinator/web/site_options.h"
+#include "http/message.h"
+#include "rpc/tls.h"
+
+namespace gradmill::coordinator::web {
+
+inline constexpr std::string_view kWrongPassword = "the name or the password is wrong";
+
+/// Thread-safe. Throws http::Refusal.
+class Gate {
+ public:
+  /// `accounts` must outlive it; `tls` may be null.
+  Gate(SiteOptions options, std::shared_ptr<const rpc::TlsContext> tls, Accounts& accounts);
+
+  /// Refuses what a page of somebody else has made a browser ask: by a name of his that points here
+  /// (DNS rebinding), or from his own origin (cross-site request forgery).
+  void check_source(const http::Request& request) const;
+  /// By its bearer token or its cookie. Where there are no users and none are needed, an admin
+  /// without a name; else, without proof, somebody without a role.
+  [[nodiscard]] Principal identify(const http::Request& request) const;
+  /// 401 for somebody without a role; Error(kNotAllowed) for too low a role.
+  void check_right(const Principal& principal, Right right) const;
+
+  /// 401 with kWrongPassword, and 429 after too many of these.
+  [[nodiscard]] Principal sign_in(const http::Request& request,
+                                  const std::string& name,
+                                  const std::string& password);
+  /// As sign_in(), by the header Authorization of RFC 7617.
+  [[nodiscard]] Principal sign_in_basic(const http::Request& request);
+  /// The header that gives a browser its session; an empty session takes it away.
+  [[nodiscard]] http::Fields::value_type cookie_of(const wire::NewToken& session) const;
+
+ private:
+  [[nodiscard]] bool is_own_name(const std::string& host) const;
+
+  const SiteOptions options_;
+  const std::shared_ptr<const rpc::TlsContext> tls_;
+  Accounts& accounts_;
+  // Browsers send a cookie to all ports of a host, and so to its other coordinators.
+  const std::string cookie_ = "gradmill_" + std::to_string(options_.address.port);
+  std::mutex mutex_;
+  LoginLimit limit_;  // guarded by mutex_
+};
+
+}  // namespace gradmill::coordinator::web

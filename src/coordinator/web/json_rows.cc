@@ -1,0 +1,149 @@
+#include "coordinator/web/json_rows.h"
+
+#include "base/error.h"
+#include "base/plain_text.h"
+#include "formats/text.h"
+#include "http/message.h"
+#include "rpc/limits.h"
+#include "table/cell_text.h"
+
+namespace gradmill::coordinator::web {
+namespace {
+
+using nlohmann::json;
+
+/// Builds the value as json::parse() does, whose own way to watch the depth takes quadratic time.
+class BoundedBuilder : public nlohmann::detail::json_sax_dom_parser<json> {
+ public:
+  using json_sax_dom_parser::json_sax_dom_parser;
+
+  bool start_object(std::size_t size) {
+    return descend() && json_sax_dom_parser::start_object(size);
+  }
+  bool start_array(std::size_t size) { return descend() && json_sax_dom_parser::start_array(size); }
+  bool end_object() {
+    --depth_;
+    return json_sax_dom_parser::end_object();
+  }
+  bool end_array() {
+    --depth_;
+    return json_sax_dom_parser::end_array();
+  }
+  static bool parse_error(std::size_t byte,
+                          const std::string& token,
+                          const json::exception& /*error*/) {
+    const bool is_no_number = token.ends_with('N') || token.ends_with('I');
+    throw invalid_input("the body is not JSON from byte " + std::to_string(byte) +
+                        (is_no_number ? "; it has no NaN or Infinity, and null is a gap" : ""));
+  }
+
+ private:
+  bool descend() {
+    if (++depth_ > rpc::kRecursionMax) {
+      throw invalid_input("the body is nested too deeply");
+    }
+    return true;
+  }
+
+  int depth_ = 0;
+};
+
+/// True or false as the column has it: pandas, R and spreadsheets each spell them in their own way.
+std::string spelling_of(bool truth, const table::EncodedColumn& column) {
+  if (const auto* const category = std::get_if<table::CategoryInput>(&column.input)) {
+    for (const std::string& value : category->values) {
+      if (http::lower_case(value) == (truth ? "true" : "false")) {
+        return value;
+      }
+    }
+  }
+  return truth ? "1" : "0";
+}
+
+table::Cell cell_of_text(std::string_view text,
+                         const table::EncodedColumn& column,
+                         table::TextPool& texts) {
+  const table::Cell cell = table::cell_of(text, '.', texts);
+  // In a file the other rows tell which sign is the decimal one.
+  if (cell.is_number() && text.find(',') != std::string_view::npos && table::number_in(text, ',')) {
+    throw invalid_input("column " + formats::in_quotes(column.name) + " has " +
+                        formats::in_quotes(text) +
+                        ", which is another number with each decimal sign; send it as a number");
+  }
+  return cell;
+}
+
+/// 20240517 would be taken for seconds since 1970, which only tensors mean.
+void check_date(table::Cell cell, const table::EncodedColumn& column) {
+  const auto* const number = std::get_if<table::NumberInput>(&column.input);
+  if (cell.is_number() && number != nullptr && !number->date_format.empty()) {
+    throw invalid_input("column " + formats::in_quotes(column.name) +
+                        " has a number; the model takes dates as " + number->date_format +
+                        " there");
+  }
+}
+
+}  // namespace
+
+json parse_object(std::string_view text) {
+  json value;
+  BoundedBuilder builder(value);
+  // Unlike json::sax_parse(), this does not compile readers of four binary formats.
+  nlohmann::detail::parser<json, nlohmann::detail::iterator_input_adapter<const char*>>(
+      {text.data(), text.data() + text.size()})
+      .sax_parse(&builder);
+  if (!value.is_object()) {
+    throw invalid_input("the body is no object of JSON");
+  }
+  return value;
+}
+
+std::string json_line(const nlohmann::ordered_json& json) {
+  return plain_line(json.dump(-1, ' ', false, nlohmann::ordered_json::error_handler_t::replace));
+}
+
+table::Cell cell_in(const json& value, const table::EncodedColumn& column, table::TextPool& texts) {
+  if (value.is_number()) {
+    return table::Cell::of_number(value.get<double>());
+  }
+  if (value.is_string()) {
+    return cell_of_text(formats::trimmed(value.get_ref<const std::string&>()), column, texts);
+  }
+  if (value.is_boolean()) {
+    return table::cell_of(spelling_of(value.get<bool>(), column), '.', texts);
+  }
+  if (!value.is_null()) {
+    throw invalid_input("column " + formats::in_quotes(column.name) +
+                        " has a list or an object; a cell is a number, a text or null");
+  }
+  return {};
+}
+
+table::CellRows rows_in(const json& rows, const table::Encoder& encoder) {
+  if (!rows.is_array() || rows.empty() || rows.front().is_primitive()) {
+    throw invalid_input("'rows' is a list of one or more rows, each an object or a list");
+  }
+  const std::vector<table::EncodedColumn>& columns = encoder.columns();
+  table::CellRows all;
+  all.cells.reserve(columns.size());
+  for (std::size_t n = 0; n < rows.size(); ++n) {
+    const json& row = rows[n];
+    if (!row.is_object() && (!row.is_array() || row.size() != columns.size())) {
+      throw invalid_input("row " + std::to_string(n + 1) + " has " + std::to_string(row.size()) +
+                          " columns; the model takes " + std::to_string(columns.size()));
+    }
+    for (std::size_t k = 0; k < columns.size(); ++k) {
+      if (row.is_object() && !row.contains(columns[k].name)) {
+        throw invalid_input("row " + std::to_string(n + 1) + " has no column " +
+                            formats::in_quotes(columns[k].name) +
+                            ", which the model takes; null is a gap");
+      }
+      all.cells.push_back(
+          cell_in(row.is_object() ? row[columns[k].name] : row[k], columns[k], all.texts));
+      check_date(all.cells.back(), columns[k]);
+    }
+  }
+  return all;
+}
+
+}  // namespace gradmill::coordinator::web

@@ -1,0 +1,32 @@
+// JSON of strangers, and the rows of a table in it.
+#pragma once
+
+#include <string>
+#include <string_view>
+
+#include <nlohmann/json.hpp>
+
+#include "table/encoder.h"
+
+namespace gradmill::coordinator::web {
+
+// All that reads throws Error(kInvalidInput) that names the culprit.
+
+/// Most bytes of a request for predictions, and how many times as many it may take once it is
+/// parsed.
+inline constexpr std::uint64_t kRowsBytesMax = 8 << 20;
+inline constexpr std::uint64_t kParsedFactor = 20;
+
+/// The object that all of `text` is, nested no deeper than the Thrift port allows.
+[[nodiscard]] nlohmann::json parse_object(std::string_view text);
+/// On one line that is fit for a terminal, whatever its strings hold.
+[[nodiscard]] std::string json_line(const nlohmann::ordered_json& json);
+
+/// A number; a gap for null; a string, true and false as they would be read from a file.
+[[nodiscard]] table::Cell cell_in(const nlohmann::json& value,
+                                  const table::EncodedColumn& column,
+                                  table::TextPool& texts);
+/// Each of `rows` is an object by the names of columns, or a list in the order of the encoder's.
+[[nodiscard]] table::CellRows rows_in(const nlohmann::json& rows, const table::Encoder& encoder);
+
+}  // namespace gradmill::coordinator::web

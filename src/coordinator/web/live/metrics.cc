@@ -1,0 +1,231 @@
+#include "coordinator/web/live/metrics.h"
+
+#include <set>
+
+#include <prometheus/text_serializer.h>
+
+#include "coordinator/web/live/timeline.h"
+#include "coordinator/web/status.h"
+
+namespace gradmill::coordinator::web {
+namespace {
+
+constexpr std::size_t kSeriesMax = 10'000;
+
+double in_seconds(Duration duration) { return std::chrono::duration<double>(duration).count(); }
+
+}  // namespace
+
+/// Gathers samples by their names, without the program's.
+class ClusterMetrics::Families {
+ public:
+  using Labels = std::vector<prometheus::ClientMetric::Label>;
+
+  /// A counter if it is called as one, else a gauge.
+  void add(const std::string& name, const char* help, Labels labels, double value) {
+    prometheus::ClientMetric sample;
+    sample.counter.value = sample.gauge.value = value;
+    add(name,
+        help,
+        std::move(labels),
+        name.ends_with("_total") ? prometheus::MetricType::Counter : prometheus::MetricType::Gauge,
+        std::move(sample));
+  }
+  void add(const std::string& name,
+           const char* help,
+           Labels labels,
+           const prometheus::Histogram& histogram) {
+    add(name, help, std::move(labels), prometheus::MetricType::Histogram, histogram.Collect());
+  }
+  [[nodiscard]] std::string text() const { return prometheus::TextSerializer().Serialize(all_); }
+
+ private:
+  void add(const std::string& name,
+           const char* help,
+           Labels labels,
+           prometheus::MetricType type,
+           prometheus::ClientMetric sample) {
+    const auto [place, is_new] = places_.emplace(name, all_.size());
+    if (is_new) {
+      all_.push_back({"gradmill_" + name, help, type, {}});
+    }
+    sample.label = std::move(labels);
+    all_[place->second].metric.push_back(std::move(sample));
+  }
+
+  std::vector<prometheus::MetricFamily> all_;
+  std::map<std::string, std::size_t> places_;
+};
+
+ClusterMetrics::Durations::Durations()
+    : Histogram({1e-5, 3e-5, 1e-4, 3e-4, 1e-3, 3e-3, 0.01, 0.03, 0.1, 0.3, 1, 3, 10, 30, 100}) {}
+
+void ClusterMetrics::answered(const TaskId& /*task*/,
+                              const Address& node,
+                              const TaskOutcome& outcome) {
+  if (const std::string_view reason = reason_of(outcome); !reason.empty()) {
+    const std::lock_guard lock(mutex_);
+    if (rejected_.size() >= kSeriesMax) {
+      rejected_.clear();
+    }
+    ++rejected_[{node.text(), std::string(reason)}];
+    retries_ += reason == name_of(LossReason::kConnectionLost) ? 1 : 0;
+  }
+}
+
+void ClusterMetrics::recorded(const Record& record, std::string_view kind) {
+  const std::lock_guard lock(mutex_);
+  if (const auto* const changed = std::get_if<StateChanged>(&record);
+      changed != nullptr && has_ended(changed->state)) {
+    ++completed_[{std::string(kind), std::string(gradmill::name_of(changed->state))}];
+  } else if (const auto* const round = std::get_if<RoundFinished>(&record)) {
+    const auto longest = [&](double TaskReport::*phase) {
+      double most = 0;
+      for (const TaskReport& task : round->report.tasks) {
+        most = std::max(most, task.*phase);
+      }
+      return most;
+    };
+    phases_["compute"].Observe(longest(&TaskReport::compute));
+    phases_["transfer"].Observe(longest(&TaskReport::transfer));
+    phases_["wait"].Observe(longest(&TaskReport::wait));
+    phases_["aggregate"].Observe(round->report.aggregate);
+    phases_["validate"].Observe(round->report.validate);
+  }
+}
+
+void ClusterMetrics::asked(const ServedModel& model) {
+  const std::lock_guard lock(mutex_);
+  if (models_.size() >= kSeriesMax) {
+    std::erase_if(models_, [](const auto& one) { return one.second.in_flight == 0; });
+  }
+  ++models_[model.model].in_flight;
+}
+
+ClusterMetrics::OfModel& ClusterMetrics::end_request(const ServedModel& model, int status) {
+  constexpr std::size_t kOfModelMax = 64;
+  OfModel& of_model = models_[model.model];
+  --of_model.in_flight;
+  ++of_model.requests[{model.version, status}];
+  if (of_model.requests.size() > kOfModelMax) {
+    of_model.requests.erase(of_model.requests.begin());
+  }
+  return of_model;
+}
+
+void ClusterMetrics::predicted(const ServedModel& model, const QueryTiming& timing) {
+  const std::lock_guard lock(mutex_);
+  OfModel& of_model = end_request(model, 200);
+  of_model.queue.Observe(in_seconds(timing.queue));
+  of_model.compute.Observe(in_seconds(timing.compute));
+  of_model.total.Observe(in_seconds(timing.total));
+}
+
+void ClusterMetrics::failed(const ServedModel& model, ErrorCode code) {
+  const std::lock_guard lock(mutex_);
+  end_request(model, status_of(code));
+}
+
+void ClusterMetrics::batched(const ServedModel& model, std::uint64_t rows) {
+  const std::lock_guard lock(mutex_);
+  models_[model.model].batch_rows.Observe(static_cast<double>(rows));
+}
+
+void ClusterMetrics::add_counts(Families& all) const {
+  for (const auto& [key, count] : completed_) {
+    all.add("jobs_completed_total",
+            "Jobs that have ended.",
+            {{"kind", key.first}, {"result", key.second}},
+            count);
+  }
+  for (const auto& [key, count] : rejected_) {
+    all.add("tasks_rejected_total",
+            "Offers of tasks that came to nothing.",
+            {{"node", key.first}, {"reason", key.second}},
+            count);
+  }
+  all.add("rpc_retries_total",
+          "Tasks to be offered again since the connection to their node broke.",
+          {},
+          retries_);
+  for (const auto& [phase, durations] : phases_) {
+    all.add("round_duration_seconds",
+            "Phases of rounds; of those of tasks, the longest.",
+            {{"phase", std::string(phase)}},
+            durations);
+  }
+  for (const auto& [name, model] : models_) {
+    const Families::Labels labels = {{"model", name}};
+    for (const auto& [key, count] : model.requests) {
+      all.add("inference_requests_total",
+              "Requests for predictions by any protocol, by their status in HTTP.",
+              {{"model", name},
+               {"version", std::to_string(key.first)},
+               {"code", std::to_string(key.second)}},
+              count);
+    }
+    all.add("inference_queue_duration_seconds",
+            "How long requests waited for a node.",
+            labels,
+            model.queue);
+    all.add("inference_compute_duration_seconds",
+            "How long nodes computed for them.",
+            labels,
+            model.compute);
+    all.add("inference_request_duration_seconds",
+            "From their arrival to their answer.",
+            labels,
+            model.total);
+    all.add("inference_batch_size", "Rows of a call to a node.", labels, model.batch_rows);
+    all.add("inference_queue_depth",
+            "Requests that wait for a node or its answer.",
+            labels,
+            model.in_flight);
+  }
+}
+
+std::string ClusterMetrics::scrape(Coordinator& coordinator) {
+  Families all;
+  const wire::CoordinatorStatus status = coordinator.status();
+  all.add("build_info", "The version of the coordinator.", {{"version", status.version}}, 1);
+  all.add("store_bytes",
+          "What the state folder takes.",
+          {{"node", "coordinator"}},
+          static_cast<double>(status.folder_bytes));
+  for (const auto& [state, count] : status.jobs) {
+    all.add("jobs", "Jobs that the coordinator knows.", {{"state", state}}, count);
+  }
+  std::set<std::string> nodes;
+  for (const wire::NodeStatus& node : coordinator.nodes()) {
+    nodes.insert(node.node);
+    all.add("node_up",
+            "Whether the node is alive.",
+            {{"node", node.node}},
+            node.state == wire::NodeState::ALIVE ? 1 : 0);
+    all.add("node_load_probability",
+            "Share of its offers that simulated load meets.",
+            {{"node", node.node}},
+            node.load_probability);
+  }
+  std::set<std::string> models;
+  for (const wire::ModelSummary& model : coordinator.models().champions()) {
+    models.insert(model.model);
+    if (model.__isset.validation_error) {
+      all.add("validation_error",
+              "Of the champion: the share of wrong rows, or the RMSE of an amount.",
+              {{"model", model.model}},
+              model.validation_error);
+    }
+  }
+  {
+    const std::lock_guard lock(mutex_);
+    std::erase_if(rejected_, [&](const auto& one) { return !nodes.contains(one.first.first); });
+    std::erase_if(models_, [&](const auto& one) {
+      return one.second.in_flight == 0 && !models.contains(one.first);
+    });
+    add_counts(all);
+  }
+  return all.text();
+}
+
+}  // namespace gradmill::coordinator::web

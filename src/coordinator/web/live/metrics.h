@@ -1,0 +1,58 @@
+// What Prometheus is told.
+#pragma once
+
+#include <array>
+#include <map>
+#include <mutex>
+#include <string>
+
+#include <prometheus/histogram.h>
+
+#include "coordinator/service/coordinator.h"
+#include "coordinator/service/prediction/prediction_listener.h"
+#include "coordinator/service/work_listener.h"
+
+namespace gradmill::coordinator::web {
+
+/// Counts since the start of the process. Those of nodes and versions that are gone go at the next
+/// scrape, and all of them if nobody scrapes and they are thousands. Thread-safe; its lock is a
+/// leaf.
+class ClusterMetrics final : public WorkListener, public PredictionListener {
+ public:
+  void answered(const TaskId& task, const Address& node, const TaskOutcome& outcome) override;
+  void recorded(const Record& record, std::string_view kind) override;
+  void asked(const ServedModel& model) override;
+  void predicted(const ServedModel& model, const QueryTiming& timing) override;
+  void failed(const ServedModel& model, ErrorCode code) override;
+  void batched(const ServedModel& model, std::uint64_t rows) override;
+
+  /// These, and how the coordinator stands now, in the text format 0.0.4.
+  [[nodiscard]] std::string scrape(Coordinator& coordinator);
+
+ private:
+  class Families;
+  struct Durations : prometheus::Histogram {
+    Durations();
+  };
+  struct OfModel {
+    std::map<std::pair<std::uint32_t, int>, double> requests;  // by version and status
+    double in_flight = 0;
+    Durations queue;
+    Durations compute;
+    Durations total;
+    prometheus::Histogram batch_rows{{1, 4, 16, 64, 256, 1024, 4096}};
+  };
+  using Counts = std::map<std::pair<std::string, std::string>, double>;
+
+  OfModel& end_request(const ServedModel& model, int status);
+  void add_counts(Families& all) const;
+
+  std::mutex mutex_;
+  Counts completed_;  // by kind and result
+  Counts rejected_;   // by node and reason
+  double retries_ = 0;
+  std::map<std::string_view, Durations> phases_;
+  std::map<std::string, OfModel> models_;
+};
+
+}  // namespace gradmill::coordinator::web

@@ -1,0 +1,141 @@
+#include "coordinator/web/route.h"
+
+#include "base/check.h"
+#include "base/number.h"
+#include "base/plain_text.h"
+#include "coordinator/web/json_rows.h"
+
+namespace gradmill::coordinator::web {
+namespace {
+
+Right right_of(std::string_view id) {
+  const CallRule* const rule = rule_of(id.substr(0, id.find('.')));
+  GRADMILL_CHECK(rule != nullptr);
+  return rule->right;
+}
+
+/// What does not suit its field stays a text, for the reader of structs to name it.
+nlohmann::ordered_json value_in(const std::string& text, const wire::FieldDescription* field) {
+  using Kind = wire::TypeDescription::Kind;
+  const Kind kind = field == nullptr ? Kind::kText : field->type.kind;
+  if (const auto number = parse_integer<std::int64_t>(text); number && kind == Kind::kInteger) {
+    return *number;
+  }
+  if (kind == Kind::kBool && (text.empty() || text == "true" || text == "false")) {
+    return text != "false";
+  }
+  return text;
+}
+
+}  // namespace
+
+void Call::serve(const std::function<void(Service&)>& call) const {
+  wire::untranslate("", [&] { call(*make_coordinator_service(backend, backend.waits)); });
+}
+
+std::string Call::read_change(std::uint64_t bytes_max) {
+  std::string body = exchange.read_all(bytes_max);
+  // A password is not asked for twice: it makes tokens alone, which never do more than their user.
+  if (principal.user.empty() || !principal.token_id.empty()) {
+    backend.gate.check_right(backend.gate.identify(request()), right);
+  }
+  return body;
+}
+
+Route::Route(std::string_view line,
+             std::string_view id,
+             std::string_view purpose,
+             std::function<http::Response(Call&)> function)
+    : method(line.substr(0, line.find(' '))),
+      path(line.substr(method.size() + 1)),
+      segments(http::split(path, '/')),
+      name(id),
+      summary(purpose),
+      right(right_of(id)),
+      changes(method != "GET"),
+      run(std::move(function)) {}
+
+Route&& Route::taking(Content content) && {
+  takes.push_back(content);
+  return std::move(*this);
+}
+
+Route&& Route::giving(Content content) && {
+  gives.push_back(content);
+  return std::move(*this);
+}
+
+Route&& Route::failing(int status) && {
+  failures.push_back(status);
+  return std::move(*this);
+}
+
+Route&& Route::reading() && {
+  changes = false;
+  return std::move(*this);
+}
+
+Route&& Route::by_password() && {
+  takes_password = true;
+  return std::move(*this);
+}
+
+nlohmann::ordered_json fields_in_address(const Call& call,
+                                         const wire::StructDescription& structure) {
+  auto fields = nlohmann::ordered_json::object();
+  for (const http::Fields& some : {call.path_values, call.request().parameters()}) {
+    for (const auto& [name, text] : some) {
+      if (fields.contains(name)) {
+        throw invalid_input(quoted_value(name, 100) + " is given twice");
+      }
+      fields[name] = value_in(text, structure.find(std::string_view(name)));
+    }
+  }
+  return fields;
+}
+
+nlohmann::ordered_json fields_of(Call& call, const wire::StructDescription& structure) {
+  // To find a member of an ordered object takes as long as it has members.
+  constexpr std::uint64_t kBodyBytesMax = 64 << 10;
+  const http::Request& request = call.request();
+  // What is given in the wrong place must not be overlooked: it may say to delete less.
+  if (has_query(request.method) ? request.has_body : !request.query.empty()) {
+    throw invalid_input(request.method + " takes its fields " +
+                        (has_query(request.method) ? "in the query, and no body"
+                                                   : "in a body of JSON, and no query"));
+  }
+  nlohmann::ordered_json fields = fields_in_address(call, structure);
+  if (!request.has_body) {
+    return fields;
+  }
+  if (request.media_type() != kJson) {
+    throw wrong_type(request, kJson);
+  }
+  const nlohmann::json body = parse_object(call.read_change(kBodyBytesMax));
+  for (const auto& [name, value] : body.items()) {
+    if (fields.contains(name)) {
+      throw invalid_input(quoted_value(name, 100) + " is in the path already");
+    }
+    fields[name] = value;
+  }
+  return fields;
+}
+
+http::Response json_response(const nlohmann::ordered_json& json) {
+  return {.type = kJson, .body = json_line(json) + '\n'};
+}
+
+http::Refusal wrong_type(const http::Request& request, std::string_view wanted) {
+  return {415,
+          "Content-Type is " + quoted_value(request.media_type(), 100) + "; this takes " +
+              std::string(wanted)};
+}
+
+std::size_t limit_of(std::int32_t limit) {
+  if (limit < 1 || limit > 1000) {
+    throw invalid_input("'limit' is from 1 to 1000");
+  }
+  return static_cast<std::size_t>(limit);
+}
+
+}  // namespace gradmill::coordinator::web

@@ -1,0 +1,192 @@
+// Uploaded tables, and the jobs that are made of them as a client would.
+#include "base/random_id.h"
+#include "coordinator/web/routes/routes.h"
+#include "engine/prediction_job.h"
+#include "engine/training_job.h"
+#include "ml/hyperparameters.h"
+#include "protocol/model_name.h"
+#include "protocol/specification_check.h"
+#include "wire/schema_convert.h"
+
+namespace gradmill::coordinator::web {
+namespace {
+
+http::Response upload(Call& call) {
+  const std::string type = call.request().media_type();
+  if (type.starts_with("multipart/") || type == kJson) {
+    throw wrong_type(call.request(),
+                     "the bytes of the file as they are, as curl --data-binary @FILE sends them");
+  }
+  call.subject = in_address<wire::UploadRequest>(call).name;
+  return json_response(wire::to_json(call.backend.uploads.add(call.subject, call.exchange)));
+}
+
+wire::DataPage list_data(Call& call, const wire::PageRequest& request) {
+  return page_of(
+      &wire::DataPage::data, call.backend.uploads.list(), request, [](const wire::DataFile& file) {
+        return descending(file.uploaded) + file.data_id;
+      });
+}
+
+std::vector<std::string> names_in(const table::Table& table) {
+  std::vector<std::string> names;
+  for (const table::Column& column : table.columns) {
+    names.push_back(column.name);
+  }
+  return names;
+}
+
+wire::DataDescription describe_data(Call& call, const wire::DescribeDataRequest& request) {
+  OpenTable file = call.backend.uploads.open(request.data_id);
+  const Uploads::Turn turn(call.backend.uploads, bytes_at_most(file));
+  wire::DataDescription description;
+  description.file = report_table(file.about);
+  const table::Table table = call.backend.uploads.read(std::move(file));
+  description.names = names_in(table);
+  try {
+    description.__set_schema(
+        wire::to_wire(table::schema_of(table, wire::wishes_from(request.columns))));
+  } catch (const Error& error) {
+    description.obstacle = error.what();  // With the names, whoever asks can choose another label.
+  }
+  return description;
+}
+
+wire::Nothing delete_data(Call& call, const wire::DataRequest& request) {
+  call.backend.uploads.remove(request.data_id);
+  return {};
+}
+
+engine::TrainingWishes wishes_in(const wire::TrainDataRequest& request) {
+  engine::TrainingWishes wishes;
+  wishes.columns = wire::wishes_from(request.columns);
+  wishes.class_weights.balanced = request.balanced;
+  wishes.metric = request.metric;
+  wishes.effort = request.preset == wire::Preset::FAST       ? engine::Effort::kFast
+                  : request.preset == wire::Preset::ACCURATE ? engine::Effort::kAccurate
+                                                             : engine::Effort::kAuto;
+  wishes.rule = engine::rule_of_recipe();
+  wishes.rule.seed = wire::unsigned_from<std::uint32_t>(request.seed, "'seed'");
+  if (request.search != 0) {
+    if (const NumberRange& range = ml::find_hyperparameter("search")->range;
+        !range.contains(request.search)) {
+      throw invalid_input("'search' is not " + range.in_words());
+    }
+    wishes.rule.search = static_cast<std::uint32_t>(request.search);
+    wishes.given.emplace("search");
+  }
+  return wishes;
+}
+
+/// As the table, without what names of models cannot have.
+std::string model_of_table(const std::string& file) {
+  const std::filesystem::path path = file;
+  std::string name = (path.extension() == ".gz" ? path.stem() : path).stem();
+  std::replace(name.begin(), name.end(), '@', '_');
+  name.erase(0, name.find_first_not_of("-."));
+  return name.empty() ? "model" : name;
+}
+
+/// Returns the id of the job, once that is durable.
+template <class Request, class Job>
+std::string submit(Call& call, const Request& request, const Job& job, const std::string& model) {
+  Coordinator& coordinator = call.backend.coordinator;
+  std::string id = call.subject = request.job_id.empty() ? "job-" + random_id(8) : request.job_id;
+  check_job_id(id);
+  const SubmitOptions options = {
+      model, {request.priority, wire::unsigned_from<std::uint32_t>(request.weight, "'weight'")}};
+  HeldBlobs held = coordinator.held_blobs();
+  try {
+    for (int tries = 0; !coordinator.submit(id, job.specification, options).empty(); ++tries) {
+      if (tries == 2) {
+        throw Error(ErrorCode::kUnavailable, "there is no room for the data of the job; try again");
+      }
+      for (const Blob& blob : job.blobs) {
+        coordinator.put_blob(blob);
+        held.hold({&blob.ref, 1});
+      }
+    }
+  } catch (const NotDurableYet& waiting) {
+    throw NotDurableYet(std::string(waiting.what()) + "; ask again with the job_id " + id);
+  }
+  return id;
+}
+
+wire::JobAccepted train_data(Call& call, const wire::TrainDataRequest& request) {
+  const Uploads& uploads = call.backend.uploads;
+  engine::TrainingWishes wishes = wishes_in(request);
+  wishes.feature_bytes_max = call.backend.coordinator.blob_bytes_max();
+  OpenTable file = uploads.open(request.data_id);
+  OpenTable validation =
+      request.validation_id.empty() ? OpenTable() : uploads.open(request.validation_id);
+  const std::string model = request.model.empty() ? model_of_table(file.about.name) : request.model;
+  check_model_name(model);
+
+  const Uploads::Turn turn(uploads, bytes_at_most(file) + bytes_at_most(validation));
+  engine::DataSet data;
+  data.files.training = {file.about.name};
+  data.training = uploads.read(std::move(file));
+  if (!request.validation_id.empty()) {
+    data.files.validation = {validation.about.name};
+    data.validation = uploads.read(std::move(validation), names_in(data.training));
+  }
+  const engine::TrainingJob job = engine::make_training_job(std::move(data), std::move(wishes));
+  wire::JobAccepted accepted;
+  accepted.job_id = submit(call, request, job, model);
+  accepted.notes = job.schema.notes;
+  accepted.warnings = job.schema.warnings;
+  return accepted;
+}
+
+wire::JobAccepted predict_data(Call& call, const wire::PredictDataRequest& request) {
+  OpenTable file = call.backend.uploads.open(request.data_id);
+  const std::shared_ptr<const TableModel> model = call.backend.models.find(request.model);
+  const Uploads::Turn turn(call.backend.uploads, bytes_at_most(file));
+  const std::string name = file.about.name;
+  table::Table table =
+      call.backend.uploads.read(std::move(file), model->signature.encoder.header().names);
+  model->signature.check_room(table.rows(), call.backend.coordinator.blob_bytes_max());
+  engine::Rows incomplete;
+  model->signature.adopt(table, name, &incomplete);
+  const engine::PredictionJob job = engine::make_prediction_job(
+      table, incomplete, model->signature, {.model = *model->served, .labelled = request.labelled});
+  wire::JobAccepted accepted;
+  accepted.job_id = submit(call, request, job, "");
+  accepted.warnings = job.notes;
+  return accepted;
+}
+
+}  // namespace
+
+Routes data_routes() {
+  return {
+      body_route<wire::UploadRequest>("POST /api/v1/data",
+                                      "uploadData",
+                                      "Uploads a table: CSV and its kin, also packed by gzip.",
+                                      upload)
+          .taking({kCsv})
+          .taking({kBytes})
+          .giving({kJson, "DataFile"}),
+      route("GET /api/v1/data", "listData", "The tables that were uploaded.", list_data),
+      route("POST /api/v1/data/{data_id}:describe",
+            "describeData",
+            "What is understood of a table, and what looks wrong.",
+            describe_data)
+          .reading(),
+      route("DELETE /api/v1/data/{data_id}",
+            "deleteData",
+            "Deletes a table; its jobs and models stay.",
+            delete_data),
+      route("POST /api/v1/jobs", "submitJob", "Trains a model of a table.", train_data)
+          .failing(404)
+          .failing(503),
+      route("POST /api/v1/jobs:predict",
+            "submitJob.prediction",
+            "Predicts all rows of a table, as a job.",
+            predict_data)
+          .failing(404)
+          .failing(503),
+  };
+}
+
+}  // namespace gradmill::coordinator::web

@@ -1,0 +1,134 @@
+#include "base/number.h"
+#include "coordinator/web/routes/routes.h"
+#include "evaluation/measurement.h"
+#include "wire/job_convert.h"
+
+namespace gradmill::coordinator::web {
+namespace {
+
+wire::JobPage list_jobs(Call& call, const wire::PageRequest& request) {
+  std::optional<JobCursor> after;
+  if (!request.cursor.empty()) {
+    const std::size_t dot = request.cursor.find('.');
+    const auto time = parse_integer<std::int64_t>(request.cursor.substr(0, dot));
+    if (!time || dot == std::string::npos) {
+      throw invalid_input("'cursor' is not the next_cursor of a page of jobs");
+    }
+    after = {request.cursor.substr(dot + 1), *time};
+  }
+  const auto limit = static_cast<std::uint32_t>(limit_of(request.limit));
+  wire::JobPage page;
+  page.jobs = call.backend.coordinator.jobs(limit + 1, after);
+  if (page.jobs.size() > limit) {
+    page.jobs.pop_back();
+    page.__set_next_cursor(std::to_string(page.jobs.back().submitted) + '.' +
+                           page.jobs.back().job_id);
+  }
+  return page;
+}
+
+template <JobCommand kCommand>
+wire::ControlJobResponse control(Call& call, const wire::JobChangeRequest& request) {
+  return call.backend.coordinator.control(
+      request.job_id, kCommand, std::chrono::seconds(1), wire::call_from(request.call_id));
+}
+
+wire::Timeline timeline(Call& call, const wire::TimelineRequest& request) {
+  return call.backend.timeline.recent(request.job_id, limit_of(request.limit));
+}
+
+/// Measures the result again, since no record has single rows.
+wire::Residuals residuals(Call& call, const wire::GetJobRequest& request) {
+  Coordinator& coordinator = call.backend.coordinator;
+  const wire::GetJobResponse job = coordinator.job(request.job_id);
+  const wire::JobStatus& status = job.status;
+  if (status.state != wire::JobState::SUCCEEDED ||
+      job.specification.training.rule.objective != wire::Objective::SQUARED_ERROR) {
+    throw invalid_input("job '" + request.job_id + "' is no regression that has succeeded");
+  }
+  const auto specification =
+      std::make_shared<const JobSpecification>(wire::specification_from(job.specification));
+  std::vector<BlobRef> shards = specification->training().validation;
+  if (shards.empty()) {
+    shards = {specification->shards.front()};
+  }
+  const Uploads::Turn turn(call.backend.uploads, shards.size() * shards.front().bytes);
+  BlobCache blobs(INT64_MAX);
+  for (const BlobRef& shard : shards) {
+    blobs.put(coordinator.get_blob(shard));
+  }
+  const BlobRef weights = {wire::digest_from(status.parameters_sha256, "the weights"),
+                           static_cast<std::uint64_t>(status.parameters_bytes)};
+  evaluation::Measurement measurement(specification,
+                                      blobs,
+                                      static_cast<std::uint32_t>(status.round),
+                                      coordinator.get_blob(weights));
+  while (measurement.advance()) {
+  }
+  wire::Residuals all;
+  for (const auto& [actual, predicted] : measurement.scores().examples()) {
+    all.actual.push_back(actual);
+    all.predicted.push_back(predicted);
+  }
+  return all;
+}
+
+}  // namespace
+
+Routes job_routes() {
+  return {
+      route("GET /api/v1/jobs", "listJobs", "Jobs, newest first.", list_jobs),
+      route("GET /api/v1/jobs/{job_id}",
+            "followJob",
+            "How a job stands, and its rounds.",
+            &Service::followJob),
+      route(
+          "GET /api/v1/jobs/{job_id}/specification", "getJob", "What a job is.", &Service::getJob),
+      route("GET /api/v1/jobs/{job_id}/logs",
+            "jobLogs",
+            "What happened to a job.",
+            &Service::jobLogs),
+      route("GET /api/v1/jobs/{job_id}/explanation",
+            "explainJob",
+            "Which node has what of a job, and why the others do not.",
+            &Service::explainJob),
+      route("GET /api/v1/jobs/{job_id}/statistics",
+            "jobStatistics",
+            "How long its tasks took.",
+            &Service::jobStatistics),
+      route("GET /api/v1/jobs/{job_id}/residuals",
+            "jobResiduals",
+            "What a regression says of its validation rows, beside the truth.",
+            residuals),
+      route("POST /api/v1/jobs/{job_id}:pause",
+            "controlJob.pause",
+            "Pauses a job.",
+            &control<JobCommand::kPause>),
+      route("POST /api/v1/jobs/{job_id}:resume",
+            "controlJob.resume",
+            "Lets a paused job go on.",
+            &control<JobCommand::kResume>),
+      route("POST /api/v1/jobs/{job_id}:cancel",
+            "controlJob.cancel",
+            "Ends a job.",
+            &control<JobCommand::kCancel>),
+      route("PATCH /api/v1/jobs/{job_id}",
+            "setBatchRows",
+            "Gives the batches of a prediction job another size.",
+            &Service::setBatchRows),
+      route("DELETE /api/v1/jobs/{job_id}",
+            "deleteJob",
+            "Deletes a job that has ended.",
+            &Service::deleteJob),
+      route("POST /api/v1/jobs:collect",
+            "collectGarbage",
+            "Deletes old jobs, and files that none needs.",
+            &Service::collectGarbage),
+      route("GET /api/v1/timeline",
+            "getTimeline",
+            "The last offers of tasks to nodes, and what became of each.",
+            timeline),
+  };
+}
+
+}  // namespace gradmill::coordinator::web

@@ -1,0 +1,146 @@
+#include <ctime>
+
+#include "base/number_text.h"
+#include "coordinator/web/routes/routes.h"
+#include "exchange/onnx_file.h"
+#include "formats/npz_file.h"
+
+namespace gradmill::coordinator::web {
+namespace {
+
+wire::ModelPage list_models(Call& call, const wire::PageRequest& request) {
+  return page_of(&wire::ModelPage::models,
+                 call.backend.coordinator.models().champions(),
+                 request,
+                 &wire::ModelSummary::model);
+}
+
+wire::ModelPage list_versions(Call& call, const wire::VersionPageRequest& request) {
+  return page_of(&wire::ModelPage::models,
+                 call.backend.coordinator.models().versions(request.model),
+                 request,
+                 [](const wire::ModelSummary& one) { return descending(one.version); });
+}
+
+wire::ModelDetails model_details(Call& call, const wire::ServedModelRequest& request) {
+  return call.backend.coordinator.models().details(request.model);
+}
+
+/// The median, as a table would have it.
+std::string typical_of(const table::NumberInput& input) {
+  const double middle = input.middle.value_or(0);
+  const auto seconds = static_cast<std::time_t>(std::clamp(middle, -1e12, 1e12));
+  std::tm time{};
+  if (input.date_format.empty() || ::gmtime_r(&seconds, &time) == nullptr) {
+    return number_text(middle);
+  }
+  std::array<char, 64> text{};
+  return {text.data(), std::strftime(text.data(), text.size(), input.date_format.c_str(), &time)};
+}
+
+wire::ModelColumns model_columns(Call& call, const wire::ServedModelRequest& request) {
+  const std::shared_ptr<const TableModel> model = call.backend.models.find(request.model);
+  wire::ModelColumns all;
+  all.model = model->served->model;
+  all.version = model->served->version;
+  all.targets = model->signature.encoder.header().targets;
+  all.labels = model->served->labels;
+  for (const table::EncodedColumn& encoded : model->signature.encoder.columns()) {
+    wire::ModelColumn& column = all.columns.emplace_back();
+    column.name = encoded.name;
+    if (const auto* const number = std::get_if<table::NumberInput>(&encoded.input)) {
+      column.type = number->date_format.empty() ? "number" : "date";
+      column.typical = typical_of(*number);
+    } else {
+      column.type = "category";
+      column.values = std::get<table::CategoryInput>(encoded.input).values;
+      column.typical = column.values.empty() ? "" : column.values.front();
+    }
+  }
+  return all;
+}
+
+http::Response model_file(Call& call, const wire::ModelFileRequest& request) {
+  using Format = wire::FileFormat;
+  const Format::type format =
+      request.format == Format::UNKNOWN ? Format::SAFETENSORS : request.format;
+  const std::shared_ptr<const ModelVersion> version =
+      call.backend.coordinator.models().resolve(request.model);
+  call.exchange.take_room(4 * version->file.bytes);
+  std::string bytes = *call.backend.coordinator.get_blob(version->file).bytes;
+  if (format != Format::SAFETENSORS) {
+    const formats::ModelFile model = formats::decode_model(bytes, request.model);
+    bytes = format == Format::ONNX ? exchange::encode_onnx(model) : formats::encode_npz(model);
+  }
+  const std::string name =
+      version->model + '-' + std::to_string(version->version) + '.' + wire::word_of(format);
+  return {
+      .type = kBytes,
+      .body = std::move(bytes),
+      .headers = {{"Content-Disposition", "attachment; filename*=UTF-8''" + http::escaped(name)}}};
+}
+
+http::Response import_model(Call& call) {
+  constexpr std::uint64_t kFileBytesMax = 96 << 20;
+  if (call.request().media_type() != kBytes) {
+    throw wrong_type(call.request(), kBytes);
+  }
+  wire::ImportModelRequest request;
+  request.model = call.subject = in_address<wire::ServedModelRequest>(call).model;
+  const Blob file = make_blob(call.read_change(kFileBytesMax));
+  static_cast<void>(
+      engine::Signature::of(formats::decode_model(*file.bytes, "the body"), "the body"));
+  request.file = wire::to_wire(file.ref);
+  HeldBlobs held = call.backend.coordinator.held_blobs();
+  call.backend.coordinator.put_blob(file);
+  held.hold({&file.ref, 1});
+  return json_response(wire::to_json(call.ask(&Service::importModel, request)));
+}
+
+}  // namespace
+
+Routes model_routes() {
+  Route import_route =
+      body_route<wire::ServedModelRequest>("POST /api/v1/models",
+                                           "importModel",
+                                           "Registers a safetensors file as a version of a model.",
+                                           import_model)
+          .taking({kBytes});
+  import_route.response = &wire::describe<wire::ImportModelResponse>();
+  return {
+      route("GET /api/v1/models", "listModels", "The champion of each model.", list_models),
+      import_route,
+      route("GET /api/v1/models/{model}",
+            "getModel",
+            "Where a version comes from, and how good it is.",
+            model_details),
+      route("GET /api/v1/models/{model}/versions",
+            "listModels.versions",
+            "The versions of a model.",
+            list_versions),
+      route("GET /api/v1/models/{model}/columns",
+            "servedModel",
+            "What a version takes and tells.",
+            model_columns),
+      route("GET /api/v1/models/{model}/file", "getModelFile", "A version as a file.", model_file)
+          .giving({kBytes}),
+      route("GET /api/v1/models/{reference}/statistics",
+            "modelStatistics",
+            "How long its predictions took.",
+            &Service::modelStatistics),
+      route("POST /api/v1/models/{reference}:promote",
+            "promoteModel",
+            "Makes a version the champion, or gives it another alias.",
+            &Service::promoteModel),
+      route("POST /api/v1/models/{model}:rollback",
+            "rollbackModel",
+            "Points an alias at the version that it stood for before.",
+            &Service::rollbackModel),
+      route("DELETE /api/v1/models/{model}",
+            "deleteModel",
+            "Deletes a version, or a model with all of them.",
+            &Service::deleteModel),
+  };
+}
+
+}  // namespace gradmill::coordinator::web

@@ -1,0 +1,80 @@
+#include "base/plain_text.h"
+#include "coordinator/web/routes/routes.h"
+
+namespace gradmill::coordinator::web {
+namespace {
+
+Address address_in(const std::string& node) {
+  const std::optional<Address> address = parse_address(node);
+  if (!address) {
+    throw invalid_input(quoted_value(node, 100) + " is not HOST:PORT");
+  }
+  return wire::address_from(address->host, address->port);
+}
+
+wire::NodePage list_nodes(Call& call, const wire::PageRequest& request) {
+  std::vector<wire::NodeStatus> nodes = call.backend.coordinator.nodes();
+  call.backend.predictor.tell_of_answers(nodes);
+  return page_of(&wire::NodePage::nodes, nodes, request, &wire::NodeStatus::node);
+}
+
+wire::NodeStatus add_node(Call& call, const wire::NodeRequest& request) {
+  return call.backend.coordinator.add_node(address_in(request.node),
+                                           wire::call_from(request.call_id));
+}
+
+wire::NodeStatus remove_node(Call& call, const wire::NodeRequest& request) {
+  return call.backend.coordinator.remove_node(
+      address_in(request.node), std::chrono::seconds(1), wire::call_from(request.call_id));
+}
+
+wire::CoordinatorStatus set_policy(Call& call, const wire::PolicyChoice& request) {
+  call.backend.coordinator.set_policy(request.policy);
+  return call.backend.coordinator.status();
+}
+
+wire::SetFaultsResponse set_fault_preset(Call& call, const wire::FaultPresetRequest& request) {
+  wire::SetFaultsResponse response;
+  response.reports = call.backend.faults.set(
+      request.node.empty() ? FaultTarget()
+                           : FaultTarget{FaultScope::kNode, address_in(request.node)},
+      request.preset == "none" ? FaultSettings() : fault_preset(request.preset));
+  return response;
+}
+
+}  // namespace
+
+Routes node_routes() {
+  return {
+      route("GET /api/v1/nodes", "listNodes", "Nodes, and how they stand.", list_nodes),
+      route("POST /api/v1/nodes", "addNode", "Adds a node that is running.", add_node),
+      route("DELETE /api/v1/nodes/{node}",
+            "removeNode",
+            "Takes a node out: it finishes what it does, and gets no more.",
+            remove_node),
+      route("PUT /api/v1/policy",
+            "setPolicy",
+            "Places tasks by another policy, until the coordinator ends.",
+            set_policy),
+      route("GET /api/v1/scheduling",
+            "getScheduling",
+            "How jobs share the nodes.",
+            &Service::getScheduling),
+      route("PUT /api/v1/scheduling",
+            "setScheduling",
+            "Lets jobs share all nodes, or have their own.",
+            &Service::setScheduling),
+      route("GET /api/v1/faults",
+            "listFaults",
+            "The faults that are set, and how often each struck.",
+            &Service::listFaults),
+      route(
+          "PUT /api/v1/faults", "setFaults", "Makes nodes break on purpose.", &Service::setFaults),
+      route("POST /api/v1/faults:preset",
+            "setFaults.preset",
+            "Makes nodes lose calls, or ends all their faults.",
+            set_fault_preset),
+  };
+}
+
+}  // namespace gradmill::coordinator::web

@@ -1,0 +1,275 @@
+// Version 2 of the Open Inference Protocol (KServe), with Triton's binary tensors in requests.
+#include <cmath>
+
+#include "base/number.h"
+#include "base/number_text.h"
+#include "coordinator/web/json_rows.h"
+#include "coordinator/web/routes/routes.h"
+#include "coordinator/web/tensor_rows.h"
+#include "engine/prediction_json.h"
+#include "exchange/onnx_file.h"
+#include "formats/text.h"
+#include "protocol/model_name.h"
+
+namespace gradmill::coordinator::web {
+namespace {
+
+using nlohmann::json;
+
+/// Both paths of a model have its name, and one its version or an alias.
+std::shared_ptr<const TableModel> model_in(const Call& call) {
+  const http::Fields& values = call.path_values;
+  return call.backend.models.find(values.size() == 1 ? values[0].second
+                                                     : values[0].second + '@' + values[1].second);
+}
+
+wire::TensorMetadata tensor_called(const std::string& name,
+                                   const char* datatype,
+                                   std::size_t columns) {
+  wire::TensorMetadata tensor;
+  tensor.name = name;
+  tensor.datatype = datatype;
+  tensor.shape = {-1};
+  if (columns > 0) {
+    tensor.shape.push_back(static_cast<std::int64_t>(columns));
+  }
+  return tensor;
+}
+
+std::vector<wire::TensorMetadata> inputs_of(const table::Encoder& encoder) {
+  std::vector<wire::TensorMetadata> all;
+  for (const exchange::GraphInput& input : exchange::graph_inputs(encoder)) {
+    using Element = exchange::GraphInput::Element;
+    all.push_back(tensor_called(input.name,
+                                input.element == Element::kText     ? "BYTES"
+                                : input.element == Element::kDouble ? "FP64"
+                                                                    : "FP32",
+                                input.columns));
+  }
+  return all;
+}
+
+std::vector<wire::TensorMetadata> outputs_of(const PredictionLayout& layout) {
+  if (layout.amounts > 0) {
+    return {tensor_called("amounts", "FP64", layout.amounts)};
+  }
+  return {tensor_called("label", "BYTES", 0),
+          tensor_called(layout.probabilities > 0 ? "probabilities" : "probability",
+                        "FP32",
+                        layout.probabilities)};
+}
+
+std::vector<wire::TensorMetadata> outputs_wanted(const json& request,
+                                                 const PredictionLayout& layout) {
+  std::vector<wire::TensorMetadata> all = outputs_of(layout);
+  if (!request.contains("outputs") || request["outputs"].empty()) {
+    return all;
+  }
+  std::vector<wire::TensorMetadata> wanted;
+  for (const json& output : member_of(request, "outputs", json::value_t::array)) {
+    const std::string name = member_of(output, "name", json::value_t::string);
+    const auto found =
+        std::find_if(all.begin(), all.end(), [&](const auto& one) { return one.name == name; });
+    if (found == all.end()) {
+      throw invalid_input("the model has no output " + formats::in_quotes(name) +
+                          ", or it is named twice");
+    }
+    wanted.push_back(*found);
+    all.erase(found);
+  }
+  return wanted;
+}
+
+void append_tensor(std::string& to,
+                   const wire::TensorMetadata& output,
+                   const TableModel& model,
+                   const PredictionsView& said) {
+  const std::size_t rows = said.values.size() / said.layout.value_bytes();
+  to += R"({"name":")" + output.name + R"(","datatype":")" + output.datatype + R"(","shape":[)" +
+        std::to_string(rows) +
+        (output.shape.size() > 1 ? ',' + std::to_string(output.shape[1]) : "") + R"(],"data":[)";
+  const auto add = [&](auto number) { to.append(number_text(number)) += ','; };
+  for (std::size_t row = 0; row < rows; ++row) {
+    const std::optional<RowPrediction> one = said.at(row);
+    if (!one) {  // A tensor has no place for the error of a row.
+      throw invalid_input("row " + std::to_string(row + 1) + ": " + engine::why_none(said, row));
+    }
+    if (output.name == "label") {
+      to.append(model.labels_in_json.at(one->index)) += ',';
+    } else if (output.name == "probability") {
+      add(one->probability);
+    } else {
+      std::for_each(one->probabilities.begin(), one->probabilities.end(), add);
+      std::for_each(one->amounts.begin(), one->amounts.end(), add);
+    }
+  }
+  to.back() = ']';
+  to += '}';
+}
+
+http::Response infer(Call& call) {
+  // Triton's clients name no type, or that of bytes.
+  if (const std::string type = call.request().media_type();
+      !type.empty() && type != kJson && type != kBytes) {
+    throw wrong_type(call.request(), kJson);
+  }
+  const std::shared_ptr<const TableModel> model = model_in(call);
+  const std::string body = call.exchange.read_all(kRowsBytesMax);
+  call.exchange.take_room(2 * kParsedFactor * body.size());
+  const std::string_view head = std::string_view(body).substr(
+      0,
+      parse_integer<std::size_t>(call.request().header("inference-header-content-length"))
+          .value_or(body.size()));
+  const std::string_view binary = std::string_view(body).substr(head.size());
+  json request = parse_object(head);
+  const std::vector<wire::TensorMetadata> outputs = outputs_wanted(request, model->served->layout);
+  const Predictions said = call.backend.models.predict(
+      *model, rows_in_tensors(request, binary, model->signature.encoder), call.exchange);
+
+  std::string text = R"({"model_name":)" + model->name_in_json + R"(,"model_version":")" +
+                     std::to_string(model->served->version) + '"';
+  if (request["id"].is_string()) {
+    text += R"(,"id":)" + json_line(request["id"].get<std::string>());
+  }
+  for (const wire::TensorMetadata& output : outputs) {
+    text += &output == outputs.data() ? R"(,"outputs":[)" : ",";
+    append_tensor(text, output, *model, said.view(model->served->layout));
+  }
+  text += "]}\n";
+  return {.type = kJson, .body = std::move(text)};
+}
+
+wire::InferenceServer server_metadata(Call& /*call*/, const wire::Nothing& /*request*/) {
+  wire::InferenceServer server;
+  server.name = "gradmill";
+  server.version = GRADMILL_VERSION;
+  server.extensions = {"statistics"};
+  return server;
+}
+
+template <class Path>
+wire::InferenceModel model_metadata(Call& call, const Path& /*path*/) {
+  const std::shared_ptr<const TableModel> model = model_in(call);
+  wire::InferenceModel about;
+  about.name = model->served->model;
+  for (const wire::ModelSummary& version : call.backend.coordinator.models().versions(about.name)) {
+    about.versions.insert(about.versions.begin(), std::to_string(version.version));
+  }
+  about.platform = "gradmill";
+  about.inputs = inputs_of(model->signature.encoder);
+  about.outputs = outputs_of(model->served->layout);
+  return about;
+}
+
+wire::InferenceHealth server_live(Call& call, const wire::Nothing& /*request*/) {
+  wire::InferenceHealth health;
+  health.name = "gradmill";
+  health.live = true;
+  health.ready = call.backend.coordinator.status().nodes.at("alive") > 0;
+  return health;
+}
+
+wire::InferenceHealth server_ready(Call& call, const wire::Nothing& request) {
+  wire::InferenceHealth health = server_live(call, request);
+  if (!health.ready) {
+    throw Error(ErrorCode::kUnavailable, "no node is alive that could predict");
+  }
+  return health;
+}
+
+template <class Path>
+wire::InferenceHealth model_ready(Call& call, const Path& /*path*/) {
+  const std::string name = model_in(call)->served->model;
+  wire::InferenceHealth health = server_ready(call, {});
+  health.name = name;
+  return health;
+}
+
+template <class Path>
+wire::InferenceStatistics model_statistics(Call& call, const Path& /*path*/) {
+  const std::shared_ptr<const ServedModel> model = model_in(call)->served;
+  const wire::QueryStatistics requests =
+      call.backend.coordinator.models()
+          .statistics(version_reference(model->model, model->version))
+          .requests;
+  wire::InferenceStatistics all;
+  wire::InferenceCounts& counts = all.model_stats.emplace_back();
+  counts.name = model->model;
+  counts.version = std::to_string(model->version);
+  counts.inference_count = requests.rows;
+  const auto add = [&](const char* name, const wire::DurationStatistics& seconds) {
+    counts.inference_stats[name] = {
+        {"count", requests.queries},
+        {"ns", std::llround(seconds.mean * 1e9 * static_cast<double>(requests.queries))}};
+  };
+  add("success", requests.total_seconds);
+  add("queue", requests.queue_seconds);
+  add("compute_infer", requests.compute_seconds);
+  return all;
+}
+
+Route as_inference(Route route) {
+  return std::move(route)
+      .taking({kJson, "InferenceRequest"})
+      .giving({kJson, "InferenceResponse"})
+      .failing(503)
+      .reading();
+}
+
+}  // namespace
+
+Routes open_inference_routes() {
+  using Model = wire::ServedModelRequest;
+  using Version = wire::VersionRequest;
+  return {
+      as_inference(body_route<Model>("POST /v2/models/{model}/infer",
+                                     "predict.tensors",
+                                     "What the champion says of tensors.",
+                                     infer)),
+      as_inference(body_route<Version>("POST /v2/models/{model}/versions/{version}/infer",
+                                       "predict.tensorsByVersion",
+                                       "What a version says of tensors.",
+                                       infer)),
+      route("GET /v2",
+            "getCoordinator.metadata",
+            "The name and version of the server.",
+            server_metadata),
+      route("GET /v2/health/live",
+            "getHealth.inferenceLive",
+            "Whether the server answers.",
+            server_live),
+      route("GET /v2/health/ready",
+            "getHealth.inferenceReady",
+            "Whether a node is there to predict.",
+            server_ready)
+          .failing(503),
+      route("GET /v2/models/{model}",
+            "servedModel.metadata",
+            "The inputs and outputs of the champion.",
+            &model_metadata<Model>),
+      route("GET /v2/models/{model}/ready",
+            "servedModel.ready",
+            "Whether the champion can predict.",
+            &model_ready<Model>)
+          .failing(503),
+      route("GET /v2/models/{model}/stats",
+            "modelStatistics.sums",
+            "Counts and times of the champion, as Triton has them.",
+            &model_statistics<Model>),
+      route("GET /v2/models/{model}/versions/{version}",
+            "servedModel.versionMetadata",
+            "The inputs and outputs of a version.",
+            &model_metadata<Version>),
+      route("GET /v2/models/{model}/versions/{version}/ready",
+            "servedModel.versionReady",
+            "Whether a version can predict.",
+            &model_ready<Version>)
+          .failing(503),
+      route("GET /v2/models/{model}/versions/{version}/stats",
+            "modelStatistics.versionSums",
+            "Counts and times of a version.",
+            &model_statistics<Version>),
+  };
+}
+
+}  // namespace gradmill::coordinator::web

@@ -1,0 +1,144 @@
+#include "base/plain_text.h"
+#include "coordinator/web/json_rows.h"
+#include "coordinator/web/routes/routes.h"
+#include "engine/local_prediction.h"
+#include "engine/prediction_json.h"
+#include "table/read_table.h"
+#include "wire/job_convert.h"
+#include "wire/prediction_convert.h"
+
+namespace gradmill::coordinator::web {
+namespace {
+
+/// As `predict --format json` has them.
+http::Response predictions_response(const TableModel& model,
+                                    const Predictions& said,
+                                    const std::vector<std::string>& notes = {}) {
+  const PredictionLayout& layout = model.served->layout;
+  const std::size_t rows = said.values.size() / layout.value_bytes();
+  std::string text;
+  text.reserve(128 + rows * model.answer_bytes);
+  text.append("{\"model\": ")
+      .append(model.name_in_json)
+      .append(", \"version\": ")
+      .append(std::to_string(model.served->version))
+      .append(", \"predictions\": [");
+  for (std::size_t row = 0; row < rows; ++row) {
+    text += row == 0 ? "" : ",\n";
+    engine::append_json(text, said.view(layout), row, model.labels_in_json);
+  }
+  text += notes.empty() ? "]}\n" : "], \"notes\": " + json_line(notes) + "}\n";
+  return {.type = kJson, .body = std::move(text)};
+}
+
+/// Each byte may begin a column, which takes far more memory than a cell. So tables take turns, and
+/// only the columns of the model stay.
+table::Table table_for(const Call& call,
+                       const engine::Signature& signature,
+                       const std::string& body,
+                       engine::Rows& incomplete) {
+  const Uploads::Turn turn(call.backend.uploads, body.size());
+  table::Table whole =
+      table::read_received_table({body, "the table"}, signature.encoder.header().names);
+  signature.adopt(whole, "the table", &incomplete);
+  std::set<std::string_view> names;
+  for (const table::EncodedColumn& column : signature.encoder.columns()) {
+    names.insert(column.name);
+  }
+  std::erase_if(whole.columns,
+                [&](const table::Column& column) { return !names.contains(column.name); });
+  whole.columns.shrink_to_fit();
+  return whole;
+}
+
+http::Response predict_table(Call& call, const TableModel& model, const std::string& body) {
+  const table::Encoder& encoder = model.signature.encoder;
+  engine::Rows incomplete;
+  const table::Table table = table_for(call, model.signature, body, incomplete);
+  const auto encode = [&](std::size_t first, std::size_t count) {
+    return encoder.encode(table, engine::rows_from(first, count));
+  };
+  Predictions said = call.backend.models.predict(model, table.rows(), encode, call.exchange);
+  engine::withhold(said, model.served->layout, engine::rows_from(0, table.rows()), incomplete);
+  return predictions_response(model, said, table.notes);
+}
+
+http::Response predict_rows(Call& call) {
+  const std::string type = call.request().media_type();
+  if (type != kJson && type != kCsv) {
+    throw wrong_type(call.request(), "application/json or text/csv");
+  }
+  std::string reference =
+      call.request().query.empty() ? "" : in_address<wire::ServedModelRequest>(call).model;
+  const std::string body = call.exchange.read_all(kRowsBytesMax);
+  call.exchange.take_room(kParsedFactor * body.size());
+  nlohmann::json fields = type == kJson ? parse_object(body) : nlohmann::json::object();
+  for (const auto& [name, value] : fields.get_ref<const nlohmann::json::object_t&>()) {
+    if (name == "model" && value.is_string() && reference.empty()) {
+      reference = value;
+    } else if (name != "rows") {
+      throw invalid_input(name == "model" ? "'model' is a text, and given once"
+                                          : quoted_value(name, 100) +
+                                                " is unknown; this takes 'model' and 'rows'");
+    }
+  }
+  if (reference.empty()) {
+    throw invalid_input(
+        "'model' is missing, in the body or the query: NAME, NAME@VERSION or NAME@ALIAS");
+  }
+  const std::shared_ptr<const TableModel> model = call.backend.models.find(reference);
+  if (type == kCsv) {
+    return predict_table(call, *model, body);
+  }
+  return predictions_response(
+      *model,
+      call.backend.models.predict(
+          *model, rows_in(fields["rows"], model->signature.encoder), call.exchange));
+}
+
+http::Response job_output(Call& call, const wire::JobOutputRequest& request) {
+  const wire::GetJobResponse job = call.backend.coordinator.job(request.job_id);
+  if (!job.specification.__isset.prediction) {
+    throw invalid_input("job '" + request.job_id + "' is no prediction job");
+  }
+  const TableModel model =
+      spelled(std::make_shared<ServedModel>(wire::plan_from(job.specification.prediction).model));
+  const auto rows = static_cast<std::uint32_t>(std::clamp<std::uint64_t>(
+      kAnswerBytesMax / model.answer_bytes, 1, wire::rows_max_from(request.rows_max)));
+  call.exchange.take_room(rows * model.answer_bytes);
+  const JobPredictions known = call.backend.coordinator.predictions(
+      request.job_id,
+      wire::unsigned_from<std::uint64_t>(request.first_row, "the first row"),
+      rows,
+      {});
+  if (known.submitted_ms != job.status.submitted) {
+    throw Error(ErrorCode::kNotFound,
+                "job '" + request.job_id + "' is gone; another one has its id now");
+  }
+  return predictions_response(model, known.predictions);
+}
+
+}  // namespace
+
+Routes prediction_routes() {
+  return {
+      body_route<wire::ServedModelRequest>(
+          "POST /api/v1/predictions",
+          "predict",
+          "What a model says of rows, or of a table of up to 8 MiB.",
+          predict_rows)
+          .taking({kJson, "PredictionRequest"})
+          .taking({kCsv})
+          .giving({kJson, "Predictions"})
+          .failing(404)
+          .failing(503)
+          .reading(),
+      route("GET /api/v1/jobs/{job_id}/predictions",
+            "jobPredictions",
+            "What a prediction job knows so far, in the order of its rows.",
+            job_output)
+          .giving({kJson, "Predictions"}),
+  };
+}
+
+}  // namespace gradmill::coordinator::web

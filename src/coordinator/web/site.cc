@@ -1,0 +1,208 @@
+#include "coordinator/web/site.h"
+
+#include <thrift/transport/TTransportException.h>
+
+#include "base/plain_text.h"
+#include "coordinator/web/routes/routes.h"
+#include "coordinator/web/status.h"
+#include "rpc/process_setup.h"
+
+namespace gradmill::coordinator::web {
+namespace {
+
+/// Whether the segment of a path suits that of a pattern; a `{name}` adds what stands for it.
+bool suits(std::string_view segment, std::string_view pattern, http::Fields& values) {
+  if (!pattern.starts_with('{')) {
+    return segment == pattern;
+  }
+  const std::size_t brace = pattern.find('}');
+  const std::string_view verb = pattern.substr(brace + 1);
+  if (segment.size() <= verb.size() || !segment.ends_with(verb)) {
+    return false;
+  }
+  values.emplace_back(pattern.substr(1, brace - 1),
+                      http::unescaped(segment.substr(0, segment.size() - verb.size())));
+  return true;
+}
+
+const Route& find_route(const http::Request& request, http::Fields& values) {
+  const std::vector<std::string_view> segments = http::split(request.path, '/');
+  const std::string_view method =
+      request.method == "HEAD" ? "GET" : std::string_view(request.method);
+  std::string others;
+  for (const Route& route : all_routes()) {
+    values.clear();
+    if (std::equal(segments.begin(),
+                   segments.end(),
+                   route.segments.begin(),
+                   route.segments.end(),
+                   [&](auto segment, auto pattern) { return suits(segment, pattern, values); })) {
+      if (route.method == method) {
+        return route;
+      }
+      others.append(others.empty() ? "" : ", ").append(route.method);
+    }
+  }
+  if (!others.empty()) {
+    throw http::Refusal(
+        405, quoted_value(request.path, 200) + " takes " + others, {{"Allow", others}});
+  }
+  throw http::Refusal(
+      404, "there is nothing at " + quoted_value(request.path, 200) + "; /docs says what there is");
+}
+
+/// Only in a catch block. What sockets throw passes.
+http::Refusal as_refusal() {
+  try {
+    throw;
+  } catch (const http::Refusal& refusal) {
+    return refusal;
+  } catch (const Error& error) {
+    return {status_of(error.code()), error.what()};
+  } catch (const std::bad_alloc&) {
+    return {503, "out of memory; try again later"};
+  } catch (const apache::thrift::transport::TTransportException&) {
+    throw;
+  } catch (const std::exception& error) {
+    rpc::warn_at_a_limited_rate(std::string("a request failed: ") + error.what());
+    return {500, "internal error"};
+  }
+}
+
+class Site final : public http::Handler {
+ public:
+  Site(const SiteOptions& options,
+       std::shared_ptr<const rpc::TlsContext> tls,
+       const CoordinatorParts& parts,
+       std::unique_ptr<TableStore> tables)
+      : backend_{parts,
+                 WaitPlaces(rpc::waiting_calls_max(options.clients_max)),
+                 Gate(options, std::move(tls), parts.accounts),
+                 Uploads(std::move(tables), options.table_bytes_max),
+                 TableModels(parts.coordinator, parts.predictor),
+                 EventFeed(parts.coordinator)} {
+    parts.coordinator.tell_of_work(backend_.timeline);
+    parts.coordinator.tell_of_work(backend_.metrics);
+    parts.predictor.tell(backend_.metrics);
+  }
+
+  http::Response answer(http::Exchange& exchange) override {
+    const http::Request& request = exchange.request();
+    backend_.gate.check_source(request);
+    Call call{exchange, backend_};
+    const Route& route = find_route(request, call.path_values);
+    try {
+      call.principal = backend_.gate.identify(request);
+      if (route.takes_password && request.header("authorization").starts_with("Basic ")) {
+        call.principal = backend_.gate.sign_in_basic(request);
+      }
+      backend_.gate.check_right(call.principal, route.right);
+      call.right = route.right;
+      http::Response response = route.run(call);
+      response.headers.insert(response.headers.end(), call.headers.begin(), call.headers.end());
+      audit(route, call, "");
+      return response;
+    } catch (...) {
+      const http::Refusal refusal = as_refusal();
+      // Strangers could push all else out of the log, but for wrong passwords, of which they have
+      // few.
+      if (call.principal.role != Role::UNKNOWN || refusal.what() == kWrongPassword) {
+        audit(route, call, refusal.what());
+      }
+      return explain(request, refusal);
+    }
+  }
+
+  [[nodiscard]] http::Response explain(const http::Request& request,
+                                       const http::Refusal& refusal) const override {
+    wire::Problem problem;
+    problem.title = http::phrase_of(refusal.status);
+    problem.status = refusal.status;
+    problem.detail = plain_line(refusal.what());
+    const bool is_inference = is_open_inference(request.path);
+    http::Response response = json_response(
+        is_inference ? nlohmann::ordered_json{{"error", problem.detail}} : wire::to_json(problem));
+    response.status = refusal.status;
+    response.type = is_inference ? kJson : kProblemJson;
+    response.headers = refusal.headers;
+    if (refusal.status == 401) {
+      response.headers.emplace_back("WWW-Authenticate", "Bearer");
+    } else if (refusal.status == 503) {
+      response.headers.emplace_back("Retry-After", "1");
+    }
+    return response;
+  }
+
+ private:
+  void audit(const Route& route, const Call& call, const std::string& failure) {
+    if (route.changes) {
+      wire::AuditEntry entry;
+      entry.user = call.principal.user;
+      entry.address = call.request().peer;
+      entry.action = route.name;
+      entry.subject = call.subject.empty() && !call.path_values.empty()
+                          ? call.path_values.front().second
+                          : call.subject;
+      entry.failure = failure;
+      const bool is_cheap = !failure.empty() || role_with(route.right) <= Role::VIEWER;
+      if (!is_cheap || admit(entry)) {
+        backend_.audit.add(std::move(entry));
+      }
+    }
+  }
+
+  /// What was refused, and what any viewer can do, must not push real changes out of the log. The
+  /// last such entry of a user's hour says so.
+  bool admit(wire::AuditEntry& entry) {
+    constexpr int kInAnHour = 200;
+    const std::lock_guard lock(mutex_);
+    if (const TimePoint now = TimePoint::clock::now(); now >= hour_ends_) {
+      hour_ends_ = now + std::chrono::hours(1);
+      cheap_entries_.clear();
+    }
+    const int count = ++cheap_entries_[entry.user];
+    if (count == kInAnHour) {
+      entry.action += " (further refusals, sign-ins and tokens of this hour are left out)";
+    }
+    return count <= kInAnHour;
+  }
+
+  Backend backend_;
+  std::mutex mutex_;  // guards the two below
+  TimePoint hour_ends_{};
+  std::map<std::string, int> cheap_entries_;  // by user
+};
+
+}  // namespace
+
+const Routes& all_routes() {
+  static const Routes all = [] {
+    Routes routes;
+    const auto add = [&](std::string_view group, Routes some) {
+      for (Route& route : some) {
+        route.group = group;
+        routes.push_back(std::move(route));
+      }
+    };
+    add("Predictions", prediction_routes());
+    add("Data", data_routes());
+    add("Jobs", job_routes());
+    add("Models", model_routes());
+    add("Nodes and faults", node_routes());
+    add("Users", user_routes());
+    add("Monitoring", monitoring_routes());
+    add("Open Inference Protocol", open_inference_routes());
+    add("", page_routes());
+    return routes;
+  }();
+  return all;
+}
+
+std::unique_ptr<http::Handler> make_site(const SiteOptions& options,
+                                         std::shared_ptr<const rpc::TlsContext> tls,
+                                         const CoordinatorParts& parts,
+                                         std::unique_ptr<TableStore> tables) {
+  return std::make_unique<Site>(options, std::move(tls), parts, std::move(tables));
+}
+
+}  // namespace gradmill::coordinator::web

@@ -1,0 +1,96 @@
+#include "coordinator/web/table_models.h"
+
+#include "coordinator/web/json_rows.h"
+#include "formats/model_file.h"
+
+namespace gradmill::coordinator::web {
+
+TableModel spelled(std::shared_ptr<const ServedModel> served) {
+  constexpr std::uint64_t kOfNumber = 26;
+  TableModel model;
+  model.name_in_json = json_line(served->model);
+  model.answer_bytes = (3 + served->layout.amounts) * kOfNumber;
+  std::size_t longest = 0;
+  for (const std::string& label : served->labels) {
+    const std::size_t bytes = model.labels_in_json.emplace_back(json_line(label)).size();
+    model.answer_bytes += served->layout.probabilities > 0 ? bytes + kOfNumber : 0;
+    longest = std::max(longest, bytes);
+  }
+  model.answer_bytes += longest;
+  model.served = std::move(served);
+  return model;
+}
+
+std::shared_ptr<const TableModel> TableModels::known(const ServedModel* served) {
+  const std::lock_guard lock(mutex_);
+  const auto found = known_.find(served);
+  return found == known_.end() ? nullptr : found->second;
+}
+
+std::shared_ptr<const TableModel> TableModels::find(const std::string& reference) {
+  constexpr std::size_t kKnownMax = 256;
+  const std::shared_ptr<const ServedModel> served = predictor_.served(reference);
+  if (auto model = known(served.get())) {
+    return model;
+  }
+  const std::lock_guard reading(reading_);
+  if (auto model = known(served.get())) {
+    return model;
+  }
+  const auto model = std::make_shared<TableModel>(spelled(served));
+  model->signature =
+      served->has_encoder
+          ? engine::Signature::of(
+                formats::decode_model(*coordinator_.get_blob(served->file).bytes, reference),
+                reference)
+          : engine::Signature::plain(*served);
+  const std::lock_guard lock(mutex_);
+  if (known_.size() >= kKnownMax) {
+    known_.clear();
+  }
+  return known_[served.get()] = model;
+}
+
+Predictions TableModels::predict(const TableModel& model,
+                                 std::size_t rows,
+                                 const Encode& encode,
+                                 http::Exchange& exchange) {
+  constexpr std::size_t kBytesOfCall = 1 << 20;
+  if (const std::uint64_t most = std::max<std::uint64_t>(1, kAnswerBytesMax / model.answer_bytes);
+      rows > most) {
+    throw http::Refusal(413,
+                        "the answer would be too large: ask for " + std::to_string(most) +
+                            " rows at most, or submit a prediction job");
+  }
+  const std::size_t row_bytes = model.served->features * sizeof(float);
+  const std::size_t at_once =
+      std::clamp<std::size_t>(kBytesOfCall / row_bytes, 1, rows_at_once(*model.served));
+  exchange.take_room(rows * model.answer_bytes + std::min(rows, at_once) * row_bytes);
+  Predictions all;
+  for (std::size_t first = 0; first < rows; first += at_once) {
+    const std::size_t count = std::min(at_once, rows - first);
+    const std::vector<float> features = encode(first, count);
+    const RawRows raw = {ElementType::kFloat,
+                         static_cast<std::uint32_t>(count),
+                         model.served->features,
+                         {reinterpret_cast<const char*>(features.data()), count * row_bytes}};
+    check_rows(raw);
+    const Predictions part = predictor_.predict(model.served, raw).rows;
+    all.classes += part.classes;
+    all.values += part.values;
+  }
+  return all;
+}
+
+Predictions TableModels::predict(const TableModel& model,
+                                 const table::CellRows& rows,
+                                 http::Exchange& exchange) {
+  const table::Encoder& encoder = model.signature.encoder;
+  return predict(
+      model,
+      rows.cells.size() / encoder.columns().size(),
+      [&](std::size_t first, std::size_t count) { return encoder.encode(rows, first, count); },
+      exchange);
+}
+
+}  // namespace gradmill::coordinator::web

@@ -1,0 +1,62 @@
+#include "coordinator/web/uploads.h"
+
+#include "base/error.h"
+#include "base/freed_memory.h"
+#include "base/plain_text.h"
+#include "table/read_table.h"
+
+namespace gradmill::coordinator::web {
+
+Uploads::Turn::Turn(const Uploads& uploads, std::uint64_t table_bytes)
+    : share_(table_bytes < (4U << 20U) ? uploads.small_turns_ : uploads.large_turns_) {
+  if (!share_.take(1, ByteBudget::Clock::now() + std::chrono::seconds(30))) {
+    throw Error(ErrorCode::kUnavailable, "the coordinator is busy with other tables; try again");
+  }
+}
+
+Uploads::Turn::~Turn() { give_back_freed_memory(); }
+
+wire::DataFile Uploads::add(const std::string& name, http::Exchange& exchange) {
+  if (name.empty() || name.size() > 255 || has_controls(name) ||
+      name.find('/') != std::string::npos) {
+    throw invalid_input(
+        "'name' is that of a file: 1 to 255 bytes without '/' and control characters");
+  }
+  const auto fill = [&](const TableStore::Write& write) { exchange.read(bytes_max_, write); };
+  return report_table(store_->add(name, fill, [&](OpenTable file) {
+    const Turn turn(*this, bytes_at_most(file));
+    static_cast<void>(read(std::move(file)));
+  }));
+}
+
+std::vector<wire::DataFile> Uploads::list() const {
+  std::vector<wire::DataFile> all;
+  for (const StoredTable& table : store_->list()) {
+    all.push_back(report_table(table));
+  }
+  return all;
+}
+
+table::Table Uploads::read(OpenTable file, std::span<const std::string> wanted) const {
+  return table::read_received_table({std::move(file.content), file.about.name, bytes_max_}, wanted);
+}
+
+wire::DataFile report_table(const StoredTable& table) {
+  wire::DataFile report;
+  report.data_id = table.id;
+  report.name = table.name;
+  report.bytes = static_cast<std::int64_t>(table.bytes);
+  report.uploaded = table.uploaded_ms;
+  return report;
+}
+
+std::uint64_t bytes_at_most(const OpenTable& file) {
+  constexpr std::uint64_t kGzipRatioMax = 1032;
+  const int fd = file.content.get();
+  char first = 0;
+  const bool is_packed =
+      fd >= 0 && ::pread(fd, &first, 1, ::lseek(fd, 0, SEEK_CUR)) == 1 && first == '\x1f';
+  return file.about.bytes * (is_packed ? kGzipRatioMax : 1);
+}
+
+}  // namespace gradmill::coordinator::web

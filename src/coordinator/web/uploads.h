@@ -1,0 +1,56 @@
+// Tables that were uploaded.
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <span>
+
+#include <wire/web_types.h>
+
+#include "base/byte_budget.h"
+#include "coordinator/ports/table_store.h"
+#include "http/connection.h"
+#include "table/table.h"
+
+namespace gradmill::coordinator::web {
+
+/// Thread-safe. Throws as TableStore, and Error(kInvalidInput) for what is no table.
+class Uploads {
+ public:
+  /// A table is whole in memory while it is understood, and so is what a job makes of it. Large
+  /// ones take turns: this waits for that, or throws Error(kUnavailable), and gives the memory back
+  /// at its end.
+  class Turn {
+   public:
+    Turn(const Uploads& uploads, std::uint64_t table_bytes);
+    ~Turn();
+
+   private:
+    ByteShare share_;
+  };
+
+  Uploads(std::unique_ptr<TableStore> store, std::uint64_t bytes_max)
+      : store_(std::move(store)), bytes_max_(bytes_max) {}
+
+  /// Keeps the body of the request, which goes to the disk as it comes.
+  wire::DataFile add(const std::string& name, http::Exchange& exchange);
+  [[nodiscard]] std::vector<wire::DataFile> list() const;
+  [[nodiscard]] OpenTable open(const std::string& id) const { return store_->open(id); }
+  /// In a turn. `wanted` is as in table::read_table().
+  [[nodiscard]] table::Table read(OpenTable file, std::span<const std::string> wanted = {}) const;
+  void remove(const std::string& id) { store_->remove(id); }
+
+ private:
+  const std::unique_ptr<TableStore> store_;
+  const std::uint64_t bytes_max_;
+  // Small tables have a line of their own, so that nobody's gigabyte holds up a class.
+  const std::shared_ptr<ByteBudget> small_turns_ = std::make_shared<ByteBudget>(1);
+  const std::shared_ptr<ByteBudget> large_turns_ = std::make_shared<ByteBudget>(1);
+};
+
+[[nodiscard]] wire::DataFile report_table(const StoredTable& table);
+
+/// For a turn: the bytes of a table, and for a packed one as many as gzip can make of them.
+[[nodiscard]] std::uint64_t bytes_at_most(const OpenTable& file);
+
+}  // namespace gradmill::coordinator::web

@@ -1,0 +1,127 @@
+#include "engine/prediction_job.h"
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <utility>
+#include <variant>
+#include <vector>
+
+#include "base/error.h"
+#include "formats/shard_blob.h"
+#include "protocol/model_name.h"
+#include "protocol/row_mark.h"
+#include "protocol/specification_check.h"
+
+namespace gradmill::engine {
+namespace {
+
+constexpr std::uint64_t kBytesOfJobShard = std::uint64_t{4} << 20U;
+constexpr std::uint32_t kBatchRows = 4096;
+
+std::uint32_t batch_rows_of(std::uint32_t asked, ElementType elements, const ServedModel& model) {
+  const std::uint32_t most = batch_rows_max(elements, model);
+  if (asked > most) {
+    throw invalid_input("--batch-size: " + std::to_string(asked) + " rows of " +
+                        std::to_string(model.features) + " features are too many; at most " +
+                        std::to_string(most) + " fit in a task");
+  }
+  return asked > 0 ? asked : std::min(kBatchRows, most);
+}
+
+/// Rows of a shard, whole batches; one batch at least.
+std::uint32_t shard_rows_of(std::uint64_t row_bytes, std::uint32_t batch_rows) {
+  const std::uint64_t batches = kBytesOfJobShard / (row_bytes * batch_rows);
+  return static_cast<std::uint32_t>(std::max<std::uint64_t>(1, batches) * batch_rows);
+}
+
+/// `rows` rows from `first` on.
+ml::Shard part_of(const ml::Shard& all, std::size_t first, std::uint32_t rows) {
+  ml::Shard shard;
+  shard.rows = rows;
+  shard.features = all.features;
+  shard.labels.assign(all.labels.data() + first, all.labels.data() + first + rows);
+  shard.classes = std::uint32_t{*std::max_element(shard.labels.begin(), shard.labels.end())} + 1;
+  std::visit(
+      [&](const auto& values) {
+        shard.values = std::vector(values.data() + first * all.features,
+                                   values.data() + (first + rows) * all.features);
+      },
+      all.values);
+  return shard;
+}
+
+std::uint16_t label_for(RowMark mark, std::size_t row, const ServedModel& model) {
+  const std::size_t label = label_of(mark, model.labels.size());
+  if (label >= formats::kClassesMax) {
+    throw invalid_input("row " + std::to_string(row + 1) +
+                        " lacks a value; a job takes no such row for a model of " +
+                        std::to_string(model.labels.size()) + " classes");
+  }
+  return static_cast<std::uint16_t>(label);
+}
+
+}  // namespace
+
+std::vector<std::string> truth_notices(const std::string& model,
+                                       const Signature& signature,
+                                       const table::Table& table,
+                                       const Rows& labelled) {
+  std::vector<std::string> lines;
+  if (labelled.size() < table.rows()) {
+    lines.push_back("rows without a label: " + std::to_string(table.rows() - labelled.size()) +
+                    " of " + std::to_string(table.rows()) + "; they are not counted");
+  }
+  if (const std::string unknown = signature.unknown_labels(table, labelled); !unknown.empty()) {
+    lines.push_back("rows with a label that " + model + " does not know: " + unknown);
+  }
+  return lines;
+}
+
+PredictionJob make_prediction_job(const table::Table& table,
+                                  const Rows& incomplete,
+                                  const Signature& signature,
+                                  PredictionPlan plan) {
+  const ServedModel& model = plan.model;
+  const Rows places = rows_from(0, table.rows());
+  ml::Shard all = signature.features(table, places);
+  const bool is_bytes = std::holds_alternative<std::vector<std::uint8_t>>(all.values);
+  plan.batch_rows =
+      batch_rows_of(plan.batch_rows, is_bytes ? ElementType::kByte : ElementType::kFloat, model);
+  PredictionJob job;
+  JobSpecification& specification = job.specification;
+  check_prediction_plan(plan);
+  specification.plan = plan;
+  all.labels.resize(all.rows);
+  if (plan.labelled) {
+    const Rows labelled = signature.labelled_rows(table);
+    all.labels = signature.truth(table, places).labels;
+    for (const std::uint32_t row : places) {
+      if (!std::binary_search(labelled.begin(), labelled.end(), row)) {
+        all.labels[row] = label_for(RowMark::kNoLabel, row, model);
+      }
+    }
+    job.notes =
+        truth_notices(version_reference(model.model, model.version), signature, table, labelled);
+  }
+  for (const std::uint32_t row : incomplete) {
+    const bool counts = all.labels[row] != label_of(RowMark::kNoLabel, model.labels.size());
+    all.labels[row] =
+        label_for(counts ? RowMark::kIncomplete : RowMark::kIncompleteNoLabel, row, model);
+  }
+  job.notes.insert(job.notes.end(), table.notes.begin(), table.notes.end());
+  const std::uint64_t row_bytes = std::uint64_t{model.features} * (is_bytes ? 1 : sizeof(float));
+  const std::uint32_t shard_rows = shard_rows_of(row_bytes, plan.batch_rows);
+  for (std::size_t first = 0; first < all.rows; first += shard_rows) {
+    const auto rows =
+        static_cast<std::uint32_t>(std::min<std::size_t>(shard_rows, all.rows - first));
+    Blob blob = make_blob(formats::encode_shard(part_of(all, first, rows)));
+    specification.shards.push_back(blob.ref);
+    job.blobs.push_back(std::move(blob));
+  }
+  check_specification(specification);
+  return job;
+}
+
+}  // namespace gradmill::engine

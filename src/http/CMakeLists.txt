@@ -1,0 +1,3 @@
+gradmill_library(gradmill_http
+  SOURCES connection.cc message.cc
+  LINK gradmill_rpc)

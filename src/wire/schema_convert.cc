@@ -1,0 +1,60 @@
+#include "wire/schema_convert.h"
+
+namespace gradmill::wire {
+namespace {
+
+std::vector<ValueCount> counts_of(const std::vector<table::ValueRows>& values) {
+  std::vector<ValueCount> counts;
+  for (const table::ValueRows& one : values) {
+    counts.emplace_back().value = one.value;
+    counts.back().rows = static_cast<std::int64_t>(one.rows);
+  }
+  return counts;
+}
+
+}  // namespace
+
+TableSchema to_wire(const table::Schema& schema) {
+  TableSchema report;
+  report.rows = static_cast<std::int64_t>(schema.rows);
+  report.task = schema.task == table::Task::kRegression ? LearningTask::REGRESSION
+                                                        : LearningTask::CLASSIFICATION;
+  for (const std::size_t target : schema.targets) {
+    report.labels.push_back(schema.columns[target].name);
+  }
+  report.classes = counts_of(schema.classes);
+  for (const table::ColumnSummary& column : schema.columns) {
+    ColumnReport& one = report.columns.emplace_back();
+    one.name = column.name;
+    one.type = table::kColumnTypeNames[static_cast<std::size_t>(column.type)];
+    one.used = column.is_used;
+    one.gaps = static_cast<std::int64_t>(column.gaps);
+    one.values = static_cast<std::int64_t>(column.values);
+    one.least = column.least;
+    one.largest = column.largest;
+    one.commonest = counts_of(column.commonest);
+  }
+  report.notes = schema.notes;
+  report.warnings = schema.warnings;
+  return report;
+}
+
+table::SchemaWishes wishes_from(const ColumnWishes& columns) {
+  table::SchemaWishes wishes;
+  wishes.label = columns.label;
+  wishes.ignored = columns.ignore;
+  wishes.weight = columns.weight;
+  for (const auto& [name, type] : columns.types) {
+    if (type != ColumnWish::UNKNOWN) {
+      wishes.types[name] =
+          type == ColumnWish::NUMBER ? table::ColumnType::kNumber : table::ColumnType::kCategory;
+    }
+  }
+  if (columns.task != LearningTask::UNKNOWN) {
+    wishes.task = columns.task == LearningTask::REGRESSION ? table::Task::kRegression
+                                                           : table::Task::kClassification;
+  }
+  return wishes;
+}
+
+}  // namespace gradmill::wire

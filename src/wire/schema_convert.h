@@ -1,0 +1,13 @@
+// What is understood of tables, and what users say of them, as the IDL has it.
+#pragma once
+
+#include <wire/web_types.h>
+
+#include "table/schema.h"
+
+namespace gradmill::wire {
+
+[[nodiscard]] TableSchema to_wire(const table::Schema& schema);
+[[nodiscard]] table::SchemaWishes wishes_from(const ColumnWishes& columns);
+
+}  // namespace gradmill::wire

@@ -1,0 +1,75 @@
+#include "coordinator/access/accounts.h"
+
+#include <gmock/gmock.h>
+
+#include "coordinator/access/login_limit.h"
+#include "coordinator/service/memory_accounts.h"
+
+namespace gradmill::coordinator {
+namespace {
+
+using std::chrono::seconds;
+
+/// How many of 100 guesses at one time get through, by what `guess` makes of their numbers.
+template <class Guess>
+int guesses_allowed(LoginLimit& limit, const Guess& guess, seconds at = {}) {
+  int allowed = 0;
+  for (int n = 0; n < 100; ++n) {
+    const auto [user, address] = guess(std::to_string(n));
+    allowed +=
+        limit.attempt(user, address, LoginLimit::Clock::time_point(at)) == seconds(0) ? 1 : 0;
+  }
+  return allowed;
+}
+
+TEST(LoginLimit, BoundsGuessesByUserAndByAddressAndLocksNobodyElseOut) {
+  LoginLimit limit;
+  const auto same = [](const auto&) { return std::pair("ada", "there"); };
+  EXPECT_EQ(guesses_allowed(limit, same), 5);
+  EXPECT_EQ(limit.attempt("ada", "there", {}), seconds(60));
+  EXPECT_EQ(limit.attempt("ada", "at home", {}), seconds(0));
+  EXPECT_EQ(guesses_allowed(limit, [](const auto& n) { return std::pair(n, "sprayer"); }), 20);
+  EXPECT_EQ(guesses_allowed(limit, [](const auto& n) { return std::pair("bob", n); }), 50);
+  EXPECT_EQ(guesses_allowed(limit, same, seconds(60)), 1);
+  EXPECT_EQ(guesses_allowed(limit, same, seconds(9999)), 5);
+}
+
+TEST(LoginLimit, DoesNotCountAClassThatSignsInFromOneAddress) {
+  LoginLimit limit;
+  for (int n = 0; n < 100; ++n) {
+    ASSERT_EQ(limit.attempt("student", "school", {}), seconds(0));
+    limit.forgive("student", "school");
+  }
+}
+
+TEST(Accounts, MakeNoChangeThatIsNotDurable) {
+  MemoryAccounts users;
+  wire::AddUserRequest ada;
+  ada.name = "ada";
+  ada.password = "long enough";
+  EXPECT_EQ(users.accounts.add(ada).role, Role::ADMIN);
+  EXPECT_EQ(users.accounts.add(ada).role, Role::ADMIN) << "the call may come again";
+  const std::string session = users.accounts.open_session("ada").secret;
+  users.is_full = true;
+  EXPECT_THROW(users.accounts.remove("ada"), Error);
+  EXPECT_TRUE(users.accounts.by_token(session));
+  EXPECT_TRUE(Accounts(users).by_token(session));
+}
+
+TEST(AuditLog, SkipsALineThatACrashCutAndTakesNoneFromANameThatLooksLikeOne) {
+  MemoryAccounts users;
+  wire::AuditEntry entry;
+  for (const std::string subject : {"first", "cut", "\n{\"time\":\"2030-01-01T00:00:00Z\"}\n"}) {
+    entry.subject = subject;
+    users.audit.add(entry);
+    users.log.resize(users.log.size() - (subject == "cut" ? 9 : 0));
+  }
+  const wire::AuditPage page = users.audit.page(10, "");
+  ASSERT_EQ(page.entries.size(), 2U);
+  EXPECT_EQ(page.entries.back().subject, "first");
+  EXPECT_FALSE(page.__isset.next_cursor);
+}
+
+}  // namespace
+
+}  // namespace gradmill::coordinator

@@ -1,0 +1,105 @@
+// The frame of all pages: who is there, and which page the address names.
+import { render } from "preact";
+import { useContext, useEffect, useState } from "preact/hooks";
+import { api, got } from "./api/client";
+import { connect } from "./api/events";
+import { Session, useAction, useAsk } from "./api/hooks";
+import { DocsPage } from "./pages/docs";
+import { JobPage } from "./pages/job";
+import { JobsPage } from "./pages/jobs";
+import { ModelPage, ModelsPage } from "./pages/models";
+import { NodesPage } from "./pages/nodes";
+import { TrainPage } from "./pages/train";
+import { UploadPage } from "./pages/upload";
+import { SignInPage, UsersPage } from "./pages/users";
+import { link } from "./text";
+import "./style.css";
+
+function placeNow(): string[] {
+  try {
+    return location.pathname === "/docs" ? ["docs"] : location.hash.split("/").slice(1).map(decodeURIComponent);
+  } catch {
+    return [];
+  }
+}
+
+function Page({ part, id }: { part: string; id?: string }) {
+  if (part === "docs") return <DocsPage />;
+  if (!useContext(Session).role) return <SignInPage />;
+  if (part === "jobs") return id ? <JobPage id={id} /> : <JobsPage />;
+  if (part === "models") return id ? <ModelPage id={id} /> : <ModelsPage />;
+  if (part === "nodes") return <NodesPage />;
+  if (part === "users") return <UsersPage />;
+  return id ? <TrainPage id={id} /> : <UploadPage />;
+}
+
+function Header({ part }: { part: string }) {
+  const { user, role } = useContext(Session);
+  const { act } = useAction();
+  const parts = role
+    ? {
+        ...(role !== "viewer" && { train: "Train" }),
+        jobs: "Jobs",
+        models: "Models",
+        nodes: "Nodes",
+        users: role === "admin" ? "Users" : "Account",
+      }
+    : {};
+  return (
+    <header>
+      <a class="brand" href="/">
+        <img src="/icon.svg" alt="" width={26} height={26} />
+        gradmill
+      </a>
+      <nav>
+        {Object.entries({ ...parts, docs: "API" }).map(([name, text]) => (
+          <a href={name === "docs" ? "/docs" : `/${link(name)}`} aria-current={name === part && "page"}>
+            {text}
+          </a>
+        ))}
+      </nav>
+      {user ? (
+        <span class="who">
+          {user} ({role}) <button onClick={() => act(() => got(api.DELETE("/api/v1/session")))}>Sign out</button>
+        </span>
+      ) : (
+        role && <span class="who">No users: whoever reaches this page may do everything.</span>
+      )}
+    </header>
+  );
+}
+
+function App() {
+  const [place, setPlace] = useState(placeNow);
+  const [isOnline, setOnline] = useState(true);
+  // A stream that ends may mean that the session has.
+  const { data: session, error } = useAsk(() => got(api.GET("/api/v1/session")), [], {
+    always: !isOnline,
+    pause: 1000,
+  });
+  useEffect(() => {
+    window.onhashchange = () => {
+      setPlace(placeNow());
+      scrollTo(0, 0);
+    };
+    setPlace(placeNow());
+  }, []);
+  useEffect(() => (session?.role ? connect(setOnline) : setOnline(true)), [session?.role, session?.user]);
+  const part = (place[0] || "train") === "train" ? (session?.role === "viewer" ? "jobs" : "train") : place[0];
+  const id = part === place[0] ? place[1] : undefined;
+  return (
+    <Session.Provider value={session ?? { user: null, role: null, has_users: true }}>
+      <Header part={part} />
+      <main>
+        {(!isOnline || error) && (
+          <p class="notice" role="alert">
+            The coordinator does not answer. This page goes on by itself once it does.
+          </p>
+        )}
+        {session && <Page key={`${part}/${id}`} part={part} id={id} />}
+      </main>
+    </Session.Provider>
+  );
+}
+
+render(<App />, document.getElementById("app")!);

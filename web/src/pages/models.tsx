@@ -1,0 +1,226 @@
+// All models, and one with its versions.
+import { useContext, useState } from "preact/hooks";
+import { api, got, ofModel, type Api } from "../api/client";
+import { Session, useAction, useAsk, useMayOperate, usePages } from "../api/hooks";
+import { Badge, Card, Code, Figures, Fold, Pager, Table, Title, Trouble } from "../parts/basics";
+import { Percentiles } from "../parts/progress";
+import { Quality } from "../parts/quality";
+import { TryIt, useColumns } from "../parts/try_it";
+import { bytes, date, link, number, words } from "../text";
+
+type Summary = Api["ModelSummary"];
+const nameOf = ({ model, version }: { model: string; version: number }) => `${model}@${version}`;
+const origin = ({ job_id }: { job_id: string }) => (job_id ? <a href={link("jobs", job_id)}>{job_id}</a> : "imported");
+const COLUMNS = {
+  "#Error": (one: Summary) => number(one.validation_error, 3),
+  Layers: (one: Summary) => one.topology,
+  "From job": origin,
+  Made: (one: Summary) => date(one.created),
+};
+
+export function ModelsPage() {
+  const pages = usePages((query) => got(api.GET("/api/v1/models", { params: { query } })), { topic: "models" });
+  return (
+    <>
+      <Title text="Models" />
+      <Trouble error={pages.error} />
+      <div class="card">
+        <Table<Summary>
+          name="Models"
+          rows={pages.data?.models}
+          id={(one) => one.model}
+          empty={
+            <>
+              No models yet. <a href={link("train")}>Train one.</a>
+            </>
+          }
+          columns={{
+            Model: (one) => <a href={link("models", one.model)}>{one.model}</a>,
+            "#In use": (one) => `version ${one.version}`,
+            "#Versions": (one) => one.versions,
+            ...COLUMNS,
+          }}
+        />
+        <Pager {...pages} />
+      </div>
+    </>
+  );
+}
+
+function Versions({ model }: { model: string }) {
+  const pages = usePages(
+    (query) => got(api.GET("/api/v1/models/{model}/versions", { params: { path: { model }, query } })),
+    { topic: "models", key: model },
+  );
+  const { act, error } = useAction();
+  const [candidate, setCandidate] = useState("");
+  const change = (promoted: string, call: () => Promise<unknown>) => {
+    setCandidate(promoted);
+    act(call);
+  };
+  const promote = (reference: string, force: boolean) =>
+    change(reference, () =>
+      got(api.POST("/api/v1/models/{reference}:promote", { params: { path: { reference } }, body: { force } })),
+    );
+  const rollBack = (from_version: number) =>
+    change("", () => got(api.POST("/api/v1/models/{model}:rollback", { ...ofModel(model), body: { from_version } })));
+  const actionOf = (one: Summary) =>
+    !one.aliases.includes("champion") ? (
+      <button onClick={() => promote(nameOf(one), false)}>Promote</button>
+    ) : (
+      one.versions > 1 && <button onClick={() => rollBack(one.version)}>Roll back</button>
+    );
+  return (
+    <Card title="Versions" hint="The champion answers whoever asks for the model by its name alone.">
+      <Table<Summary>
+        name="Versions"
+        rows={pages.data?.models}
+        id={nameOf}
+        columns={{
+          Version: (one) => (
+            <>
+              <a href={link("models", nameOf(one))}>{nameOf(one)}</a>{" "}
+              {one.aliases.map((alias) => (
+                <Badge word={alias} />
+              ))}
+            </>
+          ),
+          ...COLUMNS,
+          "#Action": useMayOperate() && actionOf,
+        }}
+      />
+      <Pager {...pages} />
+      <Trouble error={error} />
+      {error?.message.includes("--force") && candidate && (
+        <button onClick={() => promote(candidate, true)}>Promote {candidate} all the same</button>
+      )}
+    </Card>
+  );
+}
+
+function Usage({ version }: { version: string }) {
+  const { data } = useColumns(version);
+  const { has_users } = useContext(Session);
+  const row = Object.fromEntries(
+    data?.columns.map(({ name, type, typical }) => [name, type === "number" ? +typical : typical]) ?? [],
+  );
+  const body = JSON.stringify({ model: version, rows: [row] });
+  const url = `${location.origin}/api/v1/predictions`;
+  const python = [
+    `import json, ${has_users ? "os, " : ""}urllib.request`,
+    `body = ${body}`,
+    `headers = {"Content-Type": "application/json"${has_users ? ', "Authorization": "Bearer " + os.environ["TOKEN"]' : ""}}`,
+    `request = urllib.request.Request("${url}", json.dumps(body).encode(), headers)`,
+    `print(json.load(urllib.request.urlopen(request))["predictions"])`,
+  ];
+  return (
+    <Card title="Use it">
+      <div class="row">
+        Download as{" "}
+        {["safetensors", "onnx", "npz"].map((format) => (
+          <a class="button" download href={`/api/v1/models/${encodeURIComponent(version)}/file?format=${format}`}>
+            {format}
+          </a>
+        ))}
+      </div>
+      {has_users && (
+        <p class="hint">
+          TOKEN is one of your <a href={link("users")}>API tokens</a>.
+        </p>
+      )}
+      {data && (
+        <>
+          <h3>curl</h3>
+          <Code
+            text={`curl ${url}${has_users ? ' -H "Authorization: Bearer $TOKEN"' : ""} \\\n  --json '${body.replaceAll("'", "'\\''")}'`}
+          />
+          <h3>Python</h3>
+          <Code text={python.join("\n")} />
+        </>
+      )}
+    </Card>
+  );
+}
+
+function Lineage({ model }: { model: Api["ModelDetails"] }) {
+  const digest = (hex: string | null) => <code title={hex ?? ""}>{hex?.slice(0, 12) ?? "–"}</code>;
+  return (
+    <>
+      <Figures
+        of={{
+          "From job": origin(model),
+          Data: digest(model.data_sha256),
+          Weights: digest(model.parameters_sha256),
+          Seed: model.seed,
+          Networks: `${model.members} × ${model.topology.join("-")}`,
+          File: bytes(model.file_bytes),
+        }}
+      />
+      <p class="hint">{model.rule.map(({ name, value }) => `${name} ${value}`).join(" · ")}</p>
+      <Table
+        name="History"
+        rows={model.history.slice(-20).reverse()}
+        columns={{
+          When: (one) => date(one.time),
+          Change: (one) => words(one.change),
+          Alias: (one) => one.alias,
+          "#From": (one) => one.from,
+          "#To": (one) => one.to,
+        }}
+      />
+    </>
+  );
+}
+
+function Requests({ reference }: { reference: string }) {
+  const { data } = useAsk(
+    () => got(api.GET("/api/v1/models/{reference}/statistics", { params: { path: { reference } } })),
+    [reference],
+    { always: true, pause: 2000 },
+  );
+  return data ? <Percentiles of={data.requests} what="Requests" /> : null;
+}
+
+/** `id` is NAME or NAME@VERSION. */
+export function ModelPage({ id }: { id: string }) {
+  const name = id.split("@")[0];
+  const { data, error } = useAsk(() => got(api.GET("/api/v1/models/{model}", ofModel(id))), [], {
+    topic: "models",
+    key: name,
+  });
+  const mayOperate = useMayOperate();
+  const action = useAction();
+  if (!data)
+    return (
+      <>
+        <Title text={id} />
+        <Trouble error={error} />
+      </>
+    );
+  const remove = () =>
+    got(api.DELETE("/api/v1/models/{model}", ofModel(name))).then(() => (location.hash = link("models")));
+  return (
+    <>
+      <Title text={`${name}, version ${data.version}`}>
+        {mayOperate && (
+          <button onClick={() => confirm(`Delete ${name} with all its versions, for good?`) && action.act(remove)}>
+            Delete all versions
+          </button>
+        )}
+      </Title>
+      <Trouble error={action.error} />
+      <div class="pair" key={data.file_sha256}>
+        <Quality model={data} />
+        <TryIt version={nameOf(data)} />
+      </div>
+      <Versions model={name} />
+      <Usage version={nameOf(data)} />
+      <Fold title="Lineage">
+        <Lineage model={data} />
+      </Fold>
+      <Fold title="Statistics">
+        <Requests reference={nameOf(data)} />
+      </Fold>
+    </>
+  );
+}

@@ -1,0 +1,146 @@
+// The nodes, and ways to make life hard for them.
+import { useState } from "preact/hooks";
+import { api, got, type Api } from "../api/client";
+import { useAction, useAsk, useMayOperate, usePages } from "../api/hooks";
+import { Badge, Card, Form, Pager, Select, Table, Title, Trouble, Warning } from "../parts/basics";
+import { Timeline } from "../parts/timeline";
+import { duration, link, number, percent } from "../text";
+
+type Node = Api["NodeStatus"];
+const DROPS = { none: 0, low: 0.03, mid: 0.3, high: 0.9 };
+
+function Experiments({ nodes, policy }: { nodes: string[]; policy?: string }) {
+  const { act, error } = useAction();
+  const [node, setNode] = useState("");
+  const { data } = useAsk(() => got(api.GET("/api/v1/faults")), nodes, { always: true, pause: 5000 });
+  const [changed, setChanged] = useState<Api["FaultReport"][]>([]);
+  const reports =
+    data?.reports.filter((one) => one.faults && nodes.includes(one.server) && (!node || one.server === node)) ?? [];
+  const strike = (preset: string) =>
+    act(async () => setChanged((await got(api.POST("/api/v1/faults:preset", { body: { node, preset } }))).reports));
+  return (
+    <Card
+      title="Experiment"
+      hint="Change these while a job runs, and watch the timeline. The model comes out the same, bit for bit."
+    >
+      <div class="row" role="group" aria-label="Policy">
+        <b class="lead">Policy</b>
+        {["load-balancing", "round-robin", "random"].map((name) => (
+          <button
+            aria-pressed={policy === name}
+            onClick={() => act(() => got(api.PUT("/api/v1/policy", { body: { policy: name } })))}
+          >
+            {name}
+          </button>
+        ))}
+      </div>
+      <div class="row" role="group" aria-label="Lost calls">
+        <b class="lead">Lost calls</b>
+        {Object.entries(DROPS).map(([preset, share]) => (
+          <button
+            aria-pressed={reports.length > 0 && reports.every((one) => one.faults!.drop_requests === share)}
+            onClick={() => strike(preset)}
+          >
+            {preset}
+            {share > 0 && ` (${100 * share}%)`}
+          </button>
+        ))}
+        <Select
+          bare
+          name="Which nodes lose calls"
+          value={node}
+          options={[["", "at all nodes"], ...nodes]}
+          onChange={setNode}
+        />
+      </div>
+      <Trouble error={error} />
+      {changed
+        .filter((one) => one.problem && nodes.includes(one.server))
+        .map((one) => (
+          <Warning text={`${one.server}: ${one.problem}`} />
+        ))}
+    </Card>
+  );
+}
+
+function doing(node: Node) {
+  if (!node.doing.length) return <span class="hint">{node.trouble || "nothing"}</span>;
+  return node.doing.slice(0, 4).map((task) => (
+    <div>
+      <a href={link("jobs", task.job_id)}>{task.job_id}</a>, task {task.shard}
+    </div>
+  ));
+}
+
+export function NodesPage() {
+  const pages = usePages((query) => got(api.GET("/api/v1/nodes", { params: { query } })), {
+    always: true,
+    pause: 1000,
+  });
+  const { data: status } = useAsk(() => got(api.GET("/api/v1/coordinator")), [], { always: true, pause: 5000 });
+  const mayOperate = useMayOperate();
+  const { act, error } = useAction();
+  const nodes = pages.data?.nodes;
+  const join = (node: string) => act(() => got(api.POST("/api/v1/nodes", { body: { node } })));
+  const leave = (node: string) => act(() => got(api.DELETE("/api/v1/nodes/{node}", { params: { path: { node } } })));
+  return (
+    <>
+      <Title text="Nodes">
+        {status && (
+          <span class="hint">
+            gradmill {status.version} · {status.policy} · up for {duration(status.uptime_seconds)}
+          </span>
+        )}
+      </Title>
+      <div class="card">
+        <Table<Node>
+          name="Nodes"
+          rows={nodes}
+          id={(one) => one.node}
+          empty="No node has joined, so nothing can be trained or predicted."
+          columns={{
+            Node: (one) => one.node,
+            State: (one) => <Badge word={one.state} />,
+            "#Slots busy": (one) => `${one.running} of ${one.slots}`,
+            Doing: doing,
+            "#Simulated load": (one) => percent(one.load_probability),
+            "#Heartbeat": (one) => (
+              <>
+                {one.heard_seconds_ago == null ? "never" : `${one.heard_seconds_ago.toFixed(1)} s ago`}
+                {one.heartbeats_missed > 0 && <small>{one.heartbeats_missed} missed</small>}
+              </>
+            ),
+            "#Done": (one) => number(one.tasks),
+            "#Refused": (one) => number(one.refused),
+            "#Failed": (one) => number(one.failed),
+            "#Action":
+              mayOperate &&
+              (({ node, state }) => (
+                <button onClick={() => (state === "left" ? join : leave)(node)}>
+                  {state === "left" ? "Join" : "Leave"}
+                </button>
+              )),
+          }}
+        />
+        <Pager {...pages} />
+        <Trouble error={error ?? pages.error} />
+        {mayOperate && (
+          <Form onSubmit={({ node }) => join(node.trim())}>
+            <label>
+              Another node that is running
+              <input name="node" placeholder="host:port" required />
+            </label>
+            <button>Add node</button>
+          </Form>
+        )}
+      </div>
+      {mayOperate && nodes && (
+        <Experiments
+          nodes={nodes.filter((one) => one.state === "alive").map((one) => one.node)}
+          policy={status?.policy}
+        />
+      )}
+      <Timeline isMoving={!!nodes?.some((one) => one.running > 0)} />
+    </>
+  );
+}

@@ -1,0 +1,80 @@
+// The first step of training: a table.
+import { useEffect, useState } from "preact/hooks";
+import { api, got, sendFile, type Api } from "../api/client";
+import { useAction, usePages } from "../api/hooks";
+import { Card, FileButton, Pager, Table, Title, Trouble } from "../parts/basics";
+import { bytes, date, link } from "../text";
+
+function Uploaded() {
+  const pages = usePages((query) => got(api.GET("/api/v1/data", { params: { query } })));
+  const { act, error } = useAction();
+  const remove = ({ name, data_id }: Api["DataFile"]) =>
+    confirm(`Delete ${name}? Its models stay.`) &&
+    act(() => got(api.DELETE("/api/v1/data/{data_id}", { params: { path: { data_id } } })));
+  if (!pages.data?.data.length && !pages.back) return <Trouble error={pages.error} />;
+  return (
+    <Card title="Or pick one from before">
+      <Trouble error={error} />
+      <Table
+        name="Tables"
+        rows={pages.data?.data}
+        id={(file) => file.data_id}
+        columns={{
+          Table: (file) => <a href={link("train", file.data_id)}>{file.name}</a>,
+          "#Size": (file) => bytes(file.bytes),
+          Uploaded: (file) => date(file.uploaded),
+          "#Action": (file) => <button onClick={() => remove(file)}>Delete</button>,
+        }}
+      />
+      <Pager {...pages} />
+    </Card>
+  );
+}
+
+export function UploadPage() {
+  const { act, busy, error } = useAction();
+  const [share, setShare] = useState(0);
+  const [isOver, setOver] = useState(false);
+  const upload = (file: File) =>
+    act(async () => {
+      const stored = await sendFile<Api["DataFile"]>(
+        `/api/v1/data?name=${encodeURIComponent(file.name)}`,
+        file,
+        setShare,
+      );
+      location.hash = link("train", stored.data_id);
+    });
+  // The whole window takes the file: beside the box the browser would open it instead.
+  useEffect(() => {
+    const handle = (event: DragEvent) => {
+      event.preventDefault();
+      setOver(event.type === "dragover");
+      if (event.type === "drop" && event.dataTransfer?.files[0]) upload(event.dataTransfer.files[0]);
+    };
+    window.ondragover = window.ondragleave = window.ondrop = handle;
+    return () => void (window.ondragover = window.ondragleave = window.ondrop = null);
+  });
+  return (
+    <>
+      <Title text="Train a model" />
+      <p class="hint">Give it a table, say which column it is to predict, and it learns that from the others.</p>
+      <div class={isOver ? "drop over" : "drop"}>
+        <p class="verdict" role="status">
+          {!busy ? "Drop a table here" : share < 1 ? "Uploading…" : "Reading it…"}
+        </p>
+        {busy ? (
+          <progress aria-label="Upload" value={share} />
+        ) : (
+          <FileButton main text="Choose a file" onFile={upload} />
+        )}
+        <p class="hint">
+          A CSV file with a row for each example. Words, dates and empty cells are fine.
+          <br />
+          From a spreadsheet: File → Save as → CSV.
+        </p>
+      </div>
+      <Trouble error={error} />
+      <Uploaded />
+    </>
+  );
+}

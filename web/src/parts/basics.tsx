@@ -1,0 +1,223 @@
+// What all pages are made of.
+import type { ComponentChildren as Children } from "preact";
+import { useEffect, useRef, useState } from "preact/hooks";
+import { sentence } from "../text";
+
+/** The heading of a page. It takes the focus, so that keyboards and screen readers go on from there. */
+export function Title({ text, children }: { text: string; children?: Children }) {
+  const heading = useRef<HTMLHeadingElement>(null);
+  useEffect(() => {
+    document.title = `${text} · gradmill`;
+    if (!document.activeElement?.closest("main")) heading.current?.focus({ preventScroll: true });
+  }, [text]);
+  return (
+    <div class="row title">
+      <h1 ref={heading} tabIndex={-1}>
+        {text}
+      </h1>
+      {children}
+    </div>
+  );
+}
+
+export function Card({ title, hint, children }: { title: string; hint?: Children; children: Children }) {
+  return (
+    <section class="card" aria-label={title}>
+      <h2>{title}</h2>
+      {hint && <p class="hint">{hint}</p>}
+      {children}
+    </section>
+  );
+}
+
+/** Its content asks for nothing while it is closed. */
+export function Fold({ title, plain, children }: { title: Children; plain?: boolean; children: Children }) {
+  const [isOpen, setOpen] = useState(false);
+  return (
+    <details class={plain ? "" : "card"} onToggle={(event) => setOpen(event.currentTarget.open)}>
+      <summary>{title}</summary>
+      {isOpen && children}
+    </details>
+  );
+}
+
+export const Trouble = ({ error }: { error?: { message: string } }) =>
+  error ? (
+    <p class="notice bad" role="alert">
+      {sentence(error.message)}
+    </p>
+  ) : null;
+export const Warning = ({ text }: { text?: string }) => (text ? <p class="notice">{sentence(text)}</p> : null);
+export const Badge = ({ word }: { word: string | null }) => (
+  <span class="badge" data-word={word}>
+    {word}
+  </span>
+);
+
+export function Figures({ of }: { of: Record<string, Children> }) {
+  return (
+    <dl class="figures">
+      {Object.entries(of).map(([name, value]) => (
+        <div>
+          <dt>{name}</dt>
+          <dd>{value}</dd>
+        </div>
+      ))}
+    </dl>
+  );
+}
+
+/** A heading that begins with # is that of numbers. */
+export function Table<Row>(props: {
+  name: string;
+  rows?: Row[];
+  id?: (row: Row) => unknown;
+  empty?: Children;
+  columns: Record<string, ((row: Row, n: number) => Children) | false>;
+}) {
+  if (!props.rows?.length) return props.rows && props.empty ? <p class="hint">{props.empty}</p> : null;
+  const columns = Object.entries(props.columns).flatMap(([name, cell]) =>
+    cell ? [{ name: name.replace(/^#/, ""), kind: name[0] === "#" ? "number" : "", cell }] : [],
+  );
+  return (
+    <div class="scroll" tabIndex={0} role="group" aria-label={props.name}>
+      <table>
+        <thead>
+          <tr>
+            {columns.map(({ name, kind }) => (
+              <th class={kind}>{name}</th>
+            ))}
+          </tr>
+        </thead>
+        <tbody>
+          {props.rows.map((row, n) => (
+            <tr key={props.id?.(row) ?? n}>
+              {columns.map(({ cell, kind }) => (
+                <td class={kind}>{cell(row, n)}</td>
+              ))}
+            </tr>
+          ))}
+        </tbody>
+      </table>
+    </div>
+  );
+}
+
+export function Pager({ back, forth }: { back?: () => void; forth?: () => void }) {
+  return back || forth ? (
+    <div class="row">
+      <button disabled={!back} onClick={back}>
+        Previous
+      </button>
+      <button disabled={!forth} onClick={forth}>
+        Next
+      </button>
+    </div>
+  ) : null;
+}
+
+/** A long list that is all here, a page at a time. */
+export function useSlice<T>(all: T[], size: number) {
+  const [first, setFirst] = useState(0);
+  return {
+    some: all.slice(first, first + size),
+    back: first > 0 ? () => setFirst(first - size) : undefined,
+    forth: first + size < all.length ? () => setFirst(first + size) : undefined,
+  };
+}
+
+/** `options` are values, or values with their words. */
+export function Select<T extends string>(props: {
+  name: string;
+  bare?: boolean;
+  value: string | null;
+  options: readonly (T | [T, string])[];
+  onChange: (value: T) => void;
+}) {
+  const select = (
+    <select
+      aria-label={props.name}
+      value={props.value ?? ""}
+      onChange={(event) => props.onChange(event.currentTarget.value as T)}
+    >
+      {props.options.map((one) =>
+        Array.isArray(one) ? <option value={one[0]}>{one[1]}</option> : <option value={one}>{one}</option>,
+      )}
+    </select>
+  );
+  return props.bare ? (
+    select
+  ) : (
+    <label>
+      {props.name}
+      {select}
+    </label>
+  );
+}
+
+/** Hands over the values of its named fields. */
+export function Form({
+  onSubmit,
+  children,
+}: {
+  onSubmit: (values: Record<string, string>, form: HTMLFormElement) => void;
+  children: Children;
+}) {
+  return (
+    <form
+      class="row fields"
+      onSubmit={(event) => {
+        event.preventDefault();
+        onSubmit(Object.fromEntries(new FormData(event.currentTarget)) as Record<string, string>, event.currentTarget);
+      }}
+    >
+      {children}
+    </form>
+  );
+}
+
+export function FileButton({ text, main, onFile }: { text: string; main?: boolean; onFile: (file: File) => void }) {
+  return (
+    <label class={main ? "button main" : "button"}>
+      {text}
+      <input
+        type="file"
+        class="unseen"
+        onChange={({ currentTarget }) => {
+          if (currentTarget.files?.[0]) onFile(currentTarget.files[0]);
+          currentTarget.value = "";
+        }}
+      />
+    </label>
+  );
+}
+
+export function Bars({ rows }: { rows: { name: string; share: number; text: string }[] }) {
+  return (
+    <div class="bars">
+      {rows.map(({ name, share, text }) => (
+        <>
+          <span title={name}>{name}</span>
+          <span class="track">
+            <i style={{ width: `${100 * share}%` }} />
+          </span>
+          <span class="number">{text}</span>
+        </>
+      ))}
+    </div>
+  );
+}
+
+export function Code({ text }: { text: string }) {
+  const [copied, setCopied] = useState("");
+  return (
+    <div class="code">
+      <pre tabIndex={0}>{text}</pre>
+      {navigator.clipboard && (
+        <button onClick={() => navigator.clipboard.writeText(text).then(() => setCopied(text))}>
+          {copied === text ? "Copied" : "Copy"}
+        </button>
+      )}
+    </div>
+  );
+}

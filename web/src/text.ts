@@ -1,0 +1,42 @@
+// Numbers, times and the coordinator's sentences as people read them.
+type Maybe = number | null | undefined;
+
+const whole = new Intl.NumberFormat("en", { maximumFractionDigits: 0 });
+
+export function number(value: Maybe, digits = 4): string {
+  if (value == null) return "–";
+  const size = Math.abs(value);
+  return size >= 1000 && size < 1e15 ? whole.format(value) : String(+value.toPrecision(digits));
+}
+
+export const percent = (share: Maybe) => (share == null ? "–" : `${(100 * share).toFixed(1)}%`);
+
+function inUnits(value: number, units: [number, string][]) {
+  const [size, name] = units.find(([size]) => value >= size) ?? units.at(-1)!;
+  return `${number(value / size, value / size < 100 ? 2 : 3)}\u00a0${name}`;
+}
+
+// prettier-ignore
+export const duration = (seconds: Maybe) =>
+  seconds == null ? "–" : inUnits(seconds, [[86400, "d"], [3600, "h"], [60, "min"], [1, "s"], [1e-3, "ms"], [1e-6, "µs"]]);
+// prettier-ignore
+export const bytes = (count: number) => inUnits(count, [[1e9, "GB"], [1e6, "MB"], [1e3, "kB"], [1, "B"]]);
+
+const dates = new Intl.DateTimeFormat(undefined, { dateStyle: "medium", timeStyle: "short" });
+const times = new Intl.DateTimeFormat(undefined, { timeStyle: "medium" });
+export const date = (time: string | null) => (time ? dates.format(new Date(time)) : "–");
+export const timeOfDay = (time: string | null) => (time ? times.format(new Date(time)) : "–");
+
+export const words = (code: string) => code.replaceAll("_", " ");
+
+/** Leaves out advice about the options of the command line, for which the page has controls. */
+export function sentence(line: string): string {
+  const text = line
+    .split("; ")
+    .filter((clause, n) => n === 0 || !/--(label|ignore|as|task|class-weight|force|validation|metric)\b/.test(clause))
+    .join("; ");
+  return `${text.replace(/^[a-z]+ /, (word) => word[0].toUpperCase() + word.slice(1))}.`;
+}
+
+/** The address of a part of the page. */
+export const link = (...parts: string[]) => `#/${parts.map(encodeURIComponent).join("/")}`;

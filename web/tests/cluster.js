@@ -1,0 +1,90 @@
+// Real processes on free ports.
+import { execFileSync, execSync, spawn } from "node:child_process";
+import { once } from "node:events";
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { fileURLToPath } from "node:url";
+import { chromium } from "playwright-core";
+
+export const ROOT = fileURLToPath(new URL("../..", import.meta.url));
+const BIN = join(ROOT, "build/release/bin");
+
+export const launchBrowser = () =>
+  chromium.launch({
+    executablePath: execSync("command -v chromium", { encoding: "utf8" }).trim(),
+    args: ["--disable-gpu"],
+  });
+
+export class Cluster {
+  folder = mkdtempSync(join(tmpdir(), "gradmill-page-"));
+  address = ":0";
+  url = ":0";
+  nodes = [];
+  #all = [];
+
+  /** Returns the process once it listens, with its `address` and `log`. */
+  #start(program, ...words) {
+    const server = Object.assign(
+      spawn(join(BIN, program), words, { cwd: this.folder, stdio: ["ignore", "ignore", "pipe"] }),
+      { log: "" },
+    );
+    server.ended = once(server, "exit");
+    this.#all.push(server);
+    return new Promise((resolve, reject) => {
+      server.ended.then(() => reject(new Error(server.log)), reject);
+      server.stderr.on("data", (text) => {
+        server.log += text;
+        if ((server.address ??= server.log.match(/listening on (\S+)\n/)?.[1])) resolve(server);
+      });
+    });
+  }
+
+  /** On the ports that it had before, if any. */
+  async startCoordinator() {
+    const port = (address) => address.split(":").at(-1);
+    this.coordinator = await this.#start(
+      "coordinator",
+      port(this.address),
+      "load-balancing",
+      "--http",
+      port(this.url),
+      "--state-dir",
+      "state",
+      "--keep-jobs",
+      "10000",
+    );
+    this.address = this.coordinator.address;
+    this.url = this.coordinator.log.match(/page on (\S+)/)[1];
+  }
+
+  async startNode(load = "0") {
+    this.nodes.push(
+      await this.#start("compute_node", "0", load, "--slots", "1", "--load-delay", "100ms", "--enable-fault-injection"),
+    );
+    this.client("node", "join", this.nodes.at(-1).address);
+  }
+
+  client(...words) {
+    return execFileSync(join(BIN, "gradmill"), [...words, "--coordinator", this.address], {
+      cwd: this.folder,
+      encoding: "utf8",
+      stdio: "pipe",
+    });
+  }
+
+  submitEndless(id) {
+    const words = "job submit train --rounds 100000 --epochs 20 --hidden 24 --eta 0.0001 --no-wait".split(" ");
+    this.client(...words, "--id", id, "--data", join(ROOT, "data/letters"));
+  }
+
+  async kill(server) {
+    server.kill("SIGKILL");
+    await server.ended;
+  }
+
+  async stop() {
+    await Promise.all(this.#all.map((server) => this.kill(server)));
+    rmSync(this.folder, { recursive: true });
+  }
+}

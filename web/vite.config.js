@@ -1,0 +1,15 @@
+// Names without hashes: src/coordinator/web embeds these files, and browsers go by their ETags.
+export default {
+  esbuild: { legalComments: "inline" },
+  build: {
+    target: "es2022",
+    modulePreload: false,
+    rollupOptions: {
+      output: {
+        entryFileNames: "app.js",
+        assetFileNames: "app[extname]",
+        banner: "/*! With Preact (Jason Miller), uPlot (Leon Sorokin) and openapi-fetch (Drew Powers), all under the MIT licence. */",
+      },
+    },
+  },
+};
