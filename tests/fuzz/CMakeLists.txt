@@ -18,6 +18,8 @@ gradmill_fuzz(command_line
 gradmill_fuzz(coordinator_processor
   SOURCES connection.cc jobs.cc ../coordinator/service/memory_store.cc
   LINK gradmill_coordinator_adapter)
+gradmill_fuzz(http LINK gradmill_http)
+gradmill_fuzz(json LINK gradmill_coordinator_web)
 gradmill_fuzz(model_file LINK gradmill_formats)
 gradmill_fuzz(node_list LINK gradmill_formats)
 gradmill_fuzz(node_processor SOURCES connection.cc LINK gradmill_node_adapter)

@@ -1,0 +1,59 @@
+// The input is the body of a request: a training, rows, or tensors with their binary data behind
+// the first line. A struct that is accepted is the same once it is written and read again, and
+// features are finite.
+#include <cmath>
+
+#include <wire/web_types.h>
+
+#include "base/error.h"
+#include "coordinator/web/json_rows.h"
+#include "coordinator/web/tensor_rows.h"
+#include "fuzz/target.h"
+#include "wire/json.h"
+
+namespace gradmill::coordinator::web {
+namespace {
+
+table::Encoder mixed_encoder() {
+  table::NumberInput date;
+  date.date_format = "%Y-%m-%d";
+  date.periods = {86'400};
+  return {
+      {},
+      {{"x", table::NumberInput()}, {"word", table::CategoryInput{{"True", "a"}}}, {"day", date}}};
+}
+
+void check_body(std::string_view input) {
+  static const std::array encoders = {mixed_encoder(), table::Encoder::plain(2, 1)};
+  const std::string_view line = input.substr(0, input.find('\n'));
+  nlohmann::json body = parse_object(line);
+  if (!body.contains("rows") && !body.contains("inputs")) {
+    const auto request = wire::from_json<wire::TrainDataRequest>(body);
+    GRADMILL_CHECK(wire::from_json<wire::TrainDataRequest>(wire::to_json(request)) == request);
+    GRADMILL_CHECK(nlohmann::json::accept(json_line(wire::to_json(request))));
+    return;
+  }
+  const table::Encoder& encoder = encoders.at(body.count("plain"));
+  const table::CellRows rows =
+      body.contains("rows")
+          ? rows_in(body["rows"], encoder)
+          : rows_in_tensors(body, input.substr(std::min(input.size(), line.size() + 1)), encoder);
+  GRADMILL_CHECK(!rows.cells.empty() && rows.cells.size() % encoder.columns().size() == 0);
+  for (const float feature :
+       encoder.encode(rows, 0, rows.cells.size() / encoder.columns().size())) {
+    GRADMILL_CHECK(std::isfinite(feature));
+  }
+}
+
+}  // namespace
+}  // namespace gradmill::coordinator::web
+
+int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
+  using namespace gradmill;
+  try {
+    coordinator::web::check_body(fuzz::text_of(data, size));
+  } catch (const Error& error) {
+    fuzz::check_message(error.what());
+  }
+  return 0;
+}

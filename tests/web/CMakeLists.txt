@@ -1,0 +1,27 @@
+# The HTTP API of real processes, by clients that others wrote. Each class of a file is a ctest.
+set(files api clients hostile users)
+if(GRADMILL_SANITIZE STREQUAL "thread")
+  set(files crowd)
+elseif(NOT GRADMILL_SANITIZE)
+  list(APPEND files crowd up)
+endif()
+foreach(name IN LISTS files)
+  set(file "${CMAKE_CURRENT_SOURCE_DIR}/${name}_test.py")
+  set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS "${file}")
+  file(STRINGS "${file}" classes REGEX "^class .*Case\\):")
+  list(TRANSFORM classes REPLACE "^class ([A-Za-z]+).*" "\\1")
+  foreach(class IN LISTS classes)
+    add_test(NAME ${configuration}.web.${class} COMMAND /usr/bin/python3 -B -m unittest ${name}_test.${class}
+             WORKING_DIRECTORY "${CMAKE_CURRENT_SOURCE_DIR}")
+    set_tests_properties(${configuration}.web.${class} PROPERTIES LABELS web COST 10 TIMEOUT 300
+                         ENVIRONMENT "GRADMILL_BIN=${PROJECT_BINARY_DIR}/bin;GRADMILL_SANITIZE=${GRADMILL_SANITIZE}")
+  endforeach()
+endforeach()
+
+if(configuration STREQUAL "release" AND GRADMILL_TESTS STREQUAL "all")
+  add_test(NAME page.built COMMAND "${PROJECT_SOURCE_DIR}/scripts/build-page" --check)
+  add_test(NAME page.browser COMMAND node "${PROJECT_SOURCE_DIR}/web/tests/browser_test.js")
+  set_tests_properties(page.built PROPERTIES LABELS web COST 10 TIMEOUT 300)
+  # It looks at the time of the first paint, and keeps two processors busy by itself.
+  set_tests_properties(page.browser PROPERTIES LABELS web RUN_SERIAL ON TIMEOUT 600)
+endif()

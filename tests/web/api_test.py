@@ -1,0 +1,243 @@
+"""The API against its own description, and against the command line."""
+
+import base64
+import gzip
+import json
+import re
+import urllib.parse
+
+import jsonschema
+from cluster import PASSWORD, ROW, Case, bearer, eventually, fruit
+
+BYTES = {"Content-Type": "application/octet-stream"}
+TENSORS = {"inputs": [{"name": name, "shape": [1, 1], "data": [value], "datatype": "BYTES" if isinstance(value, str) else "FP64"}
+                      for name, value in ROW.items()]}
+
+# The lowest role of each operation, up to the dot of its name. Whoever adds one decides it here, too.
+ROLES = {
+    None: "getHealth getKeys getSession signIn",
+    "viewer": """addToken changePassword explainJob followEvents followJob getCoordinator getJob getMetrics getModel
+        getModelFile getScheduling getTimeline jobLogs jobPredictions jobStatistics listFaults listJobs listModels
+        listNodes listTokens modelStatistics predict revokeToken servedModel signOut""",
+    "operator": """addNode collectGarbage controlJob deleteData deleteJob deleteModel describeData importModel jobResiduals
+        listData promoteModel removeNode rollbackModel setBatchRows setFaults setPolicy setScheduling submitJob uploadData""",
+    "admin": "addUser changeUser deleteUser listAudit listUsers",
+}
+
+
+class Description(Case):
+    """Each answer is checked by /openapi.json, and each that it promises is met."""
+
+    def call(self, operation, expected=200, body=None, headers=None, **values):
+        method, path, about = self.operations[operation]
+        query = {name: value for name, value in values.items() if f"{{{name}}}" not in path}
+        path = path.format(**{**self.known, **values}) + ("?" + urllib.parse.urlencode(query) if query else "")
+        answer = self.ask(f"{method} {path}", body, headers)
+        if expected is not None:
+            self.assertEqual(answer.status, expected, (operation, answer.body))
+        self.assertEqual("Retry-After" in answer.headers, answer.status in (429, 503))
+        self.assertIn(str(answer.status), about["responses"], operation)
+        kind = answer.headers.get_content_type()
+        schema = about["responses"][str(answer.status)]["content"][kind]["schema"]
+        if "json" in kind:
+            self.check(answer.body, schema)
+        elif kind == "text/event-stream":
+            for event in re.findall(rb"^data: (.*)", answer.body, re.M):
+                self.check(json.loads(event), schema)
+        if answer.status == 200 and isinstance(body, dict):
+            self.check(body, about["requestBody"]["content"]["application/json"]["schema"])
+        self.met.add((operation, str(answer.status)))
+        return answer.body if expected else answer.status
+
+    def check(self, value, schema):
+        jsonschema.Draft202012Validator({**schema, "components": self.components}).validate(value)
+
+    def test_every_operation_and_error(self):
+        self.start("--max-jobs", "1", "--max-http-clients", "16")
+        document = self.ok("GET /openapi.json")
+        self.assertEqual(document["openapi"], "3.1.0")
+        self.components, self.met = document["components"], set()
+        self.operations = {about["operationId"]: (method.upper(), path, about)
+                           for path, methods in document["paths"].items() for method, about in methods.items()}
+        self.assertEqual(len(self.operations), sum(map(len, document["paths"].values())), "names are unique")
+        self.headers = self.add_user("admin")
+        self.known = dict(job_id="amounts", model="fruit", reference="fruit@1", version="1", node=self.node.address, name="eve")
+        for step in (self.make, self.read, self.break_each, self.try_each_role, self.lose_the_node, self.remove, self.guess):
+            step()
+        promised = {(name, status) for name, (_, _, about) in self.operations.items() for status in about["responses"]}
+        self.assertEqual({one for one in promised if one[1] != "default"}, self.met)
+
+    def make(self):
+        data = self.known["data_id"] = self.call("uploadData", body=fruit(), name="fruit.csv")["data_id"]
+        self.call("describeData", body={"columns": {"label": "price"}})
+        for job, more in {"classes": {}, "amounts": {"model": "price", "columns": {"label": "price"}}}.items():
+            self.call("submitJob", body={"job_id": job, "data_id": data, "preset": "fast", **more})
+            self.call("followEvents", job_id=job)
+        self.call("submitJob.prediction", body={"job_id": "rows", "data_id": data, "model": "fruit", "labelled": True})
+        self.assertGreater(self.finish("rows")["prediction"]["accuracy"], 0.8)
+        self.call("importModel", body=self.call("getModelFile"), headers=BYTES, model="copy")
+        self.train(seed=2)
+        self.call("promoteModel", body={"force": True}, reference="fruit@2")
+        self.call("rollbackModel", body={"from_version": 2})
+        self.call("addUser", body={"name": "eve", "password": PASSWORD})
+        self.call("changeUser", body={"role": "operator"})
+        self.call("signIn", body={"name": "eve", "password": PASSWORD})
+        self.call("changePassword", body={"old_password": PASSWORD, "password": PASSWORD}, headers=self.sign_in("eve"))
+        self.known["token_id"] = self.call("addToken", body={"name": "a script"})["token"]["token_id"]
+        self.assertEqual(self.call("setPolicy", body={"policy": "random"})["policy"], "random")
+        self.call("setScheduling", body={"mode": "global"})
+        self.call("setFaults", body={"scope": "all-nodes", "faults": {"delay_ms": 1}})
+        self.call("setFaults.preset", body={"preset": "none"})
+        self.call("collectGarbage", body={"dry_run": True})
+
+    def predict(self, status):
+        self.call("predict", status, {"model": "fruit", "rows": [ROW]})
+        self.call("predict.tensors", status, TENSORS)
+        self.call("predict.tensorsByVersion", status, TENSORS)
+
+    def read(self):
+        self.predict(200)
+        self.assertEqual(len(self.call("jobPredictions", job_id="rows", first_row=50)["predictions"]), 10)
+        for name, (method, _, _) in self.operations.items():
+            if method == "GET" and (name, "200") not in self.met:
+                self.call(name)
+
+    def break_each(self):
+        unknown = dict(job_id="no", model="no", reference="no@1", node="127.0.0.1:1", name="no", data_id="no", token_id="no")
+        bodies = {"setBatchRows": {"batch_rows": 1}, "rollbackModel": {"from_version": 1}}
+        for name, (method, path, about) in self.operations.items():
+            kind = {"Content-Type": next(iter(about["requestBody"]["content"]))} if "requestBody" in about else {}
+            self.call(name, 400, b"{" if kind else None, kind, nonsense=1)
+            self.call(name, 403, headers={"Origin": "http://evil.example"})
+            if kind:
+                self.call(name, 413, headers={**kind, "Content-Length": str(10 << 30)})
+                self.call(name, 415, b"--", {"Content-Type": "multipart/form-data"})
+            if "{" in path:
+                self.call(name, 404, bodies.get(name), **{key: value for key, value in unknown.items() if f"{{{key}}}" in path})
+        self.call("predict", 404, {"model": "no", "rows": [ROW]})
+        self.call("submitJob", 404, {"data_id": "../identity"})
+        self.call("submitJob.prediction", 404, {"data_id": self.known["data_id"], "model": "no"})
+        self.call("followEvents", 404, job_id="no")
+
+    def try_each_role(self):
+        """Requests are wrong, so that whoever gets past the gate changes nothing."""
+        order = list(ROLES)
+        needs = {name: role for role, names in ROLES.items() for name in names.split()}
+        weak_token = bearer(self.ok("POST tokens", {"name": "weak", "role": "viewer"})["secret"])
+        for role, headers in [(None, {"Cookie": ""}), ("viewer", self.add_user("viewer")), ("viewer", weak_token),
+                              ("operator", self.add_user("operator")), ("admin", {})]:
+            for name, (_, _, about) in self.operations.items():
+                needed = needs[name.split(".")[0]]
+                self.assertEqual(about.get("x-role"), needed, name)
+                wanted = (400, 415) if order.index(role) >= order.index(needed) else (403,) if role else (401,)
+                self.assertIn(self.call(name, None, headers=headers, nonsense=1), wanted, (role, name))
+
+    def lose_the_node(self):
+        self.call("removeNode")
+        self.predict(503)
+        for name in ("getHealth.inferenceReady", "servedModel.ready", "servedModel.versionReady"):
+            self.call(name, 503)
+        job = {"data_id": self.known["data_id"], "model": "fruit"}
+        self.ok("POST jobs:predict", {**job, "job_id": "waits"})
+        self.call("submitJob", 503, job)
+        self.call("submitJob.prediction", 503, job)
+        self.call("setBatchRows", body={"batch_rows": 7}, job_id="waits")
+        for verb, state in (("pause", "paused"), ("resume", "running"), ("cancel", "cancelled")):
+            self.call("controlJob." + verb, job_id="waits")
+            eventually(lambda: self.ok("GET jobs/waits")["state"] == state)
+        self.call("addNode", body={"node": self.node.address})
+        for _ in range(12):
+            self.connect(f"GET /api/v1/events HTTP/1.1\r\nHost: localhost\r\nCookie: {self.headers['Cookie']}\r\n\r\n".encode()).recv(1)
+        self.call("followEvents", 503)
+
+    def remove(self):
+        self.call("signOut", headers=self.sign_in("eve"))
+        for name in ("deleteJob", "deleteModel", "deleteData", "deleteUser", "revokeToken"):
+            self.call(name)
+            self.call(name, 404)
+
+    def guess(self):
+        for status in [401] * 5 + [429]:
+            self.call("signIn", status, {"name": "admin", "password": "a guess"})
+        self.call("changePassword", 429, {"old_password": "a guess"})
+        self.call("addToken", 429, {}, {"Authorization": "Basic " + base64.b64encode(b"admin:a guess").decode()})
+
+
+class AsTheCommandLine(Case):
+    def setUp(self):
+        super().setUp()
+        self.start()
+        (self.folder / "fruit.csv").write_bytes(fruit())
+
+    def test_the_same_jobs(self):
+        data = self.upload(gzip.compress(fruit()), "fruit.csv.gz")
+        self.assertEqual(self.ok(f"POST data/{data}:describe")["schema"], self.client("describe", "fruit.csv"))
+        self.ok(f"DELETE nodes/{self.node.address}")
+        for n, (fields, options) in enumerate([
+            ({}, ""),
+            ({"preset": "accurate", "balanced": True, "seed": 7}, "--preset accurate --class-weight balanced --seed 7"),
+            ({"search": 4, "metric": "auc", "validation_id": data}, "--search 4 --metric auc --validation fruit.csv"),
+            ({"columns": {"label": "weight", "task": "regression", "ignore": ["picked"], "weight": "price"}},
+             "--label weight --task regression --ignore picked --weight price"),
+        ]):
+            # An id is refused unless it is of the very same job.
+            self.client("job", "submit", "train", "--data", "fruit.csv", "--id", f"j{n}", "--no-wait", *options.split())
+            self.ok("POST jobs", {"job_id": f"j{n}", "data_id": data, **fields})
+        self.refused(400, "exists with another specification", "POST jobs", {"job_id": "j0", "data_id": data, "seed": 2})
+        self.assertEqual(len(self.ok("GET jobs")["jobs"]), 4)
+
+    def test_the_same_predictions_files_and_errors(self):
+        self.train()
+        theirs = self.client("predict", "fruit", "fruit.csv")
+        names, *rows = [line.split(",") for line in fruit().decode().splitlines()]
+        self.assertEqual(self.ok("POST predictions?model=fruit", fruit(), {"Content-Type": "text/csv"}), theirs)
+        for form in ([dict(zip(names, row)) for row in rows], [[int(a), b or None, c, float(d)] for a, b, c, d, _ in rows]):
+            self.assertEqual(self.ok("POST predictions", {"model": "fruit", "rows": form}), theirs)
+        many = self.ok("POST predictions", {"model": "fruit", "rows": form * 100})  # In several calls to the node.
+        self.assertTrue(many["predictions"] == theirs["predictions"] * 100)
+        for kind in ("safetensors", "npz", "onnx"):
+            self.client("model", "export", "fruit", "--output", "model." + kind)
+            self.assertTrue(self.ok(f"GET models/fruit/file?format={kind}") == (self.folder / f"model.{kind}").read_bytes())
+        for noun in ("job", "model"):
+            self.assertEqual(f"gradmill: {self.ask(f'GET {noun}s/no').body['detail']}\n", self.client(noun, "show", "no", code=6))
+
+    def test_residuals_are_those_of_the_metric(self):
+        job = self.train(columns={"label": "price"})
+        pairs = self.ok(f"GET jobs/{job['job_id']}/residuals")
+        self.assertAlmostEqual(sum(abs(a - b) for a, b in zip(pairs["actual"], pairs["predicted"])) / 60, job["metrics"]["mae"])
+
+
+class Lists(Case):
+    def test_a_page_goes_on_where_the_last_ended_whatever_happens_between(self):
+        self.start(nodes=0)
+        tables = [self.upload(name=f"{n}.csv") for n in range(5)]
+        for n, data in enumerate(tables):
+            self.ok("POST jobs", {"job_id": f"j{n}", "data_id": data})
+        first = {kind: self.ok(f"GET {kind}?limit=2") for kind in ("jobs", "data")}
+        self.ok("POST jobs/j3:cancel")
+        eventually(lambda: self.ask("DELETE jobs/j3").status == 200)
+        self.ok("DELETE data/" + first["data"]["data"][1]["data_id"])
+        self.ok("POST jobs", {"data_id": self.upload(name="new.csv")})
+        self.crash_and_start()
+        for kind, key, wanted in (("jobs", "job_id", [f"j{n}" for n in range(5)]), ("data", "data_id", tables)):
+            page, seen = first[kind], list(first[kind][kind])
+            while page["next_cursor"]:
+                page = self.ok(f"GET {kind}?limit=2&cursor={page['next_cursor']}")
+                seen += page[kind]
+            self.assertCountEqual([one[key] for one in seen], wanted)
+
+    def test_a_table_is_kept_whole_or_not_at_all_and_no_other_file_is_touched(self):
+        self.start(nodes=0)
+        data, folder = self.upload(), self.folder / "state/tables"
+        self.assertEqual(self.upload(), data)
+        (folder / ("a" * 64)).write_text("somebody's own")
+        self.connect(b"POST /api/v1/data HTTP/1.1\r\nHost: localhost\r\nContent-Length: 99999\r\n\r\n" + fruit())
+        eventually(lambda: list(folder.glob("*.new")))
+        self.crash_and_start()
+        self.client("gc")
+        self.refused(404, "no uploaded table", "DELETE data/" + "a" * 64)
+        self.assertCountEqual([path.name for path in folder.iterdir()], [data, "a" * 64])
+        self.assertEqual((folder / data).stat().st_mode & 0o77, 0)
+        (folder / data).write_bytes((folder / data).read_bytes().replace(b"red", b"rid"))
+        self.refused(500, "is damaged", "POST jobs", {"data_id": data})
+        self.ok("POST jobs", {"data_id": self.upload()})

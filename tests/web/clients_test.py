@@ -1,0 +1,150 @@
+"""Standards, as programs of others speak them."""
+
+import asyncio
+import json
+import re
+import struct
+import subprocess
+import urllib.request
+
+import websockets
+from cluster import PASSWORD, ROOT, ROW, Case, eventually, fruit
+
+
+def lines_of(test, page, heading, kind="sh"):
+    """The first block of code below a heading, for the test's port."""
+    text = (ROOT / page).read_text()
+    return re.search(f"```{kind}\n(.*?)```", text[text.index(heading):], re.S)[1].replace(":9080", f":{test.port}")
+
+
+def shell(test, lines):
+    done = subprocess.run(["bash", "-eo", "pipefail", "-c", lines], cwd=test.folder, capture_output=True, text=True, timeout=240)
+    test.assertEqual(done.returncode, 0, done.stderr)
+    return done.stdout
+
+
+class Curl(Case):
+    def test_the_lines_of_the_documents(self):
+        self.start()
+        (self.folder / "table.csv").write_bytes(fruit())
+        (self.folder / "new.csv").write_bytes(fruit(2))
+        self.assertRegex(shell(self, lines_of(self, "docs/web.md", "## The API")), '(?s)"state":"succeeded".*"label": "plum"')
+        self.client("job", "submit", "train", "--data", ROOT / "data/letters", *"--rounds 1 --epochs 1 --hidden 4 --eta 0.0001".split())
+        label = self.client("predict", "letters", "--row", "2,8,3,5,1,8,13,0,6,6,10,8,0,8,0,8")["predictions"][0]["label"]
+        self.assertRegex(shell(self, lines_of(self, "README.md", "**ask by HTTP**")),
+                         rf'(?s)"label": "{label}".*"data":\["{label}"\].*gradmill_build_info')
+
+
+class Prometheus(Case):
+    def test_a_server_scrapes_with_a_token(self):
+        self.start()
+        self.ok("POST faults:preset", {"preset": "mid"})
+        self.train()
+        self.ok("POST faults:preset", {"preset": "none"})
+        for _ in range(3):
+            eventually(lambda: self.ask("POST predictions", {"model": "fruit", "rows": [ROW]}).status == 200)
+        text = self.ok("GET /metrics")
+        subprocess.run([ROOT / "build/prometheus/promtool", "check", "metrics"], input=text, check=True)
+        for name in """jobs{state="succeeded"}|jobs_completed_total{kind="ensemble",result="succeeded"}|node_up{node=
+                       |round_duration_seconds_count{phase="validate"}|validation_error{model="fruit"}|rpc_retries_total
+                       |node_load_probability{node=|inference_queue_duration_seconds_bucket|inference_batch_size_sum
+                       |inference_compute_duration_seconds_sum|inference_request_duration_seconds_count|store_bytes{node=
+                       |inference_queue_depth{model="fruit"} 0|build_info""".split("|"):
+            self.assertIn("\ngradmill_" + name.strip(), text.decode())
+
+        self.client("user", "add", "ada", stdin=PASSWORD)
+        self.refused(401, "token", "GET /metrics")
+        shell(self, lines_of(self, "docs/web.md", "## Prometheus").replace("-u ada", f"-u 'ada:{PASSWORD}'"))
+        (self.folder / "prometheus.yml").write_text(lines_of(self, "docs/web.md", "## Prometheus", "yaml"))
+        server = self.launch([ROOT / "build/prometheus/prometheus", "--config.file=prometheus.yml", "--storage.tsdb.path=tsdb",
+                              "--web.listen-address=127.0.0.1:0"], r"(?s)(127\.0\.0\.1:[1-9]\d+).*Server is ready")
+
+        def scraped():
+            query = 'gradmill_inference_requests_total{model="fruit",version="1",code="200"}'
+            with urllib.request.urlopen(f"http://{server.address}/api/v1/query?query={query}") as answer:
+                return json.load(answer)["data"]["result"]
+
+        self.assertEqual(eventually(scraped)[0]["value"][1], "3")
+        self.assertEqual(self.ok("GET /readyz?verbose"), b"[+]running ok\n[+]store ok\nreadyz check passed\n")
+
+
+class OpenInference(Case):
+    def test_tensors_give_what_rows_do(self):
+        self.start()
+        self.train()
+        self.train(model="numbers", columns={"ignore": ["colour", "picked"]})
+
+        def inputs(model):
+            return [tuple(one.values()) for one in self.ok(f"GET /v2/models/{model}")["inputs"]]
+
+        def check(model, answer):
+            said = self.ok("POST predictions", {"model": model, "rows": [ROW]})["predictions"][0]
+            self.assertEqual([(one["name"], one["shape"], one["data"]) for one in answer["outputs"]],
+                             [("label", [1], [said["label"]]), ("probabilities", [1, 2], list(said["probabilities"].values()))])
+
+        self.assertEqual(inputs("numbers"), [("features", "FP32", [-1, 2])])
+        self.assertEqual([one[:2] for one in inputs("fruit")],
+                         [("weight", "FP32"), ("colour", "BYTES"), ("picked", "FP64"), ("price", "FP32")])
+        matrix = {"name": "features", "shape": [1, 2], "datatype": "FP32", "data": [[120, 2.5]]}
+        for more in ({}, {"datatype": "FP64", "data": [120, 2.5]}, {"datatype": "BYTES", "data": ["120", "2.5"]}):
+            answer = self.ok("POST /v2/models/numbers/versions/1/infer", {"id": "mine", "inputs": [{**matrix, **more}]})
+            self.assertEqual((answer["id"], answer["model_version"]), ("mine", "1"))
+            check("numbers", answer)
+
+        # As Triton's clients send them: without a type, and the data behind the JSON.
+        parts = [("price", "FP32", struct.pack("<f", 2.5)), ("colour", "BYTES", b"\5\0\0\0green"),
+                 ("picked", "FP64", struct.pack("<d", 1715904000)), ("weight", "INT64", struct.pack("<q", 120))]
+        head = json.dumps({"parameters": {"binary_data_output": True}, "inputs": [
+            {"name": name, "shape": [1, 1], "datatype": kind, "parameters": {"binary_data_size": len(data)}}
+            for name, kind, data in parts]}).encode()
+        body, length = head + b"".join(part[2] for part in parts), {"Inference-Header-Content-Length": len(head)}
+        check("fruit", self.ok("POST /v2/models/fruit/infer", body, length))
+        self.refused(400, "end too early", "POST /v2/models/fruit/infer", body[:-1], length)
+
+        line = "POST /v2/models/numbers/infer"
+        self.assertEqual(len(self.ok(line, {"inputs": [matrix], "outputs": [{"name": "label"}]})["outputs"]), 1)
+        self.refused(400, "no output 'x'", line, {"inputs": [matrix], "outputs": [{"name": "x"}]})
+        for wrong, words in (({"shape": [2, 1]}, "takes [rows, 2]"), ({"data": [1]}, "has 1 values"), ({"data": 1}, "'data'"),
+                             ({"name": "Features"}, "'features' is missing"), ({"datatype": "FP8"}, "'datatype'")):
+            self.refused(400, words, line, {"inputs": [{**matrix, **wrong}]})
+
+
+class Events(Case):
+    def socket(self, query="", **more):
+        return websockets.connect(f"ws://127.0.0.1:{self.port}/api/v1/events?{query}", **more)
+
+    @staticmethod
+    async def until(socket, is_last):
+        events = []
+        while not events or not is_last(events[-1]):
+            events.append(json.loads(await asyncio.wait_for(socket.recv(), 60)))
+        return events
+
+    async def resume(self):
+        async with self.socket() as socket:
+            [first] = await self.until(socket, lambda event: event["topic"] == "reset")
+            await asyncio.wait_for(await socket.ping(), 30)
+            self.train(job_id="seen")
+            seen = await self.until(socket, lambda event: event["key"] == "seen" and event["data"]["state"] == "succeeded")
+        self.assertEqual(socket.close_code, 1000)
+        self.assertEqual([event["seq"] - first["seq"] for event in seen], list(range(1, len(seen) + 1)))
+
+        self.ok("DELETE jobs/seen")  # While nobody listens.
+        async with self.socket(f"since={first['seq']}&topics=jobs") as socket:
+            again = await self.until(socket, lambda event: event["data"] is None)
+        self.assertEqual(again[:-1], [event for event in seen if event["topic"] == "jobs"])
+        resumed = f"GET /api/v1/events?topics=jobs HTTP/1.1\r\nHost: localhost\r\nLast-Event-ID: {seen[-1]['seq']}\r\n\r\n"
+        with self.connect(resumed.encode()).makefile() as stream:
+            self.assertEqual(json.loads(next(line for line in stream if line.startswith("data: "))[6:]), again[-1])
+
+        self.crash_and_start()
+        async with self.socket(f"since={seen[-1]['seq']}") as socket:
+            self.assertEqual(json.loads(await socket.recv())["topic"], "reset")
+            self.add_user("admin")  # Who may no longer look is told no more.
+            await asyncio.wait_for(socket.wait_closed(), 30)
+        with self.assertRaisesRegex(websockets.InvalidStatusCode, "403"):
+            await self.socket(origin="http://evil.example", extra_headers=self.sign_in("admin"))
+
+    def test_a_client_resumes_without_a_gap(self):
+        self.start()
+        asyncio.run(self.resume())

@@ -1,0 +1,181 @@
+"""A coordinator with its HTTP port, and nodes, as real processes on free ports."""
+
+import collections
+import contextlib
+import http.client
+import json
+import os
+import pathlib
+import random
+import re
+import socket
+import subprocess
+import tempfile
+import time
+import unittest
+
+ROOT = pathlib.Path(__file__).resolve().parents[2]
+BIN = pathlib.Path(os.environ.get("GRADMILL_BIN", ROOT / "build/release/bin"))
+# Sanitizers keep freed memory, so that it is measured without them.
+HAS_SANITIZER = bool(os.environ.get("GRADMILL_SANITIZE"))
+PASSWORD = "correct horse"
+ROW = {"weight": 120, "colour": "green", "picked": "2024-05-17", "price": 2.5}
+
+Answer = collections.namedtuple("Answer", "status headers body")
+
+
+def fruit(rows=60):
+    """Numbers, words, dates and gaps. Weight tells `kind`, and `price`."""
+    draw = random.Random(1)
+    lines = ["weight,colour,picked,price,kind"]
+    for n in range(rows):
+        weight = draw.randint(50, 250)
+        colour = draw.choice(["green", "red", "yellow", ""])
+        price = weight / 50 + draw.random()
+        kind = "plum" if weight + draw.randint(-20, 20) < 150 else "äpfel"
+        lines.append(f"{weight},{colour},2024-{n % 12 + 1:02}-{n % 28 + 1:02},{price:.2f},{kind}")
+    return "\n".join(lines).encode() + b"\n"
+
+
+def eventually(ask, seconds=120):
+    """The first answer that is true."""
+    end = time.monotonic() + seconds
+    while not (answer := ask()):
+        assert time.monotonic() < end, "it did not come to be"
+        time.sleep(0.03)
+    return answer
+
+
+def bearer(token):
+    return {"Authorization": "Bearer " + token}
+
+
+class Case(unittest.TestCase):
+    """A test with a folder, whose processes end with it, and must end well."""
+
+    def setUp(self):
+        self.folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="gradmill-web-")))
+        self.address, self.port = ":0", 0
+        self.headers = {}  # of all requests
+        self.tls = None
+
+    def launch(self, words, ready=r"listening on (\S+)\n"):
+        """The process, once its output has `ready`, whose group is its `address`."""
+        log = self.enterContext(tempfile.NamedTemporaryFile(dir=self.folder))
+        process = subprocess.Popen(words, cwd=self.folder, stdin=subprocess.DEVNULL, stdout=log, stderr=log)
+        process.log = pathlib.Path(log.name).read_text
+        process.was_killed = False
+        self.addCleanup(self.end, process)
+        eventually(lambda: re.search(ready, process.log()) or process.poll() is not None)
+        self.assertRegex(process.log(), ready)
+        process.address = re.search(ready, process.log())[1]
+        return process
+
+    def end(self, process):
+        process.terminate()
+        try:
+            self.assertTrue(process.wait(30) == 0 or process.was_killed, process.log())
+            self.assertNotIn("Sanitizer", process.log())
+        finally:
+            process.kill()
+
+    def kill(self, process):
+        process.was_killed = True
+        process.kill()
+        process.wait()
+
+    def start(self, *options, nodes=1, host=""):
+        """On the ports and the state folder of before, if any."""
+        if not self.port:  # Bound sockets keep others from getting these ports during a restart.
+            held = [self.enterContext(socket.socket()) for _ in range(2)]
+            for one in held:
+                one.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+                one.bind(("127.0.0.1", 0))
+            self.address, self.port = f":{held[0].getsockname()[1]}", held[1].getsockname()[1]
+        self.coordinator = self.launch([BIN / "coordinator", self.address.split(":")[1], "load-balancing", "--http",
+                                        f"{host}{self.port}", "--state-dir", "state", *options])
+        self.address = self.coordinator.address
+        self.url = f"http://127.0.0.1:{self.port}"
+        for _ in range(nodes):
+            self.node = self.launch([BIN / "compute_node", "0", "0", "--slots", "1", "--enable-fault-injection"])
+            self.client("node", "join", self.node.address)
+            eventually(lambda: self.ask("GET /v2/health/ready").status == 200)
+
+    def crash_and_start(self):
+        self.kill(self.coordinator)
+        self.start(nodes=0)
+
+    def client(self, *words, code=0, stdin=""):
+        """Its JSON; or what it says on stderr, if it is to fail."""
+        done = subprocess.run([BIN / "gradmill", *words, "--format", "json"], cwd=self.folder, input=stdin, text=True,
+                              capture_output=True, timeout=120, env={**os.environ, "GRADMILL_COORDINATOR": self.address})
+        self.assertEqual(done.returncode, code, done.stderr)
+        return done.stderr if code else json.loads(done.stdout)
+
+    def ask(self, line, body=None, headers=None, source="127.0.0.1"):
+        """`line` is "METHOD /path"; without its slash, a path is below /api/v1. A dict goes as JSON."""
+        method, path = line.split(" ")
+        headers = {**self.headers, **(headers or {})}
+        if isinstance(body, dict):
+            body, headers = json.dumps(body), {"Content-Type": "application/json", **headers}
+        where = dict(host="127.0.0.1", port=self.port, timeout=120, source_address=(source, 0))
+        peer = http.client.HTTPSConnection(**where, context=self.tls) if self.tls else http.client.HTTPConnection(**where)
+        with contextlib.closing(peer):
+            peer.request(method, path if path.startswith("/") else "/api/v1/" + path, body, headers)
+            with peer.getresponse() as response:
+                kind = response.headers.get_content_type()
+                data = response.read() if kind != "text/event-stream" or "job_id" in path else b""
+                return Answer(response.status, response.headers, json.loads(data) if data and "json" in kind else data)
+
+    def ok(self, *request, **more):
+        answer = self.ask(*request, **more)
+        self.assertEqual(answer.status, 200, (request[0], answer.body))
+        return answer.body
+
+    def refused(self, status, words, *request, **more):
+        answer = self.ask(*request, **more)
+        self.assertEqual(answer.status, status, (request[0], answer.body))
+        self.assertIn(words, answer.body["error" if " /v2" in request[0] else "detail"])
+        self.assertEqual("Retry-After" in answer.headers, status in (429, 503))
+        return answer
+
+    def upload(self, table=None, name="fruit.csv"):
+        return self.ok(f"POST data?name={name}", table or fruit())["data_id"]
+
+    def finish(self, job):
+        self.ok(f"GET events?job_id={job}")
+        status = self.ok(f"GET jobs/{job}")
+        self.assertEqual(status["state"], "succeeded", status["message"])
+        return status
+
+    def train(self, **fields):
+        return self.finish(self.ok("POST jobs", {"data_id": self.upload(), "preset": "fast", **fields})["job_id"])
+
+    def sign_in(self, name, password=PASSWORD):
+        """The header of a session."""
+        answer = self.ask("POST session", {"name": name, "password": password})
+        self.assertEqual(answer.status, 200, answer.body)
+        return {"Cookie": answer.headers["Set-Cookie"].split(";")[0]}
+
+    def add_user(self, role):
+        """One who is called as his role, and the header of his session."""
+        self.client("user", "add", role, "--role", role, stdin=PASSWORD + "\n")
+        return self.sign_in(role)
+
+    def connect(self, first=b""):
+        peer = self.enterContext(socket.create_connection(("127.0.0.1", self.port), timeout=60))
+        peer.sendall(first)
+        return peer
+
+    @contextlib.contextmanager
+    def memory_grows_below(self, megabytes):
+        """The coordinator's, at its peak."""
+        process = pathlib.Path(f"/proc/{self.coordinator.pid}")
+
+        def read(name):
+            return int(re.search(name + r":\s+(\d+)", (process / "status").read_text())[1]) * 1024 / 1e6
+
+        before = read("VmHWM")
+        yield
+        if not HAS_SANITIZER:
+            self.assertLess(read("VmHWM") - before, megabytes)

@@ -1,0 +1,141 @@
+"""Bytes that are meant to do harm, and input that is merely bad."""
+
+import concurrent.futures
+import contextlib
+import gzip
+import random
+import re
+import time
+
+from cluster import HAS_SANITIZER, ROW, Case, eventually, fruit
+
+GET = b"GET /livez HTTP/1.1\r\nHost: localhost\r\n"
+POST = b"POST /api/v1/data HTTP/1.1\r\nHost: localhost\r\n"
+CHUNKED = POST + b"Transfer-Encoding: chunked\r\n\r\n"
+UPGRADE = (b"GET /api/v1/events HTTP/1.1\r\nHost: localhost\r\nUpgrade: websocket\r\nConnection: upgrade\r\n"
+           b"Sec-WebSocket-Version: 13\r\nSec-WebSocket-Key: AAAAAAAAAAAAAAAAAAAAAA==\r\n\r\n")
+JSON = {"Content-Type": "application/json"}
+
+
+def statuses(peer):
+    """Of all responses up to the end of the connection."""
+    with peer, peer.makefile("rb") as stream:
+        return [int(status) for status in re.findall(rb"^HTTP/1.1 (\d+)", stream.read(), re.M)]
+
+
+class HostileBytes(Case):
+    def test_what_is_no_request_ends_its_connection_alone(self):
+        self.start(nodes=0)
+        smuggled = b"\r\n0\r\n\r\n" + GET + b"\r\n"
+        for sent, wanted in [
+            (POST + b"Content-Length: 5\r\nTransfer-Encoding: chunked\r\n" + smuggled, 400),
+            (POST + b"Transfer-Encoding: chunked\r\nContent-Length: 5\r\n" + smuggled, 400),
+            (POST + b"Content-Length: 5\r\nContent-Length: 0\r\n" + smuggled, 400),
+            (GET + b"Transfer-Encoding: identity\r\n" + smuggled, 400),
+            (GET + b"Transfer-Encoding : chunked\r\n" + smuggled, 400),
+            (b"POST /nothing HTTP/1.1\r\nHost: localhost\r\nContent-Length: 45\r\n" + smuggled, 404),
+            (POST + b"Content-Length: -1\r\n\r\n", 400),
+            (POST + b"Content-Length: 18446744073709551621\r\n" + smuggled, 400),
+            (CHUNKED + b"fffffffffffffffff\r\n", 400),
+            (CHUNKED + b"1;" + b"x" * 100_000, 431),
+            (CHUNKED + b'%x;a="\n"\r\n%s\r\n0\r\n\r\n' % (len(fruit()), fruit()) + b"\0", 400),
+            (GET + b"Host: other\r\n\r\n", 400),
+            (b"GET /livez HTTP/1.0\r\n\r\n", 400),
+            (b"GET /api/v1/jobs/%z HTTP/1.0\r\nHost: localhost\r\n\r\n", 400),
+            (b"GET /../state/identity HTTP/1.0\r\nHost: localhost\r\n\r\n", 404),
+            (b"TRACE / HTTP/1.0\r\nHost: localhost\r\n\r\n", 405),
+            (GET + b"X: " + b"x" * 100_000, 431),
+            (GET + b"X: x\r\n" * 20_000, 431),
+            (GET + b"X: x\r\n" + b" folded\r\n" * 1000 + b"\r\n", 431),
+            (b"GET /" + b"x" * 100_000, 431),
+            (b"\x7f\xff\xff\xff\x80\x01\x00\x01", 400),
+            (b"\xff\xff\xff\xff", 400),
+            (b"\x16\x03\x01\x02\x00", 400),
+            (bytes(1 << 20), 400),
+            (random.Random(1).randbytes(1 << 20), 400),
+            (UPGRADE.replace(b"13", b"7"), 426),
+            (UPGRADE.replace(b"Key", b"Lock"), 400),
+        ]:
+            with self.subTest(sent[:120]), self.memory_grows_below(10):
+                self.assertEqual(statuses(self.connect(sent)), [wanted])
+        for frame in (b"\x82\xff\x7f" + b"\xff" * 99, b"\x81\x01x", b"\x8f\x80mask"):
+            peer = self.connect(UPGRADE)
+            self.assertEqual(peer.recv(12), b"HTTP/1.1 101")
+            peer.sendall(frame)
+            self.assertEqual(statuses(peer), [])
+        self.assertEqual(self.ok("GET data")["data"], [])
+
+    def test_requests_in_one_piece_are_answered_in_order(self):
+        self.start(nodes=0)
+        upload = CHUNKED + b"%x\r\n%s\r\n0\r\nOrigin: late\r\n\r\n" % (len(fruit()), fruit())
+        some = GET + b"\r\n" + upload + GET.replace(b"GET /livez", b"HEAD /no") + b"\r\n"
+        self.assertEqual(statuses(self.connect(some * 5 + GET + b"Connection: close\r\n\r\n")), [200, 200, 404] * 5 + [200])
+
+    def test_slow_and_silent_peers_run_out_of_time(self):
+        self.start(nodes=0)
+        silent = self.connect()
+        slow = [self.connect(GET + b"X: "), self.connect(POST + b"Content-Length: 999\r\n\r\n")]
+        half = self.connect(POST + b"Content-Length: 99999\r\n\r\n" + fruit())
+        half.shutdown(1)
+        for _ in range(11):  # Each byte comes in time; all of them do not.
+            for peer in slow:
+                with contextlib.suppress(ConnectionError):
+                    peer.send(b"x")
+            time.sleep(0.4)
+        self.assertEqual([statuses(peer) for peer in (silent, half, *slow)], [[], [400], [408], [408]])
+        self.assertEqual(list((self.folder / "state/tables").iterdir()), [])
+
+    def test_idle_peers_give_way(self):
+        self.start("--max-http-clients", "4", nodes=0)
+        for _ in range(4):
+            self.connect(GET + b"\r\n").recv(1)
+        self.ok("GET /livez")
+
+
+class BadInput(Case):
+    def test_of_predictions(self):
+        self.start()
+        self.train()
+        with self.memory_grows_below(40):
+            for body, words in [(b"[" * 4_000_000, "nested too deeply"), (b'{"rows": [[NaN]]}', "no NaN"), (b"[]", "no object"),
+                                (b'{"rows": [[1e999]]}', "not JSON"), (b'{"model": "\xff"}', "not JSON"), (b"{}", "'model' is missing")]:
+                self.refused(400, words, "POST predictions", body, JSON)
+        for rows, words in [([], "one or more"), ([1, 2, 3, 4], "each an object or a list"), ([ROW, [1]], "row 2 has 1 columns; the model takes 4"),
+                            ([{"weight": 1}], "no column 'colour'"), ([{**ROW, "weight": "\x1b[2J"}], "'weight' has '\\x1b[2J' in row 1"),
+                            ([{**ROW, "picked": "soon"}], "dates as %Y-%m-%d"), ([{**ROW, "price": {}}], "a cell is"),
+                            ([{**ROW, "picked": 20240517}], "dates as"), ([{**ROW, "price": "1,250"}], "each decimal sign")]:
+            self.refused(400, words, "POST predictions", {"model": "fruit", "rows": rows})
+        self.refused(400, "'columns.ignore[0]' is no text", "POST jobs", {"columns": {"ignore": [1]}})
+        # None of these may be taken for the wish to delete all versions.
+        self.refused(400, "no body", "DELETE models/fruit", {"version": 2})
+        self.refused(400, "'verison' is unknown", "DELETE models/fruit?verison=2")
+        self.refused(400, "no integer", "DELETE models/fruit?version=")
+        self.assertEqual(self.ask("DELETE models/fruit@2").status // 100, 4)
+        self.ok("POST predictions", {"model": "fruit", "rows": [ROW]})
+
+    def test_of_many_wide_tables_at_once(self):
+        self.start()
+        self.train()
+        request = ("POST predictions?model=fruit", b"," * 99990 + b"\n", {"Content-Type": "text/csv"})
+        with self.memory_grows_below(400), concurrent.futures.ThreadPoolExecutor(32) as pool:
+            answers = pool.map(lambda _: self.ask(*request).status, range(2 if HAS_SANITIZER else 32))
+            self.assertLessEqual(set(answers), {400, 503})
+
+    def test_of_tables(self):
+        self.start("--max-table-bytes", "1000000", "--cache-bytes", "100000", nodes=0)
+        for body, words in [(b"", "table.csv: "), (random.Random(1).randbytes(9999), "table.csv: "), (b"PK\3\4" + bytes(99), "CSV"),
+                            (fruit() + b"1,2\n" + fruit(), "62"), (gzip.compress(b"1,2\n" * 5_000_000), "once it is unpacked"),
+                            (b"\x93NUMPY\1\0", "save it as CSV")]:
+            self.refused(400, words, "POST data", body)
+        self.refused(400, "'name'", "POST data?name=a%0Ab", fruit())
+        self.assertEqual(list((self.folder / "state/tables").iterdir()), [])
+        self.refused(400, "the features of the table take", "POST jobs", {"data_id": self.upload(fruit(5000))})
+
+    def test_an_endless_upload_takes_no_memory(self):
+        self.start("--max-table-bytes", "200000000", nodes=0)
+        with self.memory_grows_below(10), self.assertRaises(ConnectionError):
+            peer = self.connect(CHUNKED)
+            while True:
+                peer.sendall(b"100000\r\n" + b"1,2\n" * (1 << 18) + b"\r\n")
+        eventually(lambda: not list((self.folder / "state/tables").iterdir()))
+        self.assertIn("too large", self.ok("GET audit")["entries"][0]["failure"])

@@ -1,0 +1,33 @@
+"""One command for a cluster with its page."""
+
+import os
+import socket
+import subprocess
+from unittest import mock
+
+from cluster import BIN, Case, eventually
+
+
+def is_closed(address):
+    with socket.socket() as peer:
+        return peer.connect_ex(("127.0.0.1", int(address.split(":")[1]))) != 0
+
+
+class Up(Case):
+    def test_opens_the_page_and_leaves_nothing_running(self):
+        opener, opened = self.folder / "xdg-open", self.folder / "opened"
+        opener.write_text(f'#!/bin/sh\nprintf %s "$1" >{opened}\n')
+        opener.chmod(0o700)
+        self.enterContext(mock.patch.dict(os.environ, DISPLAY=":0", PATH=f"{self.folder}:{os.environ['PATH']}"))
+        words = [BIN / "gradmill", "up", "--http", "0", "--port", "0", "--nodes", "2", "--state-dir", "state"]
+        for version, stop in enumerate((self.end, self.kill), 1):
+            up = self.launch(words, r"\nhttp://(\S+)\n")
+            self.port = int(up.address.split(":")[1])
+            eventually(lambda: opened.exists() and opened.read_text() == "http://" + up.address)
+            eventually(lambda: self.ok("GET coordinator")["nodes"]["alive"] == 2)
+            self.assertEqual(self.train()["registered"], f"fruit@{version}")
+            second = subprocess.run(words, cwd=self.folder, capture_output=True, text=True, timeout=60)
+            self.assertEqual((second.returncode, second.stderr.count("\n")), (2, 1), second.stderr)
+            servers = [up.address] + [node["node"] for node in self.ok("GET nodes")["nodes"] if node["state"] == "alive"]
+            stop(up)
+            eventually(lambda: all(map(is_closed, servers)))

@@ -1,0 +1,164 @@
+"""Who may what. The roles of all operations are in api_test.py."""
+
+import hashlib
+import hmac
+import json
+import re
+import ssl
+import subprocess
+import time
+
+import jwt
+from cluster import BIN, PASSWORD, ROOT, Case, bearer, eventually
+from cryptography.hazmat.primitives import serialization
+from cryptography.hazmat.primitives.asymmetric import ec
+
+
+class Users(Case):
+    def setUp(self):
+        super().setUp()
+        self.start(nodes=0)
+        self.assertEqual(self.ok("GET session"), {"user": None, "role": "admin", "has_users": False})
+        self.assertIn(f"coordinator: page on {self.url}\n", self.coordinator.log())
+        self.admin = self.add_user("admin")
+        self.accounts = self.folder / "state/users/accounts"
+
+    def token(self, session, **fields):
+        return self.ok("POST tokens", {"name": "a script", **fields}, session)
+
+    def test_others_verify_tokens_and_nobody_forges_one(self):
+        secret = self.token(self.admin)["secret"]
+        public = jwt.PyJWKClient(self.url + "/.well-known/jwks.json").get_signing_key_from_jwt(secret)
+        claims = jwt.decode(secret, public.key, ["ES256"], audience="gradmill", options={"require": ["exp", "nbf"]})
+        self.assertEqual((claims["sub"], claims["role"]), ("admin", "admin"))
+        own_key = json.loads(re.search(rb'"-----BEGIN[^"]+"', self.accounts.read_bytes())[0])
+
+        def signed(key, **changes):
+            changed = {name: value for name, value in {**claims, **changes}.items() if value is not None}
+            return jwt.encode(changed, key, "ES256", {"kid": public.key_id})
+
+        self.ok("GET users", None, bearer(signed(own_key)))
+        pem = public.key.public_bytes(serialization.Encoding.PEM, serialization.PublicFormat.SubjectPublicKeyInfo)
+        confused = jwt.encode(claims, "", "HS256", {"kid": public.key_id}).rpartition(".")[0]
+        confused += "." + jwt.utils.base64url_encode(hmac.digest(pem, confused.encode(), hashlib.sha256)).decode()
+        head, now = secret.rpartition(".")[0], int(time.time())
+        for n, forged in enumerate([
+            jwt.encode(claims, None, "none"), confused, signed(ec.generate_private_key(ec.SECP256R1())), head, head + ".",
+            head + "." + "A" * 86, head + "." + "A" * 9000, secret[:-9], "", signed(own_key, exp=now - 1), signed(own_key, exp=None),
+            signed(own_key, nbf=now + 999), signed(own_key, aud="other"), signed(own_key, aud=None), signed(own_key, jti="0"),
+        ]):
+            with self.subTest(n):
+                self.refused(401, "sign in", "GET users", None, bearer(forged))
+        brief = bearer(self.token(self.admin, seconds=2)["secret"])
+        eventually(lambda: self.ask("GET jobs", None, brief).status == 401, 10)
+
+    def test_changes_hold_at_once_and_after_a_crash(self):
+        session = self.add_user("operator")
+        kept, revoked, of_admin = self.token(session), self.token(session), self.token(self.admin)
+        self.refused(403, "no token can do more", "POST tokens", {"name": "x", "role": "admin"}, session)
+        self.refused(403, "makes no other", "POST tokens", {"name": "x"}, bearer(kept["secret"]))
+        self.refused(404, "no token", "DELETE tokens/" + of_admin["token"]["token_id"], None, session)
+        self.assertEqual([len(self.ok("GET tokens", None, who)["tokens"]) for who in (session, self.admin)], [2, 3])
+        self.ok("DELETE tokens/" + revoked["token"]["token_id"], None, bearer(revoked["secret"]))
+        self.client("user", "role", "operator", "viewer")
+        self.client("user", "password", "operator", stdin="another password")
+        for _ in range(2):
+            self.assertEqual([self.ask("GET data", None, who).status for who in
+                              (self.admin, session, bearer(kept["secret"]), bearer(revoked["secret"]))], [200, 401, 403, 401])
+            self.client("gc")
+            self.crash_and_start()
+        self.client("user", "delete", "operator")
+        self.add_user("operator")  # Another one of that name.
+        self.refused(401, "sign in", "GET jobs", None, bearer(kept["secret"]))
+        self.assertIn("last admin", self.client("user", "delete", "admin", code=2))
+        self.assertIn("already", self.client("user", "add", "admin", stdin="another password", code=2))
+        self.assertIn("at least 8", self.client("user", "add", "bob", stdin="short", code=2))
+        self.assertEqual([user["role"] for user in self.client("user", "list")["users"]], ["admin", "operator"])
+
+    def test_secrets_are_in_no_file_and_damage_opens_no_door(self):
+        secret = self.token(self.admin)["secret"]
+        for path in self.accounts.parent.iterdir():
+            self.assertEqual(path.stat().st_mode & 0o77, 0)
+            self.assertNotRegex(path.read_bytes(), f"{PASSWORD}|{secret[-40:]}".encode())
+        self.assertIn(b"$argon2id$", self.accounts.read_bytes())
+        self.kill(self.coordinator)
+        self.accounts.write_bytes(b"")
+        self.assertIn("accounts is damaged", refusal_of(self, "--http", "0"))
+
+    def test_the_audit_log_has_both_ports(self):
+        self.ask("DELETE models/precious", None, self.add_user("viewer"))
+        self.ask("POST session", {"name": "admin", "password": "a guess"}, source="127.0.0.9")
+        self.ok("PUT policy", {"policy": "random"}, self.admin)
+        self.ask("DELETE models/precious")  # Strangers cannot flood it.
+        self.crash_and_start()
+        page = self.ok("GET audit?limit=2", None, self.admin)
+        entries = page["entries"] + self.ok("GET audit?limit=3&cursor=" + page["next_cursor"], None, self.admin)["entries"]
+        self.assertEqual([(one["user"], one["address"][-1], one["action"], one["subject"], bool(one["failure"])) for one in entries], [
+            ("admin", "1", "setPolicy", "random", False), ("", "9", "signIn", "admin", True),
+            ("viewer", "1", "deleteModel", "precious", True), ("viewer", "1", "signIn", "viewer", False),
+            ("", "1", "addUser", "viewer viewer", False)])
+
+    def test_a_viewer_cannot_flood_the_audit_log(self):
+        viewer = self.add_user("viewer")
+        for _ in range(220):
+            self.ask("DELETE tokens/" + "%01" * 300, None, viewer)
+        entries = [one for one in self.ok("GET audit?limit=1000", None, self.admin)["entries"] if one["user"] == "viewer"]
+        self.assertEqual(len(entries), 200)
+        self.assertIn("left out", entries[0]["action"])
+
+    def test_a_request_that_is_held_back_does_not_outlive_its_user(self):
+        cookie, body = self.add_user("operator")["Cookie"], b'{"policy": "random"}'
+        peer = self.connect(f"PUT /api/v1/policy HTTP/1.1\r\nHost: localhost\r\nCookie: {cookie}\r\nExpect: 100-continue\r\n"
+                            f"Content-Type: application/json\r\nContent-Length: {len(body)}\r\n\r\n".encode())
+        self.assertIn(b"100 Continue", peer.recv(99))
+        self.ok("DELETE users/operator", None, self.admin)
+        peer.sendall(body)
+        self.assertEqual(peer.recv(12), b"HTTP/1.1 401")
+
+    def test_other_sites_get_nothing_out_of_a_browser(self):
+        cookie = self.ask("POST session", {"name": "admin", "password": PASSWORD}).headers["Set-Cookie"]
+        self.assertIn("; HttpOnly; SameSite=Strict", cookie)
+        for foreign in ({"Origin": "null"}, {"Origin": "http://127.0.0.1:1"}, {"Sec-Fetch-Site": "same-site"},
+                        {"Host": "evil.example"}, {"Host": "localhost.evil.example"}, {"Host": "10.0.0.1"}):
+            self.assertEqual(self.ask("POST jobs:collect", None, {**self.admin, **foreign}).status, 403, foreign)
+        self.ok("POST jobs:collect", None, {**self.admin, "Origin": self.url, "Sec-Fetch-Site": "same-origin"})
+        page = self.ask("GET /", None, {"Sec-Fetch-Site": "cross-site", "Sec-Fetch-Dest": "document"})
+        self.assertEqual((page.status, page.headers["X-Frame-Options"]), (200, "DENY"))
+        self.assertRegex(page.headers["Content-Security-Policy"], "^default-src 'self'; frame-ancestors 'none'(?!.*unsafe)")
+        self.assertEqual(self.ask("GET /", None, {"If-None-Match": page.headers["ETag"]}).status, 304)
+
+
+def refusal_of(test, *options):
+    done = subprocess.run([BIN / "coordinator", "0", "random", "--state-dir", "state", *options], cwd=test.folder,
+                          capture_output=True, text=True, timeout=60)
+    test.assertEqual((done.returncode, done.stderr.count("\n")), (2, 1), done.stderr)
+    return done.stderr
+
+
+class OtherMachines(Case):
+    def test_need_tls_and_a_user(self):
+        self.assertIn("takes TLS and a user", refusal_of(self, "--http", "0.0.0.0:0"))
+        self.assertIn("is not PORT or HOST:PORT", refusal_of(self, "--http", "70000"))
+        subprocess.run([ROOT / "scripts/make-certs", self.folder / "certs", "--host", "box.example"], check=True, capture_output=True)
+
+        def tls(name):
+            return ["--tls-cert", f"certs/{name}.crt", "--tls-key", f"certs/{name}.key", "--tls-ca", "certs/ca.crt"]
+
+        self.start(*tls("coordinator"), nodes=0, host="0.0.0.0:")  # It serves nobody who lacks this test's password.
+        self.tls = ssl.create_default_context(cafile=self.folder / "certs/ca.crt")
+        self.refused(401, "gradmill user add", "POST users", {"name": "mallory", "password": PASSWORD})
+        self.assertIn("takes the role admin", self.client("user", "add", "ada", *tls("operator"), stdin=PASSWORD, code=5))
+        self.client("user", "add", "ada", *tls("admin"), stdin=PASSWORD)
+        self.assertIn("; Secure", self.ask("POST session", {"name": "ada", "password": PASSWORD}).headers["Set-Cookie"])
+        self.assertEqual(self.ok("GET audit", None, {**self.sign_in("ada"), "Host": "box.example"})["entries"][-1]["user"], "admin")
+        self.refused(403, "--http-hosts", "GET /", None, {"Host": "other.example"})
+
+    def test_cannot_leave_the_page_without_an_admin(self):
+        self.start("--insecure", nodes=0)
+        self.refused(400, "first user is an admin", "POST users", {"name": "eve", "password": PASSWORD, "role": "viewer"})
+
+    def test_behind_a_proxy_need_a_user_unless_insecure(self):
+        for options, status in (([], 401), (["--insecure"], 200)):
+            self.start("--http-hosts", "Mill.example", *options, nodes=0)
+            self.assertEqual(self.ask("GET jobs", None, {"Host": "mill.example", "Origin": "https://mill.example"}).status, status)
+            self.end(self.coordinator)
