@@ -36,6 +36,7 @@ set_tests_properties("${configuration}.cluster_bench_smoke" PROPERTIES LABELS be
 add_executable(predict_bench predict_bench.cc load_generator.cc)
 target_link_libraries(predict_bench PRIVATE gradmill_system gradmill_formats gradmill_program
                       gradmill_rpc gradmill_wire gradmill_warnings)
+target_compile_definitions(predict_bench PRIVATE GRADMILL_NGINX="${PROJECT_SOURCE_DIR}/build/nginx/nginx")
 add_test(NAME "${configuration}.predict_bench_smoke" COMMAND predict_bench predict_p50_us_at_2000)
 set_tests_properties("${configuration}.predict_bench_smoke" PROPERTIES LABELS bench TIMEOUT 120
                      PROCESSORS 2)

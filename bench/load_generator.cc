@@ -44,6 +44,18 @@ bool is_success(const std::string& frame) {
          frame.at(field + 2) == 0;
 }
 
+/// Of the answer that begins with `got` bytes; more than these while they do not tell.
+std::size_t bytes_of(const std::string& answer, std::size_t got) {
+  constexpr std::string_view kLength = "Content-Length: ";
+  if (got < kHeaderBytes || !answer.starts_with("HTTP")) {
+    return got < kHeaderBytes ? kHeaderBytes : kHeaderBytes + number_at(answer, 0);
+  }
+  const std::size_t head = std::string_view(answer.data(), got).find("\r\n\r\n");
+  return head == std::string_view::npos
+             ? got + 1
+             : head + 4 + std::strtoul(&answer[answer.find(kLength) + kLength.size()], nullptr, 10);
+}
+
 }  // namespace
 
 struct LoadGenerator::Connection {
@@ -94,7 +106,7 @@ LoadGenerator::LoadGenerator(std::uint16_t port, std::size_t connections, Call c
     ::setsockopt(connection.fd, IPPROTO_TCP, TCP_NODELAY, &one, sizeof one);
     connection.unsent = call_.hello.size();
     connection.write(call_.hello);
-    while (!receive(connection)) {
+    while (!call_.hello.empty() && !receive(connection)) {
     }
     epoll_event event{.events = EPOLLIN | EPOLLOUT | EPOLLET, .data = {.ptr = &connection}};
     ::epoll_ctl(poll_, EPOLL_CTL_ADD, connection.fd, &event);
@@ -131,10 +143,10 @@ bool LoadGenerator::receive(Connection& connection) {
     fail("the server closed the connection");
   }
   connection.got += static_cast<std::size_t>(got);
-  if (connection.got < kHeaderBytes || connection.got < kHeaderBytes + number_at(answer, 0)) {
+  if (connection.got < bytes_of(answer, connection.got)) {
     return false;
   }
-  if (!is_success(answer)) {
+  if (call_.hello.empty() ? !answer.starts_with("HTTP/1.1 200") : !is_success(answer)) {
     throw std::runtime_error("the server answered with an exception: " +
                              answer.substr(0, connection.got));
   }

@@ -13,7 +13,7 @@ namespace gradmill::bench {
 
 /// A call as it goes over the wire: its frame, made once.
 struct Call {
-  std::string hello;  ///< The first frame of a connection.
+  std::string hello;  ///< The first frame of a connection; empty: the call is a request of HTTP.
   std::string frame;
 };
 

@@ -79,9 +79,34 @@ Call prediction(std::size_t rows) {
   return {hello_frame(), frame_of([&](auto& client) { client.send_predict(request); })};
 }
 
+Call post(const std::string& path, const std::string& json) {
+  return {"",
+          "POST " + path +
+              " HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\nContent-Length: " +
+              std::to_string(json.size()) + "\r\n\r\n" + json};
+}
+
+Call http_prediction() {
+  return post("/api/v1/predictions", std::string(R"({"model":"letters","rows":[[)") + kRow + "]]}");
+}
+
+Call open_inference() {
+  return post(
+      "/v2/models/letters/infer",
+      std::string(R"({"inputs":[{"name":"features","datatype":"FP32","shape":[1,16],"data":[)") +
+          kRow + "]}]}");
+}
+
+Cluster::Options with_page(std::uint16_t port) {
+  Cluster::Options options;
+  options.coordinator_options = {"--http", std::to_string(port)};
+  return options;
+}
+
 /// Nodes that predict, and a coordinator.
 struct Serving {
-  Cluster cluster;
+  system_test::ReservedPort page;
+  Cluster cluster{with_page(page.number())};
 
   /// With a model of the letters that has one hidden layer of 24.
   Serving() {
@@ -182,6 +207,59 @@ void single_rows(const Print& print) {
         serving.load(kConnections, 1)->as_fast_as_possible(kDuration).rate());
 }
 
+/// The protocols take turns, so that each is compared with the native one of the same seconds.
+void by_http(const Print& print) {
+  constexpr std::size_t kTurns = 7;
+  constexpr std::chrono::milliseconds kTurn{500};
+  const Serving serving;
+  const auto measure = [&](std::uint16_t port, const Call& call) {
+    const double median =
+        LoadGenerator(port, kOpenConnections, call).at_rate(kRate, kTurn).percentile(0.5);
+    return std::pair(median,
+                     LoadGenerator(port, kConnections, call).as_fast_as_possible(kTurn).rate());
+  };
+  std::map<std::string, std::vector<double>> all;
+  for (std::size_t turn = 0; turn < kTurns; ++turn) {
+    const auto native = measure(serving.cluster.port(), prediction(1));
+    for (const auto& [name, call] : std::map<std::string, Call>{
+             {"http", http_prediction()}, {"open_inference", open_inference()}}) {
+      const auto [median, rate] = measure(serving.page.number(), call);
+      all[name + "_p50_us_above_native"].push_back(median - native.first);
+      all[name + "_rps_over_native"].push_back(rate / native.second);
+      all[name + "_rps_64_connections"].push_back(rate);
+    }
+  }
+  for (auto& [key, values] : all) {
+    std::sort(values.begin(), values.end());
+    print(key, values[kTurns / 2]);
+  }
+}
+
+/// The same request, answered by a constant: what HTTP alone costs at best.
+void by_nginx(const Print& print) {
+  const system_test::Folder folder;
+  const system_test::ReservedPort port;
+  folder.write(
+      "nginx.conf",
+      "daemon off; master_process off; pid nginx.pid; error_log stderr notice; events {} http { "
+      "access_log off; keepalive_requests 1000000000; client_body_temp_path .; proxy_temp_path .; "
+      "fastcgi_temp_path .; uwsgi_temp_path .; scgi_temp_path .; server { listen 127.0.0.1:" +
+          std::to_string(port.number()) + "; return 200 '{}'; } }");
+  Process nginx({GRADMILL_NGINX, "-e", "stderr", "-p", folder.path(), "-c", "nginx.conf"});
+  if (!nginx.says("getrlimit", std::chrono::seconds(10))) {
+    throw std::runtime_error("nginx does not start; scripts/bench --serving fetches it: " +
+                             nginx.err());
+  }
+  print("nginx_p50_us_at_2000",
+        LoadGenerator(port.number(), kOpenConnections, http_prediction())
+            .at_rate(kRate, kWarmUp)
+            .percentile(0.5));
+  print("nginx_rps_64_connections",
+        LoadGenerator(port.number(), kConnections, http_prediction())
+            .as_fast_as_possible(kDuration)
+            .rate());
+}
+
 void batches(const Print& print) {
   const Serving serving;
   const LoadResult load =
@@ -215,6 +293,14 @@ int run(const std::vector<std::string>& keys) {
        bare},
       {{"predict_p50_us_at_2000", "predict_p99_us_at_2000", "predict_rps_64_connections"},
        single_rows},
+      {{"http_p50_us_above_native",
+        "http_rps_over_native",
+        "http_rps_64_connections",
+        "open_inference_p50_us_above_native",
+        "open_inference_rps_over_native",
+        "open_inference_rps_64_connections"},
+       by_http},
+      {{"nginx_p50_us_at_2000", "nginx_rps_64_connections"}, by_nginx},
       {{"predict_p99_us_while_training"}, while_training},
       {{"predict_batch4096_rows_per_s"}, batches}};
   for (const auto& [names, measure] : parts) {

@@ -90,6 +90,18 @@ SERVING = [
            at_most=True),
     Figure("predict_rps_64_connections", "single rows a second, 64 connections", fixed(35_000),
            "35,000"),
+    Figure("http_p50_us_above_native", "single rows by HTTP, 2000 a second: median above the native "
+           "call's, in µs", fixed(100), "100", at_most=True),
+    Figure("http_rps_over_native", "by HTTP on 64 connections: rows a second over the native protocol's",
+           fixed(0.8), "0.8"),
+    Figure("http_rps_64_connections", "the same: rows a second"),
+    Figure("open_inference_p50_us_above_native", "by the Open Inference Protocol: median above the "
+           "native call's, in µs", fixed(100), "100", at_most=True),
+    Figure("open_inference_rps_over_native", "the same on 64 connections: rows a second over the native "
+           "protocol's", fixed(0.8), "0.8"),
+    Figure("open_inference_rps_64_connections", "the same: rows a second"),
+    Figure("nginx_p50_us_at_2000", "nginx with a fixed answer, 2000 a second: median in µs"),
+    Figure("nginx_rps_64_connections", "the same: answers a second, 64 connections"),
     Figure("predict_batch4096_rows_per_s", "rows a second in requests of 4096, 4 connections",
            fixed(10e6), "10,000,000"),
     Figure("fair_share_apart_max", "two prediction jobs whose batches differ in cost, 60 s: most that "
