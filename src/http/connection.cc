@@ -2,6 +2,8 @@
 #include "http/connection.h"
 
 #define BOOST_BEAST_USE_STD_STRING_VIEW
+// No handler of Asio ever runs here, and ThreadSanitizer refuses the fences around them.
+#define BOOST_ASIO_DISABLE_FENCED_BLOCK
 
 #include <algorithm>
 #include <utility>
