@@ -17,8 +17,10 @@ target_compile_definitions(gradmill_options INTERFACE GRADMILL_VERSION="${PROJEC
 target_compile_options(gradmill_options INTERFACE
                        "$<$<CXX_COMPILER_ID:Clang>:SHELL:-Xclang -fno-pch-timestamp>")
 # g++ collects its garbage from 128 MB on, which a batch has after its headers; this lets it have 1024.
-target_compile_options(gradmill_options INTERFACE
+add_library(gradmill_compiler_memory INTERFACE)
+target_compile_options(gradmill_compiler_memory INTERFACE
                        $<$<CXX_COMPILER_ID:GNU>:--param=ggc-min-heapsize=1048576>)
+target_link_libraries(gradmill_options INTERFACE gradmill_compiler_memory)
 if(GRADMILL_MARCH)
   target_compile_options(gradmill_options INTERFACE -march=${GRADMILL_MARCH})
 endif()

@@ -18,31 +18,47 @@ function(gradmill_kernel_set name march)
     target_compile_definitions(gradmill_kernels_${name} PRIVATE
                                $<$<CXX_COMPILER_ID:Clang>:__SANITIZE_ADDRESS__>)
   endif()
-  target_link_libraries(gradmill_kernels_${name} PRIVATE gradmill_warnings)
+  target_link_libraries(gradmill_kernels_${name} PRIVATE gradmill_compiler_memory gradmill_warnings)
 endfunction()
 
 if(CMAKE_SYSTEM_PROCESSOR MATCHES "^(x86_64|AMD64|amd64)$")
-  set(kernel_sets baseline avx2)
-  gradmill_kernel_set(baseline x86-64)
-  gradmill_kernel_set(avx2 x86-64-v3)
   if(GRADMILL_MARCH)
     execute_process(COMMAND "${CMAKE_CXX_COMPILER}" -march=${GRADMILL_MARCH} -dM -E -x c++ /dev/null
                     OUTPUT_VARIABLE macros)
   endif()
-  # Programs that need a wide set anyway never choose a narrower one; only tests compare them.
-  set(unchosen $<IF:$<STREQUAL:${GRADMILL_TESTS},none>,-Og,-O1>)
-  if(macros MATCHES __AVX2__ AND macros MATCHES __FMA__)
-    target_compile_options(gradmill_kernels_baseline PRIVATE ${unchosen})
+  # The programs themselves need the set `needed`, so that they never choose a plainer one.
+  set(needed baseline)
+  set(plainer)
+  if(macros MATCHES __AVX512BW__ AND macros MATCHES __AVX512VL__)
+    set(needed avx512)
+    set(plainer baseline avx2)
+  elseif(macros MATCHES __AVX2__ AND macros MATCHES __FMA__ AND macros MATCHES __BMI2__)
+    set(needed avx2)
+    set(plainer baseline)
   endif()
-  # A build for this machine does without a set that it cannot run, unless it is there to check all.
-  if(NOT GRADMILL_MARCH STREQUAL native OR macros MATCHES __AVX512F__
-     OR (GRADMILL_TESTS STREQUAL all AND NOT GRADMILL_SANITIZE))
-    list(APPEND kernel_sets avx512)
-    gradmill_kernel_set(avx512 x86-64-v4)
+  set(kernel_sets baseline avx2 avx512)
+  if(plainer AND GRADMILL_TESTS MATCHES "^(none|threads)$")  # No test compares them.
+    list(REMOVE_ITEM kernel_sets ${plainer})
   endif()
+  # A build for this machine does without the sets that it cannot run, unless it is there to check all.
+  if(GRADMILL_MARCH STREQUAL native AND (GRADMILL_SANITIZE OR NOT GRADMILL_TESTS STREQUAL all))
+    list(FIND kernel_sets ${needed} last)
+    math(EXPR count "${last} + 1")
+    list(SUBLIST kernel_sets 0 ${count} kernel_sets)
+  endif()
+  set(march_baseline x86-64)
+  set(march_avx2 x86-64-v3)
+  set(march_avx512 x86-64-v4)
 else()
   set(kernel_sets native)
-  gradmill_kernel_set(native "")
+endif()
+foreach(name IN LISTS kernel_sets)
+  gradmill_kernel_set(${name} "${march_${name}}")
+  string(TOUPPER "GRADMILL_HAS_${name}" definition)
+  target_compile_definitions(gradmill_ml PRIVATE ${definition})
+endforeach()
+if("baseline" IN_LIST kernel_sets AND plainer)  # Only tests run it, and its tiles are the slowest to compile.
+  target_compile_options(gradmill_kernels_baseline PRIVATE -O1)
 endif()
 list(TRANSFORM kernel_sets REPLACE "(.+)" "$<TARGET_OBJECTS:gradmill_kernels_\\1>" OUTPUT_VARIABLE
      kernel_objects)
@@ -65,8 +81,4 @@ gradmill_sources(gradmill_ml
           row_order.cc sample_blocks.cc sample_rows.cc samples.cc schedule.cc search.cc
           team.cc topology.cc train_shard.cc trainer.cc ${kernel_objects}
           $<TARGET_OBJECTS:gradmill_eigen>)
-if(CMAKE_SYSTEM_PROCESSOR MATCHES "^(x86_64|AMD64|amd64)$")
-  target_compile_definitions(gradmill_ml PRIVATE GRADMILL_X86_64
-                             $<$<TARGET_EXISTS:gradmill_kernels_avx512>:GRADMILL_AVX512>)
-endif()
 target_compile_options(gradmill_ml PRIVATE $<$<CONFIG:Release>:-O3>)

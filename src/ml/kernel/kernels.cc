@@ -11,8 +11,10 @@
 
 namespace gradmill::ml {
 
-// One each of kernel_table.cc, compiled for that set.
-#ifdef GRADMILL_X86_64
+// One each of kernel_table.cc, compiled for that set. CMakeLists.txt says which the build has.
+namespace isa_native {
+const Kernels& all();
+}
 namespace isa_baseline {
 const Kernels& all();
 }
@@ -22,17 +24,12 @@ const Kernels& all();
 namespace isa_avx512 {
 const Kernels& all();
 }
-#else
-namespace isa_native {
-const Kernels& all();
-}
-#endif
 
 namespace {
 
-#ifdef GRADMILL_X86_64
+#ifndef GRADMILL_HAS_NATIVE
 // x86-64-v3 and -v4 by the features that came last; compilers do not all know the levels' names.
-bool has_avx2() {
+[[maybe_unused]] bool has_avx2() {
   return __builtin_cpu_supports("avx2") != 0 && __builtin_cpu_supports("fma") != 0 &&
          __builtin_cpu_supports("bmi2") != 0;
 }
@@ -43,21 +40,27 @@ bool has_avx2() {
 }
 #endif
 
+/// The plainest first. That one is never asked about, since all other code of the build needs it
+/// too.
 std::vector<const Kernels*> found_kernels() {
-#ifdef GRADMILL_X86_64
-  std::vector<const Kernels*> found = {&isa_baseline::all()};
-  if (has_avx2()) {
+  std::vector<const Kernels*> found;
+#ifdef GRADMILL_HAS_NATIVE
+  found.push_back(&isa_native::all());
+#endif
+#ifdef GRADMILL_HAS_BASELINE
+  found.push_back(&isa_baseline::all());
+#endif
+#ifdef GRADMILL_HAS_AVX2
+  if (found.empty() || has_avx2()) {
     found.push_back(&isa_avx2::all());
   }
-#ifdef GRADMILL_AVX512
-  if (has_avx512()) {
+#endif
+#ifdef GRADMILL_HAS_AVX512
+  if (found.empty() || has_avx512()) {
     found.push_back(&isa_avx512::all());
   }
 #endif
   return found;
-#else
-  return {&isa_native::all()};
-#endif
 }
 
 const Kernels& chosen_kernels() {
