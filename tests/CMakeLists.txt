@@ -36,6 +36,11 @@ function(gradmill_test name label)
   target_include_directories(${name} PRIVATE "${PROJECT_SOURCE_DIR}/tests")
   target_link_libraries(${name} PRIVATE ${ARG_LINK} GTest::gmock GTest::gtest_main gradmill_options
                         gradmill_warnings)
+  # Of the copies of a template the linker keeps the first. That should be the library's, which is
+  # optimised: with the test's own, the scheduler's tests take three times as long.
+  if(ARG_LINK MATCHES "gradmill_(coordinator|client|engine|node)(;|$)")
+    target_link_options(${name} PRIVATE "LINKER:--whole-archive,$<TARGET_FILE:gradmill_${CMAKE_MATCH_1}>,$<TARGET_FILE:gradmill_common>,--no-whole-archive")
+  endif()
   # To start a process with a sanitizer takes longer than most cases, so that they share a few there.
   if(GRADMILL_SANITIZE AND label STREQUAL "unit")
     foreach(part RANGE 3)
