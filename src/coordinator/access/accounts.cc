@@ -53,6 +53,25 @@ bool has_admin(const wire::StoredAccounts& accounts) {
   });
 }
 
+/// Whether `who` would be let in now as he was.
+bool still_holds(const Principal& who, const wire::StoredAccounts& accounts) {
+  const auto found = accounts.users.find(who.user);
+  if (found == accounts.users.end() || found->second.user.role < who.role) {
+    return false;
+  }
+  const wire::StoredUser& one = found->second;
+  const std::vector<wire::Token>& tokens = who.by_api_token ? one.tokens : one.sessions;
+  return who.token_id.empty() ? who.password_hash == one.password_hash
+                              : std::any_of(tokens.begin(), tokens.end(), [&](const auto& token) {
+                                  return token.token_id == who.token_id;
+                                });
+}
+
+void set_password(wire::StoredUser& user, const std::string& hash) {
+  user.password_hash = hash;
+  user.sessions.clear();
+}
+
 wire::Token new_token(const std::string& user, Role role, std::int64_t seconds) {
   wire::Token token;
   token.token_id = random_id(32);
@@ -90,9 +109,13 @@ void Accounts::publish(wire::StoredAccounts accounts) {
   state_ = std::make_shared<const wire::StoredAccounts>(std::move(accounts));
 }
 
-void Accounts::commit(const std::function<void(wire::StoredAccounts&)>& edit) {
+void Accounts::commit(const Principal& by, const std::function<void(wire::StoredAccounts&)>& edit) {
   const std::lock_guard lock(commit_mutex_);
   wire::StoredAccounts accounts = *state();
+  if (!by.user.empty() && !still_holds(by, accounts)) {
+    throw Error(ErrorCode::kNotAllowed,
+                "your own user has just been changed or deleted; sign in again");
+  }
   const auto has_expired = [now = wall_now_ms()](const wire::Token& token) {
     return token.expires <= now;
   };
@@ -120,13 +143,13 @@ std::vector<wire::User> Accounts::users() const {
   return all;
 }
 
-wire::User Accounts::add(const wire::AddUserRequest& request) {
+wire::User Accounts::add(const wire::AddUserRequest& request, const Principal& by) {
   check_user_name(request.name);
   wire::StoredUser added;
   added.password_hash = hash_password(request.password);
   added.user.name = request.name;
   added.user.created = wall_now_ms();
-  commit([&](wire::StoredAccounts& accounts) {
+  commit(by, [&](wire::StoredAccounts& accounts) {
     added.user.role = role_or(request.role, accounts.users.empty() ? Role::ADMIN : Role::VIEWER);
     const auto [place, is_new] = accounts.users.emplace(request.name, added);
     added = place->second;
@@ -141,27 +164,31 @@ wire::User Accounts::add(const wire::AddUserRequest& request) {
   return added.user;
 }
 
-wire::User Accounts::change(const wire::ChangeUserRequest& request) {
+wire::User Accounts::change(const wire::ChangeUserRequest& request, const Principal& by) {
   const std::string hash = request.__isset.password ? hash_password(request.password) : "";
   wire::User changed;
-  commit([&](wire::StoredAccounts& accounts) {
+  commit(by, [&](wire::StoredAccounts& accounts) {
     wire::StoredUser& one = user_in(accounts, request.name);
     one.user.role = role_or(request.role, one.user.role);
     if (!hash.empty()) {
-      one.password_hash = hash;
-      one.sessions.clear();
+      set_password(one, hash);
     }
     changed = one.user;
   });
   return changed;
 }
 
-wire::User Accounts::remove(const std::string& name, const std::string& by) {
+Principal Accounts::change_password(const Principal& owner, const std::string& password) {
+  const std::string hash = hash_password(password);
+  commit(owner, [&](wire::StoredAccounts& accounts) {
+    set_password(user_in(accounts, owner.user), hash);
+  });
+  return {.user = owner.user, .role = owner.role, .password_hash = hash};
+}
+
+wire::User Accounts::remove(const std::string& name, const Principal& by) {
   wire::User removed;
-  commit([&](wire::StoredAccounts& accounts) {
-    if (!by.empty() && !accounts.users.contains(by)) {
-      throw Error(ErrorCode::kNotAllowed, "your own user has just been deleted");
-    }
+  commit(by, [&](wire::StoredAccounts& accounts) {
     removed = user_in(accounts, name).user;
     accounts.users.erase(name);
   });
@@ -179,7 +206,8 @@ std::optional<Principal> Accounts::by_password(const std::string& name,
   }
   const auto accounts = state();  // The password may have been changed meanwhile.
   return hash_in(*accounts) == hash
-             ? std::optional(Principal{name, accounts->users.at(name).user.role})
+             ? std::optional(Principal{
+                   .user = name, .role = accounts->users.at(name).user.role, .password_hash = hash})
              : std::nullopt;
 }
 
@@ -234,14 +262,14 @@ wire::NewToken Accounts::with_secret(const wire::Token& token) const {
   return made;
 }
 
-wire::NewToken Accounts::open_session(const std::string& user) {
+wire::NewToken Accounts::open_session(const Principal& owner) {
   wire::Token session;
-  commit([&](wire::StoredAccounts& accounts) {
-    wire::StoredUser& one = user_in(accounts, user);
+  commit(owner, [&](wire::StoredAccounts& accounts) {
+    wire::StoredUser& one = user_in(accounts, owner.user);
     if (one.sessions.size() >= kTokensOfUserMax) {
       one.sessions.erase(one.sessions.begin());
     }
-    session = one.sessions.emplace_back(new_token(user, one.user.role, 7 * kDaySeconds));
+    session = one.sessions.emplace_back(new_token(owner.user, one.user.role, 7 * kDaySeconds));
   });
   return with_secret(session);
 }
@@ -266,7 +294,7 @@ wire::NewToken Accounts::add_token(const Principal& owner, const wire::AddTokenR
                 "'" + owner.user + "' has the role " + wire::word_of(owner.role) +
                     ", and no token can do more");
   }
-  commit([&](wire::StoredAccounts& accounts) {
+  commit(owner, [&](wire::StoredAccounts& accounts) {
     std::vector<wire::Token>& all = user_in(accounts, owner.user).tokens;
     if (all.size() >= kTokensOfUserMax) {
       throw invalid_input("a user has at most " + std::to_string(kTokensOfUserMax) +
@@ -289,7 +317,7 @@ std::vector<wire::Token> Accounts::tokens(const Principal& caller) const {
 }
 
 void Accounts::revoke(const Principal& caller, const std::string& token_id) {
-  commit([&](wire::StoredAccounts& accounts) {
+  commit(caller, [&](wire::StoredAccounts& accounts) {
     std::size_t revoked = 0;
     for (auto& entry : accounts.users) {
       wire::StoredUser& one = entry.second;

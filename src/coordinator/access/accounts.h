@@ -20,14 +20,19 @@ namespace gradmill::coordinator {
 struct Principal {
   std::string user{};  ///< Empty: nobody.
   Role role = Role::UNKNOWN;
-  std::string token_id{};     ///< Of the session or token by which; empty: by a password.
-  bool by_api_token = false;  ///< Which makes no others: they would outlive its revocation.
+  std::string token_id{};       ///< Of the session or token by which; empty: by a password.
+  bool by_api_token = false;    ///< Which makes no others: they would outlive its revocation.
+  std::string password_hash{};  ///< What the password matched, if it was by one.
 };
 
 /// Thread-safe; no reader waits for the disk or for a hash. Changes are durable on return. They
 /// throw Error: kNotFound for an unknown user or token, kInvalidInput that says what is wrong, and
 /// as the store and password.h do. As long as there are users, one of them stays an admin once one
 /// is.
+///
+/// A change that a Principal asks for counts only if his password, session or token and his role
+/// still hold at its commit, and else throws Error(kNotAllowed). So no request under way undoes a
+/// new password or role, and two admins cannot delete each other and leave the port open to all.
 class Accounts {
  public:
   /// `store` must outlive it. Throws as AccountStore::load().
@@ -36,11 +41,11 @@ class Accounts {
   [[nodiscard]] bool has_users() const { return !state()->users.empty(); }
   /// By name.
   [[nodiscard]] std::vector<wire::User> users() const;
-  wire::User add(const wire::AddUserRequest& request);
-  wire::User change(const wire::ChangeUserRequest& request);
-  /// `by` is the user who asks, if any. Throws Error(kNotAllowed) if he is gone meanwhile, so that
-  /// two cannot delete each other and leave the port open to all.
-  wire::User remove(const std::string& name, const std::string& by = {});
+  wire::User add(const wire::AddUserRequest& request, const Principal& by = {});
+  wire::User change(const wire::ChangeUserRequest& request, const Principal& by = {});
+  /// Ends the sessions of `owner`, and returns him as his new password proves him.
+  [[nodiscard]] Principal change_password(const Principal& owner, const std::string& password);
+  wire::User remove(const std::string& name, const Principal& by = {});
 
   /// Nothing for an unknown user and for a wrong password alike.
   [[nodiscard]] std::optional<Principal> by_password(const std::string& name,
@@ -49,7 +54,7 @@ class Accounts {
   [[nodiscard]] std::optional<Principal> by_token(std::string_view secret);
 
   /// Lasts a week. The oldest of a user's many ends by it.
-  [[nodiscard]] wire::NewToken open_session(const std::string& user);
+  [[nodiscard]] wire::NewToken open_session(const Principal& owner);
   /// Throws Error(kNotAllowed) for a higher role than the owner has, and to an API token.
   [[nodiscard]] wire::NewToken add_token(const Principal& owner,
                                          const wire::AddTokenRequest& request);
@@ -63,7 +68,7 @@ class Accounts {
  private:
   [[nodiscard]] std::shared_ptr<const wire::StoredAccounts> state() const;
   /// Lets `edit` change a copy, which counts once it is durable.
-  void commit(const std::function<void(wire::StoredAccounts&)>& edit);
+  void commit(const Principal& by, const std::function<void(wire::StoredAccounts&)>& edit);
   void publish(wire::StoredAccounts accounts);
   [[nodiscard]] std::optional<Claims> claims_in(std::string_view secret);
   [[nodiscard]] wire::NewToken with_secret(const wire::Token& token) const;

@@ -51,9 +51,49 @@ TEST(Accounts, LetNoTwoAdminsDeleteEachOther) {
     admin.name = name;
     users.accounts.add(admin);
   }
-  users.accounts.remove("bob", "ada");
-  EXPECT_THROW(users.accounts.remove("ada", "bob"), Error);
+  const Principal bob = users.accounts.by_password("bob", admin.password).value();
+  users.accounts.remove("bob", users.accounts.by_password("ada", admin.password).value());
+  EXPECT_THROW(users.accounts.remove("ada", bob), Error);
   EXPECT_TRUE(users.accounts.has_users());
+}
+
+TEST(Accounts, LetNoRequestUnderWayUndoANewPasswordOrRole) {
+  MemoryAccounts users;
+  Accounts& accounts = users.accounts;
+  wire::AddUserRequest admin;
+  admin.password = "was stolen";
+  admin.role = Role::ADMIN;
+  for (const char* const name : {"ada", "bob", "eve"}) {
+    admin.name = name;
+    accounts.add(admin);
+  }
+  wire::ChangeUserRequest reset;
+  reset.name = "bob";
+  reset.__set_password("a brand new one");
+  wire::ChangeUserRequest demotion;
+  demotion.name = "eve";
+  demotion.role = Role::VIEWER;
+  wire::AddTokenRequest token;
+  token.name = "for later";
+  admin.name = "accomplice";
+
+  for (const wire::ChangeUserRequest& change : {reset, demotion}) {
+    const Principal by_password = accounts.by_password(change.name, admin.password).value();
+    const Principal by_session =
+        accounts.by_token(accounts.open_session(by_password).secret).value();
+    accounts.change(change);
+    wire::ChangeUserRequest undoing = change;
+    undoing.role = Role::ADMIN;
+    undoing.__set_password(admin.password);
+    for (const Principal& late : {by_password, by_session}) {
+      EXPECT_THROW(accounts.change(undoing, late), Error);
+      EXPECT_THROW(static_cast<void>(accounts.change_password(late, admin.password)), Error);
+      EXPECT_THROW(accounts.add(admin, late), Error);
+      EXPECT_THROW(static_cast<void>(accounts.open_session(late)), Error);
+      EXPECT_THROW(static_cast<void>(accounts.add_token(late, token)), Error);
+    }
+  }
+  EXPECT_TRUE(accounts.by_password("bob", reset.password));
 }
 
 TEST(Accounts, MakeNoChangeThatIsNotDurable) {
@@ -63,7 +103,8 @@ TEST(Accounts, MakeNoChangeThatIsNotDurable) {
   ada.password = "long enough";
   EXPECT_EQ(users.accounts.add(ada).role, Role::ADMIN);
   EXPECT_EQ(users.accounts.add(ada).role, Role::ADMIN) << "the call may come again";
-  const std::string session = users.accounts.open_session("ada").secret;
+  const std::string session =
+      users.accounts.open_session(users.accounts.by_password("ada", ada.password).value()).secret;
   users.is_full = true;
   EXPECT_THROW(users.accounts.remove("ada"), Error);
   EXPECT_TRUE(users.accounts.by_token(session));

@@ -22,7 +22,7 @@ wire::Session session(Call& call, const wire::Nothing& /*request*/) {
 
 wire::Session open_session(Call& call) {
   call.headers.push_back(
-      call.backend.gate.cookie_of(call.backend.accounts.open_session(call.principal.user)));
+      call.backend.gate.cookie_of(call.backend.accounts.open_session(call.principal)));
   return session(call, {});
 }
 
@@ -40,11 +40,9 @@ wire::Nothing sign_out(Call& call, const wire::Nothing& /*request*/) {
 }
 
 wire::Session change_password(Call& call, const wire::PasswordRequest& request) {
-  wire::ChangeUserRequest change;
-  change.name =
-      call.backend.gate.sign_in(call.request(), signed_in(call).user, request.old_password).user;
-  change.__set_password(request.password);
-  call.backend.accounts.change(change);
+  call.principal = call.backend.accounts.change_password(
+      call.backend.gate.sign_in(call.request(), signed_in(call).user, request.old_password),
+      request.password);
   return open_session(call);
 }
 
@@ -57,7 +55,11 @@ wire::User add_user(Call& call, const wire::AddUserRequest& request) {
       request.role != Role::ADMIN) {
     throw invalid_input("the first user is an admin, or nobody could add the second");
   }
-  return call.backend.accounts.add(request);
+  return call.backend.accounts.add(request, call.principal);
+}
+
+wire::User change_user(Call& call, const wire::ChangeUserRequest& request) {
+  return call.backend.accounts.change(request, call.principal);
 }
 
 wire::User delete_user(Call& call, const wire::DeleteUserRequest& request) {
@@ -66,7 +68,7 @@ wire::User delete_user(Call& call, const wire::DeleteUserRequest& request) {
     throw invalid_input(
         "you cannot delete your own user here; another admin can, or gradmill user delete");
   }
-  return call.backend.accounts.remove(request.name, call.principal.user);
+  return call.backend.accounts.remove(request.name, call.principal);
 }
 
 wire::TokenPage list_tokens(Call& call, const wire::PageRequest& request) {
@@ -121,7 +123,7 @@ Routes user_routes() {
       route("PATCH /api/v1/users/{name}",
             "changeUser",
             "Gives a user another role or password.",
-            &Service::changeUser),
+            change_user),
       route("DELETE /api/v1/users/{name}",
             "deleteUser",
             "Deletes a user, with his sessions and tokens.",
