@@ -105,6 +105,32 @@ bool is_of_process(const std::string& path) {
   return ::statfs(folder_of(path).c_str(), &system) == 0 && system.f_type == PROC_SUPER_MAGIC;
 }
 
+/// Whether somebody else has put this name into a folder that all may write to, such as /tmp. Linux
+/// follows no such link and writes to no such file (fs.protected_symlinks, fs.protected_regular),
+/// but cannot know that we do, since we read links and rename files.
+bool is_planted(const std::string& path) {
+  constexpr mode_t kShared = S_ISVTX | S_IWOTH;
+  const std::optional<struct stat> own = status_of(path);
+  struct stat folder {};
+  return own && ::stat(folder_of(path).c_str(), &folder) == 0 &&
+         (folder.st_mode & kShared) == kShared && own->st_uid != ::geteuid() &&
+         own->st_uid != folder.st_uid;
+}
+
+/// Whether it is a link that the system would not follow, as on a mount with nosymfollow.
+bool is_barred_link(const std::string& path) {
+  struct stat status {};
+  return is_planted(path) || (::stat(path.c_str(), &status) != 0 && errno == ELOOP);
+}
+
+/// Why what is there, with the status `old`, is not to be replaced; empty if it may be.
+std::string fault_of_place(const std::string& path, const std::optional<struct stat>& old) {
+  if (is_planted(path)) {
+    return "another user has put it into a folder that all may write to";
+  }
+  return is_of_process(path) || (old && !S_ISREG(old->st_mode)) ? "it is no regular file" : "";
+}
+
 /// Why no other file can take the place of the regular file `path`; empty if one can.
 std::string fault_of_replacing(const std::string& path) {
   struct statx status {};
@@ -125,7 +151,7 @@ std::string without_links(const std::string& name) {
   std::filesystem::path path = name;
   for (int links = 0; links < kLinksMax && !is_of_process(path); ++links) {
     const std::filesystem::path target = std::filesystem::read_symlink(path, failure);
-    if (failure) {
+    if (failure || is_barred_link(path)) {
       break;
     }
     path = path.parent_path() / target;
@@ -136,8 +162,8 @@ std::string without_links(const std::string& name) {
 void write_file_durably(const std::string& name, std::span<const std::string_view> parts) {
   const std::string path = without_links(name);
   const std::optional<struct stat> old = status_of(path);
-  if (is_of_process(path) || (old && !S_ISREG(old->st_mode))) {
-    throw invalid_input(path + ": cannot be written: it is no regular file");
+  if (const std::string fault = fault_of_place(path, old); !fault.empty()) {
+    throw invalid_input(path + ": cannot be written: " + fault);
   }
   std::string temporary;
   // One that takes the place of another is its owner's alone until it is as open as that.
@@ -171,8 +197,8 @@ std::string fault_of_writing(const std::string& name) {
   if (!old && errno != ENOENT) {
     return reason();
   }
-  if (is_of_process(path) || (old && !S_ISREG(old->st_mode))) {
-    return "it is no regular file";
+  if (std::string fault = fault_of_place(path, old); !fault.empty()) {
+    return fault;
   }
   std::string temporary;
   const Descriptor file(make_beside(path, S_IRWXU, temporary));

@@ -11,7 +11,8 @@
 namespace gradmill {
 
 /// What `name` stands for once its symbolic links are followed, though nothing need be there. Those
-/// in /proc are not: they stand for open files.
+/// in /proc are not: they stand for open files. Nor are those that the system would not follow,
+/// and those of other users in a folder such as /tmp.
 [[nodiscard]] std::string without_links(const std::string& name);
 
 /// Writes `parts`, one after the other, to the file `name`: temporary file in the same folder,

@@ -112,6 +112,25 @@ TEST_F(DurableFile, IsWhatALinkToNothingYetStandsFor) {
   EXPECT_EQ(content(at("model")), "new");
 }
 
+TEST_F(DurableFile, GoesNowhereThatAnotherUserHasChosenInAFolderOfAll) {
+  constexpr uid_t kNobody = 65534;
+  write(at("thesis"), "old");
+  write(at("file"), "his");
+  std::filesystem::create_symlink("thesis", at("link"));
+  std::filesystem::create_symlink("absent", at("dangling"));
+  ASSERT_EQ(::chmod(at("").c_str(), 01777), 0);
+  for (const std::string& name : {at("file"), at("link"), at("dangling")}) {
+    if (::geteuid() != 0 || ::lchown(name.c_str(), kNobody, kNobody) != 0) {
+      GTEST_SKIP() << "only root can give files away";
+    }
+    EXPECT_THAT(fault_of_writing(name), StartsWith("another user has put it"));
+    EXPECT_TRUE(error_of([&] { write(name, "new"); })) << name;
+  }
+  EXPECT_EQ(content(at("thesis")), "old");
+  EXPECT_EQ(content(at("file")), "his");
+  EXPECT_EQ(files(), 4);
+}
+
 TEST_F(DurableFile, TakesThePlaceOfFilesAlone) {
   ASSERT_EQ(::mkfifo(at("fifo").c_str(), 0600), 0);
   std::filesystem::create_symlink("loop", at("loop"));

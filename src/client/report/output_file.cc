@@ -23,7 +23,7 @@ std::string fault_of(const std::string& path) {
   if (std::filesystem::exists(there) &&
       !std::filesystem::is_regular_file(
           std::filesystem::symlink_status(without_links(path), none))) {
-    return "it is no regular file";
+    return fault_of_writing(path);  // Which tells a link of another user from what is no file.
   }
   if (std::filesystem::exists(there) && ::access(path.c_str(), W_OK) != 0) {
     return "it is write-protected";
