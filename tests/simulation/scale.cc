@@ -36,6 +36,12 @@ constexpr std::uint32_t kSlots = 2;
 constexpr double kMicrosecondsMax = 20;
 constexpr double kMegabytesMax = 200;
 
+struct Shape {
+  std::uint32_t nodes = 1;
+  std::uint32_t shards = kShards;  ///< Of each job.
+  std::int32_t jobs = 1;           ///< All run, at as few priorities as that takes.
+};
+
 /// Of this thread, so that others on the machine do not count.
 std::chrono::nanoseconds processor_time() {
   timespec time{};
@@ -59,16 +65,18 @@ std::chrono::nanoseconds time_of_reading() {
 /// events, heartbeats included, and a look at its next wake-up after each, as in the service.
 class Load {
  public:
-  Load(std::uint32_t nodes, const std::string& policy)
-      : nodes_(nodes), scheduler_({}, make_policy(policy, 1)) {}
+  Load(const Shape& shape, const std::string& policy)
+      : shape_(shape), scheduler_({}, make_policy(policy, 1)) {}
 
   void run() {
-    for (NodeId node = 0; node < nodes_; ++node) {
+    for (NodeId node = 0; node < shape_.nodes; ++node) {
       const Address address{"node", static_cast<std::uint16_t>(4100 + node)};
       tell([&](TimePoint now) { return scheduler_.add_node(address, NodeSource::kListed, now); });
       beat(node);
     }
-    submit();
+    for (std::int32_t job = 0; job < shape_.jobs; ++job) {
+      submit(job);
+    }
     // The registration of nodes is no task's cost.
     spent_ = {};
     while (!ended_) {
@@ -76,7 +84,7 @@ class Load {
     }
   }
   [[nodiscard]] double microseconds_per_task() const {
-    return std::chrono::duration<double, std::micro>(spent_).count() / (kShards * kRounds);
+    return std::chrono::duration<double, std::micro>(spent_).count() / tasks_;
   }
 
  private:
@@ -104,15 +112,16 @@ class Load {
     }
   }
 
-  void submit() {
+  void submit(std::int32_t job) {
     auto specification = std::make_shared<JobSpecification>();
     specification->training().rule.topology.units = {2, 2};
     specification->training().rounds = kRounds;
-    specification->shards.assign(kShards, number_blob(1).ref);
+    specification->shards.assign(shape_.shards, number_blob(1).ref);
     JobSubmission submission;
-    submission.id = "job";
+    submission.id = "job" + std::to_string(job);
+    submission.priority.level = -job / 16;
     submission.specification = std::move(specification);
-    submission.shard_rows.assign(kShards, 10);
+    submission.shard_rows.assign(shape_.shards, 10);
     submission.weights = number_blob(1);
     tell([&](TimePoint now) { return scheduler_.submit(std::move(submission), now); });
   }
@@ -132,6 +141,7 @@ class Load {
       tell([&](TimePoint now) { return scheduler_.task_accepted(task, now); });
     });
     queue_.after(dice_.between(Duration{50ms}, Duration{150ms}), [this, node, task] {
+      ++tasks_;
       TaskResult result;
       result.delta = number_blob(task.shard);
       tell([&](TimePoint now) { return scheduler_.task_done(node, task, std::move(result), now); });
@@ -159,7 +169,8 @@ class Load {
   template <class Other>
   void enact(const Other& /*action*/) {}
 
-  std::uint32_t nodes_;
+  Shape shape_;
+  std::uint32_t tasks_ = 0;  // that were done
   Dice dice_{1};
   EventQueue queue_;
   Scheduler scheduler_;
@@ -175,7 +186,7 @@ struct Cost {
 };
 
 /// In a process of its own, for the sake of its memory.
-Cost measure(std::uint32_t nodes, const std::string& policy) {
+Cost measure(const Shape& shape, const std::string& policy) {
   std::array<int, 2> ends{};
   Cost cost;
   if (::pipe(ends.data()) != 0) {
@@ -183,7 +194,7 @@ Cost measure(std::uint32_t nodes, const std::string& policy) {
   }
   const pid_t child = ::fork();
   if (child == 0) {
-    Load load(nodes, policy);
+    Load load(shape, policy);
     load.run();
     rusage usage{};
     static_cast<void>(::getrusage(RUSAGE_SELF, &usage));
@@ -198,16 +209,30 @@ Cost measure(std::uint32_t nodes, const std::string& policy) {
   return read ? cost : Cost{1e9, 1e9};
 }
 
+/// Ten times the jobs make a task 17 times as costly by n log n, and 100 times by the square. The
+/// bound is twice the first.
+bool report_many_jobs() {
+  bool holds = true;
+  std::printf("%-16s %12s %12s\n", "us a task", "32 jobs", "320 jobs");
+  for (const char* const policy : {"random", "load-balancing", "round-robin"}) {
+    const double few = measure({.nodes = 4, .shards = 8, .jobs = 32}, policy).microseconds;
+    const double many = measure({.nodes = 4, .shards = 8, .jobs = 320}, policy).microseconds;
+    std::printf("%-16s %12.2f %12.2f\n", policy, few, many);
+    holds = holds && many <= 34 * few;
+  }
+  return holds;
+}
+
 }  // namespace
 
 bool report_scale() {
-  bool holds = true;
+  bool holds = report_many_jobs();
   std::printf("%u shards a round, %u rounds\n", kShards, kRounds);
   std::printf("%-16s %6s %12s %8s\n", "policy", "nodes", "us a task", "MB");
   for (const char* const policy : {"random", "load-balancing", "round-robin"}) {
     double smallest = 0;
     for (const std::uint32_t nodes : {10U, 100U, 1000U}) {
-      const Cost cost = measure(nodes, policy);
+      const Cost cost = measure({nodes}, policy);
       std::printf("%-16s %6u %12.2f %8.1f\n", policy, nodes, cost.microseconds, cost.megabytes);
       smallest = nodes == 10 ? cost.microseconds : smallest;
       const double times = nodes * std::log2(nodes) / (10 * std::log2(10));

@@ -1,5 +1,6 @@
 // Which task goes to which node, and when.
 #include <algorithm>
+#include <utility>
 
 #include "coordinator/core/nodes/backoff.h"
 #include "coordinator/core/scheduler/scheduler.h"
@@ -19,30 +20,50 @@ struct Scheduler::Waiting {
 };
 
 void Scheduler::assign_pending(TimePoint now, Actions& actions) {
-  std::map<JobNumber, Waiting> waiting;
-  std::vector<JobNumber> jobs;
+  std::vector<Waiting> waiting;
   for (const auto& [number, job] : jobs_.running()) {
     if (job->round && job->round->queued() > 0 && stands_back(*job, now)) {
       take_back_queued(*job);
     }
     if (job->round && !job->round->pending().empty()) {
-      waiting[number] = {.job = job,
+      waiting.push_back({.job = job,
                          .restricted = job->round->restricted().begin(),
-                         .has_displaced = job_nodes_.has_displaced(*job)};
-      jobs.push_back(number);
+                         .has_displaced = job_nodes_.has_displaced(*job)});
     }
   }
-  const auto comes_first = [&](JobNumber job) { return waiting.at(job).comes_first(); };
-  while (!jobs.empty()) {
-    const auto first = std::find_if(jobs.begin(), jobs.end(), comes_first);
-    const JobNumber next = first != jobs.end() ? *first : shares_.first(jobs).value();
-    if (!assign_next(waiting.at(next), now)) {
-      std::erase(jobs, next);
-    } else if (policy_->waits_for_slots()) {
-      offer_queued(now, actions);  // What it costs decides whose turn is next.
+  assign_by_turns(waiting, now, actions);
+  // No slot is free, so that order does not matter: tasks back off, or get a node kept for them.
+  for (Waiting& one : waiting) {
+    while (assign_next(one, now)) {
     }
   }
   offer_queued(now, actions);
+}
+
+void Scheduler::assign_by_turns(std::vector<Waiting>& waiting, TimePoint now, Actions& actions) {
+  const auto is_later = [&](const Waiting& one, const Waiting& other) {
+    if (one.comes_first() != other.comes_first()) {
+      return other.comes_first();
+    }
+    return one.comes_first() ? one.job->number > other.job->number
+                             : shares_.precedes(other.job->number, one.job->number);
+  };
+  // A heap, so that hundreds of jobs that find no node do not cost a look at all others each.
+  bool is_heap = false;
+  while (!waiting.empty() && (!policy_->waits_for_slots() || nodes_.has_free_slot())) {
+    if (!std::exchange(is_heap, true)) {
+      std::make_heap(waiting.begin(), waiting.end(), is_later);
+    }
+    std::pop_heap(waiting.begin(), waiting.end(), is_later);
+    if (!assign_next(waiting.back(), now)) {
+      waiting.pop_back();
+    } else if (policy_->waits_for_slots()) {
+      offer_queued(now, actions);  // What it costs decides whose turn is next.
+      is_heap = false;
+    } else {
+      std::push_heap(waiting.begin(), waiting.end(), is_later);
+    }
+  }
 }
 
 bool Scheduler::assign_next(Waiting& waiting, TimePoint now) {

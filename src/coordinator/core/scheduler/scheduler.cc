@@ -48,9 +48,18 @@ std::optional<TimePoint> Scheduler::wakeup(TimePoint now) const {
   for (const Newcomer& newcomer : newcomers_) {
     consider(newcomer.until);
   }
+  const bool may_move_queued =
+      nodes_.has_free_slot() &&
+      std::any_of(jobs_.running().begin(), jobs_.running().end(), [](const auto& one) {
+        return one.second->round && one.second->round->queued() > 0;
+      });
   for (const auto& [number, job] : jobs_.running()) {
     if (job->round && !job->round->complete()) {
       consider(wakeup(*job, now));
+      if (may_move_queued) {
+        consider(job->round->next_late_node(now));
+        consider(nodes_.next_usable(now));
+      }
     }
     if (!jobs_.line().empty()) {
       consider(job->started_at + options_.turn);
@@ -78,14 +87,6 @@ std::optional<TimePoint> Scheduler::wakeup(const Job& job, TimePoint now) const 
     consider(nodes_.next_usable(now));
   }
   consider(round.next_late());
-  const bool is_any_queued =
-      std::any_of(jobs_.running().begin(), jobs_.running().end(), [](const auto& one) {
-        return one.second->round && one.second->round->queued() > 0;
-      });
-  if (is_any_queued && nodes_.has_free_slot()) {
-    consider(round.next_late_node(now));
-    consider(nodes_.next_usable(now));
-  }
   if (holds_back(job, now)) {
     consider(now + kHoldMax);
   }

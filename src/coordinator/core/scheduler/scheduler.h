@@ -235,6 +235,8 @@ class Scheduler final : private WorkHost {
 
   struct Waiting;
   void assign_pending(TimePoint now, Actions& actions);
+  /// As long as there is a choice; leaves those who have not been tried to their end.
+  void assign_by_turns(std::vector<Waiting>& waiting, TimePoint now, Actions& actions);
   /// Assigns one more task of a job; false if none can go anywhere.
   bool assign_next(Waiting& waiting, TimePoint now);
   /// Queues the task at the node that the policy picks, if it picks one.
@@ -386,6 +388,7 @@ class Scheduler final : private WorkHost {
   FairShare shares_;                                          // between the jobs that run
   std::unordered_map<TaskId, TaskCharge, TaskHash> charges_;  // of all offers that are out
   double seconds_per_work_ = 0;  // moving average over all tasks; 0 while unknown
+  std::set<JobNumber> awaited_;  // all jobs whose awaited_until is to come, and some others
   std::vector<Newcomer> newcomers_;
   SaveTickets tickets_;
 };

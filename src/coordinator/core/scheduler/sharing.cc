@@ -145,6 +145,11 @@ void Scheduler::measure(Job& job, NodeId node, std::uint32_t shard, Duration tak
   }
   job.last_task_seconds = seconds(taken);
   job.awaited_until = now + kAnticipation;
+  std::erase_if(awaited_, [&](JobNumber number) {
+    const auto other = jobs_.running().find(number);
+    return other == jobs_.running().end() || other->second->awaited_until <= now;
+  });
+  awaited_.insert(job.number);
   seconds_per_work_ = moved(seconds_per_work_, seconds(taken) / work);
 }
 
@@ -160,8 +165,12 @@ bool Scheduler::awaits(const Job& job, const Job& other, TimePoint now) const {
 }
 
 bool Scheduler::stands_back(const Job& job, TimePoint now) const {
-  return std::any_of(jobs_.running().begin(), jobs_.running().end(), [&](const auto& one) {
-    const Job& other = *one.second;
+  return std::any_of(awaited_.begin(), awaited_.end(), [&](JobNumber number) {
+    const auto found = jobs_.running().find(number);
+    if (found == jobs_.running().end()) {
+      return false;
+    }
+    const Job& other = *found->second;
     return awaits(job, other, now) &&
            slots_left_to(other, nodes_, now) <=
                (other.priority.level > job.priority.level ? other.shard_rows.size() : 1);
