@@ -204,6 +204,9 @@ void ClientChannel::translate() const {
           ErrorCode::kUnavailable,
           address_.text() + ": has as many clients as it can serve (see its --max-clients)");
     }
+    if (error.what() == kNoRoomForMessage) {
+      throw Error(ErrorCode::kUnavailable, address_.text() + ": has " + error.what());
+    }
     fail(reason(error));
   } catch (const TException& error) {
     if (typeid(error) == typeid(TException)) {

@@ -144,7 +144,14 @@ void FramedTransport::read_body(std::uint32_t length) {
   }
   bool is_whole = read_all(rBuf_.get(), first);
   if (is_whole && length > first) {
-    take_room(length);
+    try {
+      take_room(length);
+    } catch (const NoRoomForMessage&) {
+      if (bounds_) {
+        skip_call(length - first);
+      }
+      throw;
+    }
     boost::scoped_array<std::uint8_t> larger(new std::uint8_t[length]);
     std::memcpy(larger.get(), rBuf_.get(), first);
     rBuf_.swap(larger);
@@ -161,6 +168,18 @@ void FramedTransport::take_room(std::uint32_t bytes) {
   if (!room_.take(2 * std::uint64_t{bytes}, socket_->deadline())) {
     throw NoRoomForMessage();
   }
+}
+
+void FramedTransport::skip_call(std::uint32_t bytes) {
+  socket_->bound(Socket::Clock::now() + bounds_->frame, bounds_->drain.get());
+  while (bytes > 0) {
+    const std::uint32_t piece = std::min(bytes, rBufSize_);
+    if (!read_all(rBuf_.get(), piece)) {
+      throw NoRoomForMessage();
+    }
+    bytes -= piece;
+  }
+  throw CallSkipped();
 }
 
 bool FramedTransport::read_all(std::uint8_t* buffer, std::uint32_t bytes) {

@@ -28,9 +28,11 @@ class MessageTooLarge : public apache::thrift::transport::TTransportException {
 /// There was no room for a message in time; see ByteBudget.
 class NoRoomForMessage : public apache::thrift::transport::TTransportException {
  public:
-  NoRoomForMessage()
-      : TTransportException(TIMED_OUT, "no room for a message: too many large ones at a time") {}
+  NoRoomForMessage() : TTransportException(TIMED_OUT, std::string(kNoRoomForMessage)) {}
 };
+
+/// A server had no room for a call, and has read past it, so that its peer listens for an answer.
+class CallSkipped final : public NoRoomForMessage {};
 
 /// The answer begins as those of another protocol; what() says whose it is, for people.
 class OtherProtocol : public apache::thrift::transport::TTransportException {
@@ -75,6 +77,7 @@ class FramedTransport final : public apache::thrift::transport::TFramedTransport
   void await_frame();
   void read_body(std::uint32_t length);
   void take_room(std::uint32_t bytes);
+  [[noreturn]] void skip_call(std::uint32_t bytes);
   void drop_unsent();
   // Thrift adds to the start of what is there to read before it looks whether there is anything, so
   // that start may not be null.

@@ -50,6 +50,9 @@ inline constexpr int kListenBacklog = 1'024;
 inline constexpr int kClientsMax = 256;
 /// What a server answers to a client that is one too many.
 inline constexpr std::string_view kTooManyClients = "too many clients at a time";
+/// What a server answers a call for which its budget had no room in time.
+inline constexpr std::string_view kNoRoomForMessage =
+    "no room for a message: too many large ones at a time";
 /// File descriptors that a server leaves to the rest of its process, or half if there are few.
 inline constexpr int kDescriptorsKept = 64;
 

@@ -65,7 +65,12 @@ Conversation thrift_calls(std::shared_ptr<apache::thrift::TProcessorFactory> han
     const auto protocol =
         std::make_shared<Protocol>(std::make_shared<FramedTransport>(socket, bounds, budget));
     Guard processor(handlers->getProcessor({protocol, protocol, socket}), faults);
-    while (processor.process(protocol, protocol, nullptr)) {
+    try {
+      while (processor.process(protocol, protocol, nullptr)) {
+      }
+    } catch (const CallSkipped& skipped) {
+      answer_with(*protocol, {TApplicationException::INTERNAL_ERROR, skipped.what()});
+      throw;
     }
   };
   const auto refuse = [](const auto& socket) {

@@ -205,7 +205,9 @@ TEST_F(Room, ForLargeMessagesIsSharedAndSmallOnesNeedNone) {
   }
   const std::string huge(3 << 20, 'x');
   EXPECT_THAT([&] { hello(*server_, huge); },
-              ThrowsMessage<Error>(HasSubstr("closed the connection")));
+              testing::AllOf(ThrowsMessage<Error>(HasSubstr("has no room for a message")),
+                             testing::Throws<Error>(
+                                 testing::Property(&Error::code, ErrorCode::kUnavailable))));
   EXPECT_EQ(hello(*server_, "echo"), "echo");
   EXPECT_TRUE(holder.closed_within(kAmple));
   EXPECT_TRUE(other.closed_within(kAmple));
