@@ -341,6 +341,8 @@ class Connection final : public Exchange {
     }
   }
 
+  void set_caller(std::string caller) override { room_.set_caller(std::move(caller)); }
+
   void take_room(std::uint64_t bytes) override {
     if (!room_.take(bytes, bounds_.idle)) {
       throw Refusal(503, "too many large requests at a time; try again");
@@ -359,6 +361,7 @@ class Connection final : public Exchange {
     request_.path.clear();
     request_.headers.clear();
     parser_.emplace(request_);
+    room_.set_caller(request_.peer);
     // Until its head is whole a connection stays idle; else a byte now and then would keep it.
     socket_.bound(Clock::now() + bounds_.frame, bounds_.abort.get());
     for (std::size_t bytes = 0; !parser_->is_header_done();) {

@@ -22,6 +22,8 @@ class Exchange {
   [[nodiscard]] virtual const Request& request() const = 0;
   /// Hands the body to `take` in pieces of some kilobytes.
   virtual void read(std::uint64_t bytes_max, const std::function<void(std::string_view)>& take) = 0;
+  /// Says by whom shares of memory go; until then it is the peer's address.
+  virtual void set_caller(std::string caller) = 0;
   /// Counts memory against the budget of the server until the response is sent. Waits for some
   /// seconds if others have it all, and then throws Refusal(503).
   virtual void take_room(std::uint64_t bytes) = 0;

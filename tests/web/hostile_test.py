@@ -133,7 +133,7 @@ class BadInput(Case):
         self.train()
         with self.memory_grows_below(40):
             for body, words in [(b"[" * 4_000_000, "nested too deeply"), (b'{"rows": [[NaN]]}', "no NaN"), (b"[]", "no object"),
-                                (b'{"rows": [[1e999]]}', "not JSON"), (b'{"model": "\xff"}', "not JSON"), (b"{}", "'model' is missing")]:
+                                (b'{"rows": [[1e999]]}', "no double holds"), (b'{"model": "\xff"}', "not JSON"), (b"{}", "'model' is missing")]:
                 self.refused(400, words, "POST predictions", body, JSON)
         for rows, words in [([], "one or more"), ([1, 2, 3, 4], "each an object or a list"), ([ROW, [1]], "row 2 has 1 columns; the model takes 4"),
                             ([{"weight": 1}], "no column 'colour'"), ([{**ROW, "weight": "\x1b[2J"}], "'weight' has '\\x1b[2J' in row 1"),

@@ -3,6 +3,7 @@
 import concurrent.futures
 import csv
 import json
+import random
 import select
 import sqlite3
 import struct
@@ -24,6 +25,17 @@ class Submissions(Case):
         database.close()
         self.ok("POST jobs", {"data_id": data, "job_id": "mine"})
         self.assertCountEqual([job["job_id"] for job in self.ok("GET jobs")["jobs"]], ["mine", nameless.result()["job_id"]])
+
+    def test_a_table_is_looked_at_while_jobs_are_made(self):
+        self.start(nodes=0)
+        draw = random.Random(1)
+        rows = [[f"c{n}" for n in range(200)]] + [[f"w{draw.randrange(20)}" for _ in range(200)] for _ in range(1500)]
+        body = json.dumps({"data_id": self.upload("\n".join(map(",".join, rows)).encode())}).encode()
+        peers = [self.connect(b"POST /api/v1/jobs HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\n"
+                              b"Content-Length: %d\r\n\r\n" % len(body) + body) for _ in range(7)]
+        select.select(peers, [], [])  # All stand in line once the first has its answer.
+        self.ok(f"POST data/{self.upload()}:describe", {})
+        self.assertLess(len(select.select(peers, [], [], 0)[0]), 5)
 
     def test_an_urgent_one_waits_for_the_room_that_is_made_for_it(self):
         self.start("--cache-bytes", "8000000")
@@ -61,6 +73,14 @@ class Submissions(Case):
         self.assertEqual(len(self.ok("GET models/web/versions")["models"]), 1)
         for model in "web", "file.safetensors":
             self.assertEqual([self.client("predict", model, "--row", row)["predictions"][0]["class"] for row in "05"], [0, 1])
+
+    def test_half_an_emoji_costs_no_row_its_answer(self):
+        self.start()
+        self.train()
+        notes = ["\ud83d", "\ude00\ud83d", "\ud83d\ud83d\ude00", "\\ud83d"]
+        said = self.ok("POST predictions", {"model": "fruit", "rows": [{**ROW, "note": note} for note in notes]})
+        self.assertEqual(said, self.ok("POST predictions", {"model": "fruit", "rows": [ROW] * 4}))
+        self.refused(400, "'a\U0001f600\ufffd\\", "POST predictions", {"a\U0001f600\ud83d\\ud83d": 1})
 
     def test_a_page_of_predictions_is_short_at_the_end_alone(self):
         self.start()
@@ -168,6 +188,16 @@ class Downloads(Case):
         select.select(peers, [], [])
         self.ok("POST predictions", {"model": "fruit", "rows": [ROW]}, source="127.0.0.2")
         self.assertLess(len(select.select(peers, [], [], 0)[0]), 25)
+
+    def test_large_bodies_of_one_caller_leave_memory_for_another_one(self):
+        self.ok("POST predictions", {"model": "fruit", "rows": [ROW]})
+        body = json.dumps({"model": "fruit", "rows": [ROW] * 250}).encode().ljust(1 << 20)  # Each counts as 20 MB.
+        peers = [self.connect(b"POST /api/v1/predictions HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\n"
+                              b"Content-Length: %d\r\n\r\n" % len(body) + body) for _ in range(50)]
+        select.select(peers, [], [])
+        before = len(select.select(peers, [], [], 0)[0])
+        self.ok("GET audit", source="127.0.0.2")
+        self.assertLess(len(select.select(peers, [], [], 0)[0]) - before, 12)
 
     def test_a_steady_one_is_not_cut_off_for_what_the_kernel_holds(self):
         with self.connect(self.REQUEST).makefile("rb") as stream:

@@ -73,11 +73,7 @@ Coordinator::Coordinator(const CoordinatorOptions& options,
               }),
       journal_(
           store,
-          {.saved =
-               [this](const std::vector<std::uint64_t>& tickets) {
-                 model_keeper_.publish();
-                 handle([&](TimePoint now) { return scheduler_.saved(tickets, now); });
-               },
+          {.saved = [this](const std::vector<std::uint64_t>& tickets) { saved(tickets); },
            .complete = [this](std::vector<Record>& records) { model_keeper_.complete(records); },
            .waits = [this](const std::string& job) { drop_unsaved(job); }}),
       scheduler_(scheduler_options(options, stored_), std::move(policy)),
@@ -268,6 +264,11 @@ void Coordinator::stop() {
   work_.stop();
   loads_.stop();
   journal_.stop();
+  {
+    const std::lock_guard lock(mutex_);
+    is_journal_closed_ = true;
+    changed_.notify_all();
+  }
   // Nobody adds to them any more: whoever could has seen that we stop.
   for (const auto& session : sessions_) {
     if (session != nullptr) {
@@ -328,19 +329,32 @@ void Coordinator::tell_of_changed_nodes() {
   }
 }
 
+void Coordinator::saved(const std::vector<std::uint64_t>& tickets) {
+  model_keeper_.publish();
+  const std::lock_guard lock(mutex_);
+  if (stopping_) {  // Nothing is begun any more, but those who wait learn what is durable.
+    static_cast<void>(scheduler_.saved(tickets, time_now()));
+    changed_.notify_all();
+  } else {
+    handle_locked([&](TimePoint now) { return scheduler_.saved(tickets, now); });
+  }
+}
+
 void Coordinator::await_durable(std::unique_lock<std::mutex>& lock, const std::string& job) {
   const auto asked = asked_.find(job);
   const std::uint64_t ticket = asked == asked_.end() ? 0 : asked->second;
-  changed_.wait_for(
-      lock, kDurableWait, [&] { return stopping_ || scheduler_.tickets().is_settled(ticket); });
-  if (scheduler_.tickets().is_settled(ticket)) {
+  const auto is_durable = [&] { return scheduler_.tickets().is_settled(ticket); };
+  const auto is_decided = [&] { return is_journal_closed_ || is_durable(); };
+  if (!changed_.wait_for(lock, kDurableWait, is_decided) && stopping_) {
+    changed_.wait(lock, is_decided);  // Nobody could ask again; the journal's last commit decides.
+  }
+  if (is_durable()) {
     return;
   }
+  check_running();
   const std::string trouble = journal_.trouble_of(job);
-  throw NotDurableYet("accepted, but not durable yet: " + (stopping_ ? "the coordinator is stopping"
-                                                           : trouble.empty()
-                                                               ? "the state folder is slow"
-                                                               : trouble));
+  throw NotDurableYet("accepted, but not durable yet: " +
+                      (trouble.empty() ? "the state folder is slow" : trouble));
 }
 
 void Coordinator::drop_unsaved(const std::string& job) {

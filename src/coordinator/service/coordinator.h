@@ -268,9 +268,12 @@ class Coordinator final : private NodeEvents, private ByteRoom {
   template <class Event>
   void handle(const Event& event) {
     const std::lock_guard lock(mutex_);
-    if (stopping_) {
-      return;
+    if (!stopping_) {
+      handle_locked(event);
     }
+  }
+  template <class Event>
+  void handle_locked(const Event& event) {
     decide(event);
 #ifndef NDEBUG
     scheduler_.check_invariants();
@@ -368,8 +371,11 @@ class Coordinator final : private NodeEvents, private ByteRoom {
   void tell_of_change();
   void keep_time();
   void stop_retired(std::unique_lock<std::mutex>& lock);
+  /// In the journal's thread.
+  void saved(const std::vector<std::uint64_t>& tickets);
   /// Waits for some time until all that clients asked for so far about the job, or, if that is
-  /// empty, about nodes and their use, is durable; throws NotDurableYet.
+  /// empty, about nodes and their use, is durable; throws NotDurableYet, or Error(kUnavailable) if
+  /// the coordinator has stopped without it.
   void await_durable(std::unique_lock<std::mutex>& lock, const std::string& job);
   /// Lets a job that was cancelled end without what there is no room for. In a thread of the
   /// journal's.
@@ -429,6 +435,7 @@ class Coordinator final : private NodeEvents, private ByteRoom {
   std::set<std::string> pinned_;
   bool is_loading_ = false;  // data of running jobs
   bool stopping_ = false;
+  bool is_journal_closed_ = false;  // after its last commit
   std::vector<std::unique_ptr<NodeSession>>
       sessions_;  // by NodeId; null for those forgotten or unwatched
   std::vector<std::unique_ptr<NodeSession>> retired_;  // to be stopped

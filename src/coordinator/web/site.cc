@@ -108,6 +108,7 @@ class Site final : public http::Handler {
       }
       backend_.gate.check_right(call.principal, route.right);
       call.route = &route;
+      exchange.set_caller(call.caller());
       http::Response response = route.run(call);
       response.headers.insert(response.headers.end(), call.headers.begin(), call.headers.end());
       response.held = std::move(place);

@@ -18,7 +18,7 @@ Uploads::Turn::Turn(Uploads& uploads,
                     Purpose purpose,
                     std::uint64_t table_bytes)
     : is_small_(purpose == Purpose::kAnswer || table_bytes < kSmallTableBytes) {
-  FairLine& small = purpose == Purpose::kJob ? uploads.small_for_jobs_ : uploads.small_for_answers_;
+  FairLine& small = uploads.small_.at(static_cast<std::size_t>(purpose));
   turn_ = (is_small_ ? small : uploads.large_)
               .await_turn(caller, FairLine::Clock::now() + std::chrono::seconds(30));
   if (turn_ == nullptr) {
@@ -42,7 +42,7 @@ wire::DataFile Uploads::add(const std::string& name,
     has_come();
   };
   return report_table(store_->add(name, fill, [&](OpenTable file) {
-    const Turn turn(*this, caller, Purpose::kJob, bytes_for_turn(file));
+    const Turn turn(*this, caller, Purpose::kLook, bytes_for_turn(file));
     static_cast<void>(read(std::move(file)));
   }));
 }

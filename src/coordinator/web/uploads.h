@@ -1,6 +1,7 @@
 // Tables that were uploaded.
 #pragma once
 
+#include <array>
 #include <functional>
 #include <memory>
 #include <span>
@@ -17,9 +18,10 @@ namespace gradmill::coordinator::web {
 /// Thread-safe. Throws as TableStore, and Error(kInvalidInput) for what is no table.
 class Uploads {
  public:
-  /// What a table is read for. Whoever waits for an answer stands behind no job that is being made:
-  /// his table came in one request, and counts as small.
-  enum class Purpose { kJob, kAnswer };
+  /// What a table is read for. Of small tables, each purpose has a line of its own: to look at one
+  /// takes a moment, and to make a job of it may take seconds. One that wants an answer came in one
+  /// request, and counts as small.
+  enum class Purpose { kLook, kJob, kAnswer };
 
   /// A table is whole in memory while it is understood, and so is what a job makes of it. Large
   /// ones take turns: this waits for that, or throws Error(kUnavailable), and gives the memory back
@@ -60,8 +62,7 @@ class Uploads {
   const std::unique_ptr<TableStore> store_;
   const std::uint64_t bytes_max_;
   // Small tables have lines of their own, so that nobody's gigabyte holds up a class.
-  FairLine small_for_jobs_;
-  FairLine small_for_answers_;
+  std::array<FairLine, 3> small_;  // by Purpose
   FairLine large_;
 };
 

@@ -166,6 +166,22 @@ TEST_F(SharesTest, ASubmissionThatIsSlowToBeDurableIsAskedForAgainAndIsOneJob) {
   EXPECT_THAT(coordinator_->jobs(0), SizeIs(1));
 }
 
+TEST_F(SharesTest, ASubmissionThatTheLastCommitMakesDurableIsAccepted) {
+  start("load-balancing", {{0, Fault::kNone}});
+  for (const Blob& blob : blobs_) {
+    coordinator_->put_blob(blob);
+  }
+  store_->held = true;
+  EXPECT_THROW(static_cast<void>(coordinator_->submit("job", specification_)), NotDurableYet);
+  auto stop = std::async(std::launch::async, [&] { coordinator_->stop(); });
+  EXPECT_THROW(
+      for (;; std::this_thread::yield()) { coordinator_->check_serving(); }, Error);
+  auto again =
+      std::async(std::launch::async, [&] { return coordinator_->submit("job", specification_); });
+  store_->release();
+  EXPECT_THAT(again.get(), IsEmpty());
+}
+
 TEST_F(SharesTest, WhatTheStoreRefusesHasNotHappenedAndNeverWill) {
   start("load-balancing", {{0, Fault::kNone}});
   JobSpecification endless = specification_;

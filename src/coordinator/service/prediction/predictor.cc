@@ -131,9 +131,7 @@ std::shared_ptr<void> Predictor::admit(const Request& request, const std::string
   const std::uint64_t calls =
       std::uint64_t{2} * options_.calls_per_node * std::max<std::size_t>(1, nodes_.size());
   lock.unlock();
-  return caller_rows_.admit({caller, request.model->file.digest},
-                            request.rows.rows,
-                            calls * rows_at_once(*request.model));
+  return caller_rows_.admit(caller, {request.rows.rows, rows_at_once(*request.model)}, calls);
 }
 
 void Predictor::await_answer(const std::shared_ptr<Request>& self) {

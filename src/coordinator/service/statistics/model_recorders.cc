@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <vector>
 
 #include "coordinator/service/statistics_report.h"
 
@@ -59,14 +60,27 @@ ModelRecorders::Recorders& ModelRecorders::at(const std::string& model,
   auto found = models_.find(key);
   if (found == models_.end()) {
     if (models_.size() >= kRecordersMax) {
-      models_.erase(std::min_element(models_.begin(), models_.end(), [](auto& one, auto& other) {
-        return one.second.used_at < other.second.used_at;
-      }));
+      forget_one();
     }
     found = models_.try_emplace(key).first;
   }
   found->second.used_at = now;
+  ++found->second.uses;
   return found->second;
+}
+
+void ModelRecorders::forget_one() {
+  std::vector<std::uint64_t> uses;
+  uses.reserve(models_.size());
+  for (const auto& [key, one] : models_) {
+    uses.push_back(one.uses);
+  }
+  const auto median = uses.begin() + std::ssize(uses) / 2;
+  std::nth_element(uses.begin(), median, uses.end());
+  const auto rank = [&](const auto& one) {
+    return std::pair(one.second.uses > *median, one.second.used_at);
+  };
+  models_.erase(std::ranges::min_element(models_, {}, rank));
 }
 
 }  // namespace gradmill::coordinator

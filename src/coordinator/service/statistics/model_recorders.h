@@ -16,7 +16,9 @@ class ModelStatisticsResponse;
 
 namespace gradmill::coordinator {
 
-/// Of the versions that were used last, 256 at most. Thread-safe; its lock is a leaf.
+/// Of 256 versions at most. The half that is used most stays, so that no sweep over old versions
+/// pushes out a champion; of the others, the one used longest ago goes. Thread-safe; its lock is a
+/// leaf.
 class ModelRecorders {
  public:
   /// A request was answered at once.
@@ -41,10 +43,12 @@ class ModelRecorders {
     QueryRecorder requests;
     QueryRecorder batches;
     TimePoint used_at{};
+    std::uint64_t uses = 0;
   };
   using Key = std::pair<std::string, std::uint32_t>;
 
   [[nodiscard]] Recorders& at(const std::string& model, std::uint32_t version, TimePoint now);
+  void forget_one();
 
   mutable std::mutex mutex_;
   std::map<Key, Recorders> models_;  // guarded by mutex_

@@ -43,7 +43,7 @@ std::vector<std::string> names_in(const table::Table& table) {
 wire::DataDescription describe_data(Call& call, const wire::DescribeDataRequest& request) {
   OpenTable file = call.backend.uploads.open(request.data_id);
   const Uploads::Turn turn(
-      call.backend.uploads, call.caller(), Uploads::Purpose::kJob, bytes_for_turn(file));
+      call.backend.uploads, call.caller(), Uploads::Purpose::kLook, bytes_for_turn(file));
   wire::DataDescription description;
   description.file = report_table(file.about);
   const table::Table table = call.backend.uploads.read(std::move(file));
@@ -136,7 +136,6 @@ std::string submit(Call& call, const Request& request, const Job& job, const std
       if (!request.job_id.empty()) {
         throw;
       }
-      coordinator.check_serving();
     }
   }
 }

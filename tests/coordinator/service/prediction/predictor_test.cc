@@ -540,20 +540,20 @@ TEST_F(PredictorTest, ASlowNodeHasTheTimeThatManyRowsOfALargeModelTake) {
   EXPECT_EQ(failure({1}).first, ErrorCode::kUnavailable) << "one row of a small one has not";
 }
 
-TEST(CallerRows, KeepOnlyHimWaitingWhoHasManyUnderWayToTheModel) {
+TEST(CallerRows, KeepOnlyHimWaitingWhoHasManyUnderWayToAnyModels) {
   CallerRows rows;
-  const auto admit = [&](const std::string& caller, const std::string& model) {
-    return rows.admit({caller, sha256(model)}, 60, 100);
+  const auto admit = [&](const std::string& caller, std::uint64_t count = 60) {
+    return rows.admit(caller, {count, 100}, 1);
   };
-  std::array under_way = {admit("eve", "m"), admit("eve", "m")};
+  std::array under_way = {admit("eve"), admit("eve")};
   std::atomic<bool> is_answered = false;
   const std::jthread third([&] {
-    const std::shared_ptr<void> more = admit("eve", "m");
+    const std::shared_ptr<void> more = admit("eve");
     EXPECT_TRUE(is_answered);
   });
   for (int n = 0; n < 1000; ++n) {
-    EXPECT_NE(admit("ada", "m"), nullptr);
-    EXPECT_NE(admit("eve", "other"), nullptr);
+    EXPECT_NE(admit("ada"), nullptr);
+    EXPECT_NE(admit("eve", 1), nullptr);
   }
   is_answered = true;
   under_way.front().reset();

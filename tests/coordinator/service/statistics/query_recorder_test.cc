@@ -133,6 +133,18 @@ TEST(ModelRecorders, LetGoOfTheVersionThatWasUsedLongestAgo) {
   EXPECT_EQ(models.statistics("m", 257, at(300)).requests.queries, 1U);
 }
 
+TEST(ModelRecorders, KeepTheVersionInUseThroughASweepOverAllOthers) {
+  ModelRecorders models;
+  for (int n = 0; n < 50; ++n) {
+    models.add_request("champion", 1, timing(1), at(0));
+  }
+  for (std::uint32_t version = 1; version <= 1000; ++version) {
+    models.add_request("old", version, timing(1), at(version));
+  }
+  EXPECT_EQ(models.statistics("champion", 1, at(1000)).requests.queries, 50U);
+  EXPECT_EQ(models.statistics("old", 999, at(1000)).requests.queries, 1U);
+}
+
 TEST(ModelRecorders, LoseNothingOfManyThreads) {
   constexpr int kThreads = 4;
   constexpr int kEach = 5000;
