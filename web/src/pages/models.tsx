@@ -213,7 +213,7 @@ export function ModelPage({ id }: { id: string }) {
         <TryIt version={nameOf(data)} />
       </div>
       <Versions model={name} />
-      <Usage version={nameOf(data)} />
+      <Usage key={nameOf(data)} version={nameOf(data)} />
       <Fold title="Lineage">
         <Lineage model={data} />
       </Fold>
