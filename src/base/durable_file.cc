@@ -108,24 +108,32 @@ bool is_of_process(const std::string& path) {
 /// Whether somebody else has put this name into a folder that all may write to, such as /tmp. Linux
 /// follows no such link and writes to no such file (fs.protected_symlinks, fs.protected_regular),
 /// but cannot know that we do, since we read links and rename files.
-bool is_planted(const std::string& path) {
+/// `own` is the status by which the caller goes on: by another look the name may be gone.
+bool is_planted(const std::string& path, const struct stat& own) {
   constexpr mode_t kShared = S_ISVTX | S_IWOTH;
-  const std::optional<struct stat> own = status_of(path);
   struct stat folder {};
-  return own && ::stat(folder_of(path).c_str(), &folder) == 0 &&
-         (folder.st_mode & kShared) == kShared && own->st_uid != ::geteuid() &&
-         own->st_uid != folder.st_uid;
+  return ::stat(folder_of(path).c_str(), &folder) == 0 && (folder.st_mode & kShared) == kShared &&
+         own.st_uid != ::geteuid() && own.st_uid != folder.st_uid;
 }
 
-/// Whether it is a link that the system would not follow, as on a mount with nosymfollow.
-bool is_barred_link(const std::string& path) {
+/// What a link says; empty if `path` is no link, or one that the system would not follow, as on a
+/// mount with nosymfollow. Owner and text come from one descriptor, and so from the same link.
+std::string target_of(const std::string& path) {
+  const Descriptor link(::open(path.c_str(), O_PATH | O_NOFOLLOW | O_CLOEXEC));
   struct stat status {};
-  return is_planted(path) || (::stat(path.c_str(), &status) != 0 && errno == ELOOP);
+  if (link.get() < 0 || ::fstat(link.get(), &status) != 0 || !S_ISLNK(status.st_mode) ||
+      is_planted(path, status) || (::stat(path.c_str(), &status) != 0 && errno == ELOOP)) {
+    return "";
+  }
+  std::string target(PATH_MAX, '\0');
+  const ssize_t bytes = ::readlinkat(link.get(), "", target.data(), target.size());
+  target.resize(bytes < 0 ? 0 : static_cast<std::size_t>(bytes));
+  return target;
 }
 
 /// Why what is there, with the status `old`, is not to be replaced; empty if it may be.
 std::string fault_of_place(const std::string& path, const std::optional<struct stat>& old) {
-  if (is_planted(path)) {
+  if (old && is_planted(path, *old)) {
     return "another user has put it into a folder that all may write to";
   }
   return is_of_process(path) || (old && !S_ISREG(old->st_mode)) ? "it is no regular file" : "";
@@ -147,11 +155,10 @@ std::string fault_of_replacing(const std::string& path) {
 
 std::string without_links(const std::string& name) {
   constexpr int kLinksMax = 40;  // As many as the system follows.
-  std::error_code failure;
   std::filesystem::path path = name;
   for (int links = 0; links < kLinksMax && !is_of_process(path); ++links) {
-    const std::filesystem::path target = std::filesystem::read_symlink(path, failure);
-    if (failure || is_barred_link(path)) {
+    const std::string target = target_of(path);
+    if (target.empty()) {
       break;
     }
     path = path.parent_path() / target;

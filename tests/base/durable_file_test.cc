@@ -131,6 +131,24 @@ TEST_F(DurableFile, GoesNowhereThatAnotherUserHasChosenInAFolderOfAll) {
   EXPECT_EQ(files(), 4);
 }
 
+TEST_F(DurableFile, FollowsNoLinkOfAnotherUserThatComesAndGoes) {
+  constexpr uid_t kNobody = 65534;
+  std::filesystem::create_symlink("thesis", at("aside"));
+  ASSERT_EQ(::chmod(at("").c_str(), 01777), 0);
+  if (::geteuid() != 0 || ::lchown(at("aside").c_str(), kNobody, kNobody) != 0) {
+    GTEST_SKIP() << "only root can give files away";
+  }
+  const std::jthread other([&](const std::stop_token& stop) {
+    while (!stop.stop_requested()) {
+      std::filesystem::rename(at("aside"), at("link"));
+      std::filesystem::rename(at("link"), at("aside"));
+    }
+  });
+  for (int look = 0; look < 30'000; ++look) {
+    ASSERT_EQ(without_links(at("link")), at("link"));
+  }
+}
+
 TEST_F(DurableFile, TakesThePlaceOfFilesAlone) {
   ASSERT_EQ(::mkfifo(at("fifo").c_str(), 0600), 0);
   std::filesystem::create_symlink("loop", at("loop"));
