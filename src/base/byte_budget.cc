@@ -5,14 +5,25 @@
 namespace gradmill {
 
 bool ByteBudget::take(std::uint64_t bytes, Clock::time_point deadline, std::uint64_t held) {
-  std::unique_lock lock(mutex_);
-  const auto place = line_.insert(held > 0 ? line_.begin() : line_.end(), bytes);
-  const bool can_be = bytes <= bytes_max_ && held <= bytes_max_ - bytes;
-  const auto is_due = [&] { return place == line_.begin() && taken_ <= bytes_max_ - bytes; };
-  if (can_be) {
-    changed_.wait_until(lock, deadline, [&] { return closed_ || is_due(); });
+  if (bytes > bytes_max_ || held > bytes_max_ - bytes) {
+    return false;
   }
-  const bool takes = can_be && !closed_ && is_due();
+  std::unique_lock lock(mutex_);
+  return wait_at(line_.insert(held > 0 ? line_.begin() : line_.end(), bytes), deadline, lock);
+}
+
+bool ByteBudget::take_first(std::uint64_t bytes, Clock::time_point deadline) {
+  std::unique_lock lock(mutex_);
+  return bytes <= bytes_max_ && wait_at(line_.insert(line_.begin(), bytes), deadline, lock);
+}
+
+bool ByteBudget::wait_at(Line::iterator place,
+                         Clock::time_point deadline,
+                         std::unique_lock<std::mutex>& lock) {
+  const std::uint64_t bytes = *place;
+  const auto is_due = [&] { return place == line_.begin() && taken_ <= bytes_max_ - bytes; };
+  changed_.wait_until(lock, deadline, [&] { return closed_ || is_due(); });
+  const bool takes = !closed_ && is_due();
   taken_ += takes ? bytes : 0;
   line_.erase(place);
   changed_.notify_all();
@@ -44,6 +55,14 @@ bool ByteBudget::is_wanted() const {
 
 bool ByteShare::take(std::uint64_t bytes, ByteBudget::Clock::time_point deadline) {
   if (budget_ != nullptr && !budget_->take(bytes, deadline, bytes_)) {
+    return false;
+  }
+  bytes_ += bytes;
+  return true;
+}
+
+bool ByteShare::take_first(std::uint64_t bytes, ByteBudget::Clock::time_point deadline) {
+  if (budget_ != nullptr && !budget_->take_first(bytes, deadline)) {
     return false;
   }
   bytes_ += bytes;

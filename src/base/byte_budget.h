@@ -21,19 +21,28 @@ class ByteBudget {
   /// not before `deadline`, at once if it can never be, or after close(). Who has `held` already
   /// goes first, since the others wait for him.
   [[nodiscard]] bool take(std::uint64_t bytes, Clock::time_point deadline, std::uint64_t held = 0);
+  /// As take(), but ahead of all who wait.
+  [[nodiscard]] bool take_first(std::uint64_t bytes, Clock::time_point deadline);
   void give_back(std::uint64_t bytes) noexcept;
   /// Ends all waits, also those to come.
   void close() noexcept;
+  [[nodiscard]] std::uint64_t bytes_max() const { return bytes_max_; }
   [[nodiscard]] std::uint64_t taken() const;
   /// Whether somebody waits.
   [[nodiscard]] bool is_wanted() const;
 
  private:
+  using Line = std::list<std::uint64_t>;  // What each of those who wait wants, the next one first.
+
+  [[nodiscard]] bool wait_at(Line::iterator place,
+                             Clock::time_point deadline,
+                             std::unique_lock<std::mutex>& lock);
+
   const std::uint64_t bytes_max_;
   mutable std::mutex mutex_;
   std::condition_variable changed_;
   std::uint64_t taken_ = 0;
-  std::list<std::uint64_t> line_;  // What each of those who wait wants, the next one first.
+  Line line_;
   bool closed_ = false;
 };
 
@@ -48,7 +57,10 @@ class ByteShare {
 
   /// Takes more, see ByteBudget::take.
   [[nodiscard]] bool take(std::uint64_t bytes, ByteBudget::Clock::time_point deadline);
+  /// Takes more, see ByteBudget::take_first.
+  [[nodiscard]] bool take_first(std::uint64_t bytes, ByteBudget::Clock::time_point deadline);
   void give_back() noexcept;
+  [[nodiscard]] std::uint64_t bytes() const { return bytes_; }
   /// Whether somebody waits for what this one, among others, holds.
   [[nodiscard]] bool is_wanted() const { return bytes_ > 0 && budget_ && budget_->is_wanted(); }
 

@@ -49,7 +49,7 @@ void answer_greeting(std::string_view first_bytes, Socket& socket) {
 /// which it would be moved in time: what was announced and does not come gives way to what is
 /// there.
 std::function<bool()> falls_behind(const Socket& socket,
-                                   const ByteShare& room,
+                                   const CallerRoom& room,
                                    std::uint64_t bytes) {
   return [&socket,
           &room,
@@ -66,15 +66,27 @@ std::function<bool()> falls_behind(const Socket& socket,
   };
 }
 
+/// The peer's name, or else its host, and the method that the first bytes of a message name: behind
+/// the version of the protocol they have its length and its letters.
+std::string caller_of(const Socket& socket, std::string_view message) {
+  constexpr std::size_t kMethodAt = 8;
+  const std::string origin = socket.getOrigin();
+  const std::string name = socket.peer().value_or(PeerIdentity{}).name;
+  const std::string_view method =
+      message.substr(kMethodAt, static_cast<unsigned char>(message[kMethodAt - 1]));
+  return (name.empty() ? origin.substr(0, origin.rfind(':')) : name) + '/' + std::string(method);
+}
+
 }  // namespace
 
 FramedTransport::FramedTransport(std::shared_ptr<Socket> socket,
                                  std::optional<FrameBounds> bounds,
-                                 std::shared_ptr<ByteBudget> budget)
+                                 std::shared_ptr<ByteBudget> budget,
+                                 std::shared_ptr<CallerShares> shares)
     : TFramedTransport(socket, DEFAULT_BUFFER_SIZE, kKeptBufferBytesMax, make_configuration()),
       socket_(std::move(socket)),
       bounds_(std::move(bounds)),
-      room_(std::move(budget)),
+      room_(std::move(budget), std::move(shares)),
       frame_due_(bounds_.has_value()) {
   read_nothing();
 }
@@ -143,6 +155,9 @@ void FramedTransport::read_body(std::uint32_t length) {
     rBufSize_ = first;
   }
   bool is_whole = read_all(rBuf_.get(), first);
+  // Kept for the answer, which may be large where the call is not.
+  std::memcpy(
+      start_.data(), rBuf_.get(), is_whole ? std::min<std::size_t>(first, start_.size()) : 0);
   if (is_whole && length > first) {
     try {
       take_room(length);
@@ -165,6 +180,9 @@ void FramedTransport::read_body(std::uint32_t length) {
 }
 
 void FramedTransport::take_room(std::uint32_t bytes) {
+  if (bounds_) {
+    room_.set_caller(caller_of(*socket_, {start_.data(), start_.size()}));
+  }
   if (!room_.take(2 * std::uint64_t{bytes}, socket_->deadline())) {
     throw NoRoomForMessage();
   }

@@ -1,6 +1,7 @@
 // Thrift's framed transport with the limits that it lacks.
 #pragma once
 
+#include <array>
 #include <chrono>
 #include <memory>
 #include <optional>
@@ -8,7 +9,7 @@
 
 #include <thrift/transport/TBufferTransports.h>
 
-#include "base/byte_budget.h"
+#include "base/caller_room.h"
 #include "rpc/idleness.h"
 #include "rpc/interrupt.h"
 #include "rpc/limits.h"
@@ -57,10 +58,13 @@ class FramedTransport final : public apache::thrift::transport::TFramedTransport
  public:
   /// With `bounds`: the server's end of a connection. Without: the client's, whose user bounds the
   /// socket himself and who may read one frame for each that it flushes. No `budget`: no bound on
-  /// the sum of messages. Throws NoRoomForMessage besides what Socket throws.
+  /// the sum of messages. With `shares`, the calls of one method by one caller may have half of it:
+  /// so his predictions, which may wait for long, hold up neither others nor his own uploads.
+  /// Throws NoRoomForMessage besides what Socket throws.
   FramedTransport(std::shared_ptr<Socket> socket,
                   std::optional<FrameBounds> bounds,
-                  std::shared_ptr<ByteBudget> budget = nullptr);
+                  std::shared_ptr<ByteBudget> budget = nullptr,
+                  std::shared_ptr<CallerShares> shares = nullptr);
 
   void flush() override;
   std::uint32_t readEnd() override;
@@ -85,10 +89,11 @@ class FramedTransport final : public apache::thrift::transport::TFramedTransport
 
   std::shared_ptr<Socket> socket_;
   std::optional<FrameBounds> bounds_;
-  ByteShare room_;            // For the messages of one call.
-  bool frame_due_;            // A new message may begin.
-  std::uint8_t nothing_ = 0;  // What there is to read between frames.
-  bool first_frame_ = true;   // Nothing came on this connection yet.
+  CallerRoom room_;               // For the messages of one call.
+  std::array<char, 48> start_{};  // Of the last message that came.
+  bool frame_due_;                // A new message may begin.
+  std::uint8_t nothing_ = 0;      // What there is to read between frames.
+  bool first_frame_ = true;       // Nothing came on this connection yet.
 };
 
 }  // namespace gradmill::rpc

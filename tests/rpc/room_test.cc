@@ -232,6 +232,28 @@ TEST_F(Room, ForLargeMessagesIsNotKeptByThoseThatDoNotCome) {
       peers.begin(), peers.end(), [](const auto& peer) { return peer->closed_within(kShort); }));
 }
 
+TEST_F(Room, ForLargeMessagesIsNotAllTakenByCallsThatWait) {
+  ServerOptions tight = options();
+  tight.message_bytes_max = 8 << 20;
+  tight.frame_deadline = 6 * kAmple;
+  start(tight);
+  std::vector<std::future<std::string>> calls;
+  for (int i = 0; i < 8; ++i) {
+    calls.push_back(std::async(
+        std::launch::async, [&] { return hello(*server_, "wait" + std::string(1'000'000, 'x')); }));
+  }
+  world_.gate.await_arrivals(2);
+  RawPeer uploader(address_of(*server_));
+  std::string call = hello_call(std::string(1'000'000, 'x'));
+  call.replace(call.find("hello"), 5, "other");  // An unknown method is answered, too.
+  uploader.send(call);
+  EXPECT_THAT(uploader.receive_frame(), HasSubstr("other"));
+  world_.gate.open();
+  for (auto& one : calls) {
+    EXPECT_EQ(one.get().size(), 1'000'004U);
+  }
+}
+
 TEST_F(Room, ForLargeMessagesComesBackAfterEachCall) {
   ServerOptions tight = options();
   tight.message_bytes_max = 8 << 20;

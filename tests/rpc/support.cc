@@ -38,7 +38,7 @@ class Handler final : public wire::NodeServiceNull {
   void hello(wire::HelloResponse& response, const wire::HelloRequest& request) override {
     ++world_.calls;
     const std::string& behaviour = request.program_version;
-    if (behaviour == "wait") {
+    if (behaviour.starts_with("wait")) {
       world_.gate.pass();
     } else if (behaviour == "runtime_error") {
       throw std::runtime_error("secret detail");
