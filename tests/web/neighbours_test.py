@@ -94,6 +94,9 @@ class Submissions(Case):
         self.train(seed=2)
         self.ok("POST models/fruit@2:promote", {"alias_name": "prod", "force": True})
         self.ok("POST jobs:predict", request)  # The same job, though its alias has moved.
+        self.ok("POST models/fruit@2:promote", {"alias_name": "staging"})
+        self.refused(400, "'p'", "POST jobs:predict", {**request, "model": "fruit@staging"})
+        self.refused(404, "nonesuch", "POST jobs:predict", {**request, "model": "fruit@nonesuch"})
 
     def test_a_name_without_a_champion_says_so(self):
         self.start()
@@ -198,6 +201,15 @@ class Downloads(Case):
         before = len(select.select(peers, [], [], 0)[0])
         self.ok("GET audit", source="127.0.0.2")
         self.assertLess(len(select.select(peers, [], [], 0)[0]) - before, 12)
+
+    def test_long_requests_of_one_caller_leave_memory_for_the_largest_of_another_one(self):
+        self.ok("POST predictions", {"model": "fruit", "rows": [ROW]})
+        body = json.dumps({"model": "fruit", "rows": [ROW] * 4000}).encode().ljust(7 << 20)  # Each counts as 140 MB.
+        head = b"POST /api/v1/predictions HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\nContent-Length: %d\r\n\r\n"
+        peers = [self.connect(head % len(body) + body) for _ in range(3)]
+        eventually(lambda: b'queue_depth{model="fruit"} 0' not in self.ok("GET /metrics"))
+        self.ok("GET models/fruit/file", source="127.0.0.2")
+        self.assertEqual(select.select(peers, [], [], 0)[0], [])
 
     def test_a_steady_one_is_not_cut_off_for_what_the_kernel_holds(self):
         with self.connect(self.REQUEST).makefile("rb") as stream:

@@ -44,3 +44,16 @@ class Thousands(Case):
             return time.monotonic() - start
 
         self.assertLess(min(seconds() for _ in range(10)), 0.1)
+        self.check_that_a_crowd_shares_its_scrapes()
+
+    def check_that_a_crowd_shares_its_scrapes(self):
+        for n in range(1000):
+            self.ok("POST predictions", {"model": f"m{n}", "rows": [[1]]})
+
+        def seconds(clients):
+            start = time.monotonic()
+            peers = [self.connect(b"HEAD /metrics HTTP/1.1\r\nHost: localhost\r\n\r\n") for _ in range(clients)]
+            self.assertEqual({peer.recv(12) for peer in peers}, {b"HTTP/1.1 200"})
+            return time.monotonic() - start
+
+        self.assertLess(min(seconds(64) / seconds(1) for _ in range(3)), 12)

@@ -21,14 +21,17 @@ void ModelKeeper::restore(std::vector<ModelVersion> versions, std::vector<ModelA
   publish();
 }
 
-std::shared_ptr<const ModelVersion> ModelKeeper::resolve(std::string_view reference) const {
+std::shared_ptr<const ModelRegistry> ModelKeeper::registry() const {
   const std::lock_guard lock(mutex_);
-  return durable_.share(reference);
+  return durable_;
+}
+
+std::shared_ptr<const ModelVersion> ModelKeeper::resolve(std::string_view reference) const {
+  return registry()->share(reference);
 }
 
 void ModelKeeper::check_room(const std::string& model) const try {
-  const std::lock_guard lock(mutex_);
-  durable_.check_room(model);
+  registry()->check_room(model);
 } catch (const Error& error) {
   throw Error(ErrorCode::kFailed, error.what());
 }
@@ -36,34 +39,30 @@ void ModelKeeper::check_room(const std::string& model) const try {
 std::string ModelKeeper::registered(const std::string& model,
                                     const std::string& job,
                                     std::int64_t ended_ms) const {
-  const std::lock_guard lock(mutex_);
-  const std::optional<std::uint32_t> version = durable_.version_by(model, job, ended_ms);
+  const std::optional<std::uint32_t> version = registry()->version_by(model, job, ended_ms);
   return version ? version_reference(model, *version) : "";
 }
 
 bool ModelKeeper::has_file(const BlobRef& ref) const {
-  const std::lock_guard lock(mutex_);
-  return durable_.with_file(ref) != nullptr;
+  return registry()->with_file(ref) != nullptr;
 }
 
 bool ModelKeeper::has_file(const BlobRef& ref, const std::string& model) const {
-  const std::lock_guard lock(mutex_);
-  return durable_.with_file(model, ref) != nullptr;
+  return registry()->with_file(model, ref) != nullptr;
 }
 
 std::optional<Blob> ModelKeeper::file(const BlobRef& ref) {
-  std::optional<ModelVersion> version;
+  const std::shared_ptr<const ModelRegistry> all = registry();
+  const ModelVersion* const version = all->with_file(ref);
+  if (version == nullptr) {
+    return std::nullopt;
+  }
   {
     const std::lock_guard lock(mutex_);
-    const ModelVersion* const found = durable_.with_file(ref);
-    if (found == nullptr) {
-      return std::nullopt;
-    }
     std::erase_if(lent_, [](const auto& one) { return one.second.expired(); });
     if (auto bytes = lent_[ref.digest].lock()) {
       return Blob{ref, std::move(bytes)};
     }
-    version = *found;
   }
   std::optional<Blob> file = store_.model(*version);
   if (!file) {
@@ -122,16 +121,16 @@ void ModelKeeper::add(ModelAdded added, std::vector<Record>& records) {
 
 void ModelKeeper::take_back() {
   if (std::exchange(is_ahead_, false)) {
-    const std::lock_guard lock(mutex_);
-    next_ = durable_;
+    next_ = *registry();
   }
   news_.clear();
 }
 
 void ModelKeeper::publish() {
   if (std::exchange(is_ahead_, false)) {
+    auto other = std::make_shared<const ModelRegistry>(next_);  // Freed after the lock.
     const std::lock_guard lock(mutex_);
-    durable_ = next_;
+    durable_.swap(other);
   }
   for (const LogEvent& event : std::exchange(news_, {})) {
     log_event(event);

@@ -29,12 +29,8 @@ class ModelKeeper {
 
   // For any thread. All throw what ModelRegistry throws.
 
-  /// What `look` says of the registry as it is durable, while nothing changes there.
-  template <class Look>
-  [[nodiscard]] auto read(const Look& look) const {
-    const std::lock_guard lock(mutex_);
-    return look(durable_);
-  }
+  /// The registry as it is durable now. However long somebody reads in it, he holds up nobody.
+  [[nodiscard]] std::shared_ptr<const ModelRegistry> registry() const;
   [[nodiscard]] std::shared_ptr<const ModelVersion> resolve(std::string_view reference) const;
   /// Throws Error(kFailed) if no version of this model can be added: waiting would not help.
   void check_room(const std::string& model) const;
@@ -76,7 +72,8 @@ class ModelKeeper {
   std::vector<LogEvent> news_;  // to be logged once next_ is durable
 
   mutable std::mutex mutex_;
-  ModelRegistry durable_;  // guarded by mutex_, as the next ones
+  // guarded by mutex_, as the next ones
+  std::shared_ptr<const ModelRegistry> durable_ = std::make_shared<ModelRegistry>();
   std::map<std::string, std::shared_ptr<const ModelAdded>> made_;  // by job
   // Files that somebody has in memory: many jobs of one model share one copy.
   std::map<Digest, std::weak_ptr<const std::string>> lent_;

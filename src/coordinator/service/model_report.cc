@@ -92,9 +92,15 @@ void fill(wire::ModelDetails& report, const ModelLineage& lineage) {
 
 }  // namespace
 
-std::vector<wire::ModelSummary> report_models(const ModelRegistry& registry) {
+std::vector<wire::ModelSummary> report_models(const ModelRegistry& registry,
+                                              const std::string& after,
+                                              std::size_t limit) {
   std::vector<wire::ModelSummary> all;
-  for (const auto& [name, model] : registry.models()) {
+  const ModelRegistry::Models& models = registry.models();
+  auto next = std::partition_point(
+      models.begin(), models.end(), [&](const auto& one) { return one->name <= after; });
+  for (; next != models.end() && all.size() < limit; ++next) {
+    const Model& model = **next;
     const auto champion = model.aliases.find(std::string(kChampion));
     if (champion != model.aliases.end()) {
       all.push_back(summary_of(model, *model.versions.at(champion->second.back())));

@@ -12,8 +12,11 @@
 
 namespace gradmill::coordinator {
 
-/// The champion of each model, or its newest version if it has none.
-[[nodiscard]] std::vector<wire::ModelSummary> report_models(const ModelRegistry& registry);
+/// The champion of each model, or its newest version if it has none; of the first `limit` whose
+/// names come behind `after`.
+[[nodiscard]] std::vector<wire::ModelSummary> report_models(const ModelRegistry& registry,
+                                                            const std::string& after = {},
+                                                            std::size_t limit = SIZE_MAX);
 /// Versions of a model, newest first.
 [[nodiscard]] std::vector<wire::ModelSummary> report_versions(const ModelRegistry& registry,
                                                               const std::string& model);

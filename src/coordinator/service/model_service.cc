@@ -31,18 +31,17 @@ AliasMove move_at(const ModelRegistry& registry,
 
 }  // namespace
 
-std::vector<wire::ModelSummary> ModelService::champions() const {
-  return models_.read(report_models);
+std::vector<wire::ModelSummary> ModelService::champions(const std::string& after,
+                                                        std::size_t limit) const {
+  return report_models(*models_.registry(), after, limit);
 }
 
 std::vector<wire::ModelSummary> ModelService::versions(const std::string& model) const {
-  return models_.read(
-      [&](const ModelRegistry& registry) { return report_versions(registry, model); });
+  return report_versions(*models_.registry(), model);
 }
 
 wire::ModelDetails ModelService::details(std::string_view reference) const {
-  return models_.read(
-      [&](const ModelRegistry& registry) { return report_model(registry, reference); });
+  return report_model(*models_.registry(), reference);
 }
 
 wire::ModelStatisticsResponse ModelService::statistics(std::string_view reference) const {

@@ -35,8 +35,9 @@ class ModelService {
   [[nodiscard]] std::shared_ptr<const ModelVersion> resolve(std::string_view reference) const {
     return models_.resolve(reference);
   }
-  /// The champion of each model.
-  [[nodiscard]] std::vector<wire::ModelSummary> champions() const;
+  /// The champion of each model, by name; of the first `limit` whose names come behind `after`.
+  [[nodiscard]] std::vector<wire::ModelSummary> champions(const std::string& after = {},
+                                                          std::size_t limit = SIZE_MAX) const;
   /// Newest first.
   [[nodiscard]] std::vector<wire::ModelSummary> versions(const std::string& model) const;
   [[nodiscard]] wire::ModelDetails details(std::string_view reference) const;

@@ -9,6 +9,7 @@
 
 #include "base/check.h"
 #include "base/error.h"
+#include "base/fair_line.h"
 #include "coordinator/store/commit/cleanup.h"
 #include "coordinator/store/commit/commit_plan.h"
 #include "coordinator/store/files/file_batch.h"
@@ -249,9 +250,13 @@ class StateFolderStore final : public JobStore {
       return {};
     }
     const std::uint32_t last = after + std::min(limit, entry->progress.round - after);
-    auto known = read([&](DatabaseReader& reader) {
-      return reader.rounds(entry->definition->number, after, last);
-    });
+    constexpr std::uint32_t kOfTurn = 500;
+    std::map<std::uint32_t, RoundReport> known;
+    for (std::uint32_t done = after; done < last; done += kOfTurn) {
+      known.merge(read(job, [&](DatabaseReader& reader) {
+        return reader.rounds(entry->definition->number, done, std::min(last, done + kOfTurn));
+      }));
+    }
     std::vector<RoundReport> reports;
     for (std::uint32_t round = after + 1; round <= last; ++round) {
       known[round].round = round;
@@ -267,7 +272,7 @@ class StateFolderStore final : public JobStore {
     if (!entry) {
       return {};
     }
-    return read([&](DatabaseReader& reader) {
+    return read(job, [&](DatabaseReader& reader) {
       return reader.events(entry->definition->number, after, limit);
     });
   }
@@ -527,9 +532,10 @@ class StateFolderStore final : public JobStore {
     return found == index_.jobs.end() ? std::nullopt : std::optional(found->second);
   }
 
+  /// Jobs take turns, so that the many readers of one hold up nobody who asks for another.
   template <class Work>
-  auto read(Work work) -> decltype(work(std::declval<DatabaseReader&>())) {
-    const std::lock_guard reading(reader_mutex_);
+  auto read(const std::string& job, Work work) -> decltype(work(std::declval<DatabaseReader&>())) {
+    const auto turn = readers_.await_turn(job, FairLine::Clock::time_point::max());
     return translated([&] {
       if (!reader_) {
         require_in_place();
@@ -602,8 +608,8 @@ class StateFolderStore final : public JobStore {
   // Changed under both locks; its generations and what jobs left are `writing_`'s alone.
   StoreIndex index_;
 
-  std::mutex reader_mutex_;
-  std::unique_ptr<DatabaseReader> reader_;
+  FairLine readers_;
+  std::unique_ptr<DatabaseReader> reader_;  // his whose turn it is
 };
 
 }  // namespace

@@ -8,8 +8,8 @@
 
 #include <wire/web_types.h>
 
+#include "base/fair_line.h"
 #include "coordinator/ports/table_store.h"
-#include "coordinator/web/fair_line.h"
 #include "http/connection.h"
 #include "table/table.h"
 

@@ -51,6 +51,17 @@ class ModelRegistryTest : public testing::Test {
   ModelRegistry registry_;
 };
 
+TEST_F(ModelRegistryTest, ACopySharesWhatNeitherChangesAndSeesNoChangeOfTheOther) {
+  const ModelRegistry copy = registry_;
+  registry_.promote("letters@2", "champion", false, 9);
+  registry_.remove_version("letters", 1, 9);
+  add(registry_, "added", 0.1);
+  EXPECT_EQ(champion(), 2U);
+  EXPECT_EQ(copy.resolve("letters").version, 1U);
+  EXPECT_EQ(copy.models().size(), 2U);
+  EXPECT_EQ(&copy.at("digits"), &registry_.at("digits"));
+}
+
 TEST_F(ModelRegistryTest, TheFirstVersionIsTheChampion) {
   EXPECT_EQ(champion(), 1U);
   EXPECT_EQ(registry_.resolve("letters@champion").version, 1U);

@@ -85,9 +85,7 @@ class ModelKeeperTest : public testing::Test {
   }
 
   /// That are durable.
-  [[nodiscard]] std::size_t models() const {
-    return keeper_.read([](const ModelRegistry& registry) { return registry.models().size(); });
-  }
+  [[nodiscard]] std::size_t models() const { return keeper_.registry()->models().size(); }
 
   const Blob rows_ = rows_blob();
   TrainedJob trained_;

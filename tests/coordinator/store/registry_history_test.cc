@@ -45,7 +45,9 @@ std::string ways_back(ModelRegistry registry, const std::string& model, const st
 /// All that can be seen of the registry, what would come next among it.
 std::string visible(const ModelRegistry& registry) {
   std::ostringstream text;
-  for (const auto& [name, model] : registry.models()) {
+  for (const auto& shared : registry.models()) {
+    const ModelRegistry::Model& model = *shared;
+    const std::string& name = model.name;
     text << name << "\n";
     for (const auto& [number, version] : model.versions) {
       text << coordinator::text_of(NumberedModel{0, *version}) << "\n";
@@ -158,8 +160,8 @@ TEST_F(RegistryHistory, SurvivesRestartsAndTheLossOfTheDatabase) {
           store->commit(records);
         }
       }
-      for (const auto& [name, model] : registry.models()) {
-        was_cut |= model.history.size() == kHistoryMax;
+      for (const auto& model : registry.models()) {
+        was_cut |= model->history.size() == kHistoryMax;
       }
       const std::string before = visible(registry);
       ASSERT_EQ(visible(registry_of(open_state_folder(path())->load())), before) << seed;

@@ -44,6 +44,38 @@ TEST_F(StoreThreads, IsReadWhileItIsWritten) {
   EXPECT_EQ(store->rounds("a", 0, 1000).size(), 100U);
 }
 
+TEST_F(StoreThreads, ManyReadersOfALongJobHoldUpNoneOfAnother) {
+  constexpr std::uint32_t kRounds = 1200;
+  constexpr int kReaders = 24;
+  std::vector<Record> records = {added("a"), added("b"), logged("b", 1)};
+  for (std::uint32_t round = 1; round <= kRounds; ++round) {
+    records.emplace_back(finished("a", round));
+  }
+  commit(records);
+  const auto store = open_state_folder(path());
+  static_cast<void>(store->load());
+  std::atomic<int> reads = 0;
+  std::atomic<bool> done = false;
+  std::vector<std::jthread> readers;
+  for (int n = 0; n < kReaders; ++n) {
+    readers.emplace_back([&] {
+      while (!done) {
+        EXPECT_EQ(store->rounds("a", 0, kRounds).back().tasks.size(),
+                  finished("a", kRounds).report.tasks.size());
+        ++reads;
+        reads.notify_all();
+      }
+    });
+  }
+  reads.wait(0);
+  const int before = reads;
+  for (int n = 0; n < 5; ++n) {
+    EXPECT_EQ(store->events("b", 0, 10).size(), 1U);
+  }
+  EXPECT_LT(reads - before, kReaders);
+  done = true;
+}
+
 TEST_F(StoreThreads, BytesAreSetAsideAndLeaveNothing) {
   const auto store = open_state_folder(path());
   static_cast<void>(store->load());

@@ -26,7 +26,7 @@ std::string what_there_is(const Items& items, const std::string& none, const Nam
     if (count++ == kNamedMax) {
       return "; there are" + text + ", ...";
     }
-    text += (text.empty() ? " " : ", ") + name(item.first);
+    text += (text.empty() ? " " : ", ") + name(item);
   }
   return (items.size() == 1 ? "; there is" : "; there are") + text;
 }
@@ -72,8 +72,30 @@ void check_is_better(const ModelVersion& version,
 
 }  // namespace
 
+ModelRegistry::Models::const_iterator ModelRegistry::place_of(const std::string& name) const {
+  return std::partition_point(
+      models_.begin(), models_.end(), [&](const auto& model) { return model->name < name; });
+}
+
+const ModelRegistry::Model* ModelRegistry::find(const std::string& name) const {
+  const auto place = place_of(name);
+  return place != models_.end() && (*place)->name == name ? place->get() : nullptr;
+}
+
+ModelRegistry::Model& ModelRegistry::edit(const std::string& name) {
+  auto place = models_.begin() + (place_of(name) - models_.cbegin());
+  if (find(name) == nullptr) {
+    const auto model = std::make_shared<Model>();
+    model->name = name;
+    place = models_.insert(place, model);
+  } else if (place->use_count() > 1) {
+    *place = std::make_shared<Model>(**place);
+  }
+  return *std::const_pointer_cast<Model>(*place);  // None is made const.
+}
+
 void ModelRegistry::restore(ModelVersion version) {
-  Model& model = models_[version.model];
+  Model& model = edit(version.model);
   model.last = std::max(model.last, version.version);
   put(model, std::move(version));
 }
@@ -87,11 +109,10 @@ void ModelRegistry::put(Model& model, ModelVersion version) {
 }
 
 void ModelRegistry::restore(ModelAliases aliases) {
-  const auto found = models_.find(aliases.model);
-  if (found == models_.end()) {
+  if (find(aliases.model) == nullptr) {
     return;
   }
-  Model& model = found->second;
+  Model& model = edit(aliases.model);
   model.last = std::max(model.last, aliases.last_version);
   model.aliases = std::move(aliases.stations);
   model.history = std::move(aliases.history);
@@ -118,12 +139,12 @@ ModelAliases ModelRegistry::aliases(const std::string& name) const {
 
 void ModelRegistry::check_room(const std::string& name) const {
   check_model_name(name);
-  const auto model = models_.find(name);
-  if (model == models_.end() && models_.size() >= kModelsMax) {
+  const Model* const model = find(name);
+  if (model == nullptr && models_.size() >= kModelsMax) {
     throw Error(ErrorCode::kUnavailable,
                 "there are " + std::to_string(kModelsMax) + " models; delete some first");
   }
-  if (model != models_.end() && model->second.versions.size() >= kVersionsMax) {
+  if (model != nullptr && model->versions.size() >= kVersionsMax) {
     throw Error(ErrorCode::kUnavailable,
                 "the model " + quoted_name(name) + " has " + std::to_string(kVersionsMax) +
                     " versions; delete some first");
@@ -132,7 +153,7 @@ void ModelRegistry::check_room(const std::string& name) const {
 
 std::optional<AliasMove> ModelRegistry::add(ModelVersion& version) {
   check_room(version.model);
-  Model& model = models_[version.model];
+  Model& model = edit(version.model);
   version.version = ++model.last;
   put(model, version);
   if (model.aliases.contains(std::string(kChampion)) || !version.lineage.doubt.empty()) {
@@ -146,12 +167,14 @@ std::optional<AliasMove> ModelRegistry::add(ModelVersion& version) {
 
 const ModelRegistry::Model& ModelRegistry::at(const std::string& name) const {
   check_model_name(name);
-  const auto found = models_.find(name);
-  if (found == models_.end()) {
+  const Model* const found = find(name);
+  if (found == nullptr) {
     throw not_found("there is no model " + quoted_name(name) +
-                    what_there_is(models_, "no model is registered yet", quoted_name));
+                    what_there_is(models_, "no model is registered yet", [](const auto& one) {
+                      return quoted_name(one->name);
+                    }));
   }
-  return found->second;
+  return *found;
 }
 
 const std::shared_ptr<const ModelVersion>& ModelRegistry::version_at(const Model& model,
@@ -161,8 +184,8 @@ const std::shared_ptr<const ModelVersion>& ModelRegistry::version_at(const Model
   if (found == model.versions.end()) {
     throw not_found("the model " + quoted_name(name) + " has no version " +
                     std::to_string(version) +
-                    what_there_is(model.versions, "it has none", [](std::uint32_t number) {
-                      return std::to_string(number);
+                    what_there_is(model.versions, "it has none", [](const auto& one) {
+                      return std::to_string(one.first);
                     }));
   }
   return found->second;
@@ -176,7 +199,7 @@ std::uint32_t ModelRegistry::alias_at(const Model& model,
   if (found == model.aliases.end()) {
     throw not_found(
         "the model " + quoted_name(name) + " has no alias " + quoted_name(alias) +
-        what_there_is(model.aliases, "it has none", [](const std::string& one) { return one; }));
+        what_there_is(model.aliases, "it has none", [](const auto& one) { return one.first; }));
   }
   return found->second.back();
 }
@@ -194,8 +217,8 @@ std::shared_ptr<const ModelVersion> ModelRegistry::share(std::string_view text) 
 }
 
 const ModelVersion* ModelRegistry::with_file(const BlobRef& file) const {
-  for (const auto& [name, model] : models_) {
-    for (const auto& [number, version] : model.versions) {
+  for (const auto& model : models_) {
+    for (const auto& [number, version] : model->versions) {
       if (version->file == file) {
         return version.get();
       }
@@ -205,11 +228,11 @@ const ModelVersion* ModelRegistry::with_file(const BlobRef& file) const {
 }
 
 const ModelVersion* ModelRegistry::with_file(const std::string& name, const BlobRef& file) const {
-  const auto model = models_.find(name);
-  if (model == models_.end()) {
+  const Model* const model = find(name);
+  if (model == nullptr) {
     return nullptr;
   }
-  const auto& versions = model->second.versions;
+  const auto& versions = model->versions;
   const auto found = std::find_if(
       versions.begin(), versions.end(), [&](const auto& one) { return one.second->file == file; });
   return found == versions.end() ? nullptr : found->second.get();
@@ -218,12 +241,12 @@ const ModelVersion* ModelRegistry::with_file(const std::string& name, const Blob
 std::optional<std::uint32_t> ModelRegistry::version_by(const std::string& model,
                                                        const std::string& job,
                                                        std::int64_t ended_ms) const {
-  const auto found = models_.find(model);
-  if (found == models_.end()) {
+  const Model* const found = find(model);
+  if (found == nullptr) {
     return std::nullopt;
   }
-  const auto version = found->second.by_job.find({job, ended_ms});
-  return version != found->second.by_job.end() && found->second.versions.contains(version->second)
+  const auto version = found->by_job.find({job, ended_ms});
+  return version != found->by_job.end() && found->versions.contains(version->second)
              ? std::optional(version->second)
              : std::nullopt;
 }
@@ -235,7 +258,7 @@ AliasMove ModelRegistry::promote(std::string_view reference,
                                  const std::optional<Remeasurement>& measured) {
   check_model_alias(alias);
   const ModelVersion& version = resolve(reference);
-  Model& model = models_.at(version.model);
+  Model& model = edit(version.model);
   const auto present = model.aliases.find(alias);
   const std::uint32_t from = present == model.aliases.end() ? 0 : present->second.back();
   AliasMove move{
@@ -265,7 +288,7 @@ AliasMove ModelRegistry::roll_back(const std::string& name,
                         " stands for version " + std::to_string(present) + " now, and not for " +
                         std::to_string(from));
   }
-  Model& model = models_.at(name);
+  Model& model = edit(name);
   AliasStations& stations = model.aliases.at(alias);
   if (stations.size() < 2) {
     throw invalid_input("the alias " + alias + " of the model " + quoted_name(name) +
@@ -282,7 +305,7 @@ AliasMove ModelRegistry::remove_version(const std::string& name,
                                         std::uint32_t number,
                                         std::int64_t now_ms) {
   static_cast<void>(version_at(at(name), name, number));
-  Model& model = models_.at(name);
+  Model& model = edit(name);
   for (const auto& [alias, stations] : model.aliases) {
     if (stations.back() == number) {
       throw invalid_input("version " + std::to_string(number) + " of the model " +
@@ -306,7 +329,7 @@ AliasMove ModelRegistry::remove_version(const std::string& name,
 
 void ModelRegistry::remove_model(const std::string& name) {
   static_cast<void>(at(name));
-  models_.erase(name);
+  models_.erase(place_of(name));
 }
 
 }  // namespace gradmill::coordinator

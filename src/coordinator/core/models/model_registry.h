@@ -25,10 +25,12 @@ inline constexpr std::size_t kAliasesMax = 10'000;
 /// Keeps the names straight; where bytes are kept is no matter of it. References are NAME,
 /// NAME@VERSION or NAME@ALIAS; a name alone is its champion, or without one its newest version.
 /// Every call may throw Error(kInvalidInput), or Error(kNotFound), with a line that names what is
-/// wrong or missing; then nothing has changed. Not thread-safe.
+/// wrong or missing; then nothing has changed. Not thread-safe. Copies share the models that
+/// neither has changed, so that each change can be made on one of its own.
 class ModelRegistry {
  public:
   struct Model {
+    std::string name;
     std::uint32_t last = 0;  ///< Version ever given.
     std::map<std::uint32_t, std::shared_ptr<const ModelVersion>> versions;
     /// Versions by the job that registered them and by when it ended.
@@ -48,8 +50,9 @@ class ModelRegistry {
   /// Throws if add() could not take another version of this model.
   void check_room(const std::string& model) const;
 
-  /// By name.
-  [[nodiscard]] const std::map<std::string, Model>& models() const { return models_; }
+  /// In the order of their names.
+  using Models = std::vector<std::shared_ptr<const Model>>;
+  [[nodiscard]] const Models& models() const { return models_; }
   [[nodiscard]] const Model& at(const std::string& name) const;
   /// What is to be durable of a model besides its versions.
   [[nodiscard]] ModelAliases aliases(const std::string& model) const;
@@ -88,6 +91,12 @@ class ModelRegistry {
   void remove_model(const std::string& model);
 
  private:
+  /// Where the model of this name is, or belongs.
+  [[nodiscard]] Models::const_iterator place_of(const std::string& name) const;
+  /// Null if there is none.
+  [[nodiscard]] const Model* find(const std::string& name) const;
+  /// The model, shared with no copy; a new one if there is none.
+  [[nodiscard]] Model& edit(const std::string& name);
   [[nodiscard]] static const std::shared_ptr<const ModelVersion>& version_at(
       const Model& model, const std::string& name, std::uint32_t version);
   [[nodiscard]] static std::uint32_t alias_at(const Model& model,
@@ -98,7 +107,7 @@ class ModelRegistry {
   static void note(Model& model, const AliasMove& move);
   static void put(Model& model, ModelVersion version);
 
-  std::map<std::string, Model> models_;
+  Models models_;
 };
 
 }  // namespace gradmill::coordinator

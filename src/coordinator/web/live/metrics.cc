@@ -51,8 +51,8 @@ class ClusterMetrics::Families {
   void add(const std::string& name,
            const char* help,
            Labels labels,
-           const prometheus::Histogram& histogram) {
-    add(name, help, std::move(labels), prometheus::MetricType::Histogram, histogram.Collect());
+           prometheus::ClientMetric histogram) {
+    add(name, help, std::move(labels), prometheus::MetricType::Histogram, std::move(histogram));
   }
   [[nodiscard]] std::string text() const { return prometheus::TextSerializer().Serialize(all_); }
 
@@ -177,39 +177,66 @@ void ClusterMetrics::add_counts(Families& all) const {
     all.add("round_duration_seconds",
             "Phases of rounds; of those of tasks, the longest.",
             {{"phase", std::string(phase)}},
-            durations);
-  }
-  for (const auto& [name, model] : models_) {
-    const Families::Labels labels = {{"model", name}};
-    for (const auto& [key, requests] : model.requests) {
-      all.add("inference_requests_total",
-              "Requests for predictions by any protocol, by their status in HTTP.",
-              {{"model", name},
-               {"version", std::to_string(key.first)},
-               {"code", std::to_string(key.second)}},
-              requests.count);
-    }
-    all.add("inference_queue_duration_seconds",
-            "How long requests waited for a node.",
-            labels,
-            model.queue);
-    all.add("inference_compute_duration_seconds",
-            "How long nodes computed for them.",
-            labels,
-            model.compute);
-    all.add("inference_request_duration_seconds",
-            "From their arrival to their answer.",
-            labels,
-            model.total);
-    all.add("inference_batch_size", "Rows of a call to a node.", labels, model.batch_rows);
-    all.add("inference_queue_depth",
-            "Requests that wait for a node or its answer.",
-            labels,
-            model.in_flight);
+            durations.Collect());
   }
 }
 
+void ClusterMetrics::add_requests(Families& all, const std::string& name) {
+  std::unique_lock lock(mutex_);
+  const auto found = models_.find(name);
+  if (found == models_.end()) {
+    return;
+  }
+  const OfModel& model = found->second;
+  const auto requests = model.requests;
+  const double in_flight = model.in_flight;
+  const auto [queue, compute, total, batch_rows] = std::array{model.queue.Collect(),
+                                                              model.compute.Collect(),
+                                                              model.total.Collect(),
+                                                              model.batch_rows.Collect()};
+  lock.unlock();
+
+  for (const auto& [key, some] : requests) {
+    all.add("inference_requests_total",
+            "Requests for predictions by any protocol, by their status in HTTP.",
+            {{"model", name},
+             {"version", std::to_string(key.first)},
+             {"code", std::to_string(key.second)}},
+            some.count);
+  }
+  const Families::Labels labels = {{"model", name}};
+  all.add(
+      "inference_queue_duration_seconds", "How long requests waited for a node.", labels, queue);
+  all.add(
+      "inference_compute_duration_seconds", "How long nodes computed for them.", labels, compute);
+  all.add(
+      "inference_request_duration_seconds", "From their arrival to their answer.", labels, total);
+  all.add("inference_batch_size", "Rows of a call to a node.", labels, batch_rows);
+  all.add(
+      "inference_queue_depth", "Requests that wait for a node or its answer.", labels, in_flight);
+}
+
 std::string ClusterMetrics::scrape(Coordinator& coordinator) {
+  std::shared_ptr<std::string> text;
+  {
+    const std::lock_guard lock(mutex_);
+    text = next_text_.lock();
+    if (text == nullptr) {
+      next_text_ = text = std::make_shared<std::string>();
+    }
+  }
+  const std::lock_guard scraping(scraping_);
+  if (text->empty()) {
+    {
+      const std::lock_guard lock(mutex_);
+      next_text_.reset();  // To whoever comes from now on, this one would be stale.
+    }
+    *text = make_text(coordinator);
+  }
+  return *text;
+}
+
+std::string ClusterMetrics::make_text(Coordinator& coordinator) {
   Families all;
   const wire::CoordinatorStatus status = coordinator.status();
   all.add("build_info", "The version of the coordinator.", {{"version", status.version}}, 1);
@@ -249,6 +276,9 @@ std::string ClusterMetrics::scrape(Coordinator& coordinator) {
       return one.second.in_flight == 0 && !models.contains(one.first);
     });
     add_counts(all);
+  }
+  for (const std::string& name : models) {
+    add_requests(all, name);
   }
   return all.text();
 }

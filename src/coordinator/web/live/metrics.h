@@ -3,6 +3,7 @@
 
 #include <array>
 #include <map>
+#include <memory>
 #include <mutex>
 #include <string>
 
@@ -16,7 +17,7 @@ namespace gradmill::coordinator::web {
 
 /// Counts since the start of the process. Those of nodes and models that are gone go at the next
 /// scrape, and all of them if nobody scrapes and they are thousands. Of a model's versions those
-/// stay that were asked last. Thread-safe; its lock is a leaf.
+/// stay that were asked last. Thread-safe; the lock that counting takes is a leaf.
 class ClusterMetrics final : public WorkListener, public PredictionListener {
  public:
   void answered(const TaskId& task, const Address& node, const TaskOutcome& outcome) override;
@@ -29,7 +30,8 @@ class ClusterMetrics final : public WorkListener, public PredictionListener {
   /// Of a request whose rows never came to the predictor.
   void refused(const ServedModel& model, int status);
 
-  /// These, and how the coordinator stands now, in the text format 0.0.4.
+  /// These, and how the coordinator stands now, in the text format 0.0.4. One text is made at a
+  /// time, and all who ask meanwhile share the next.
   [[nodiscard]] std::string scrape(Coordinator& coordinator);
 
  private:
@@ -53,9 +55,14 @@ class ClusterMetrics final : public WorkListener, public PredictionListener {
   using Counts = std::map<std::pair<std::string, std::string>, double>;
 
   OfModel& end_request(const ServedModel& model, int status);
+  [[nodiscard]] std::string make_text(Coordinator& coordinator);
   void add_counts(Families& all) const;
+  /// Takes the lock for a copy alone, so that thousands of models hold up no prediction.
+  void add_requests(Families& all, const std::string& name);
 
-  std::mutex mutex_;
+  std::mutex scraping_;
+  std::mutex mutex_;  // guards all below
+  std::weak_ptr<std::string> next_text_;
   Counts completed_;  // by kind and result
   Counts rejected_;   // by node and reason
   double retries_ = 0;

@@ -170,14 +170,23 @@ wire::JobAccepted train_data(Call& call, const wire::TrainDataRequest& request) 
   return accepted;
 }
 
-/// A request that is made again means the version of the first time, whichever is the champion by
-/// now.
+/// A request that is made again means the version that its alias stood for the first time,
+/// whichever has the alias by now.
 std::string reference_for(const Call& call, const wire::PredictDataRequest& request) try {
-  const wire::PredictionStatus first = call.backend.coordinator.summary(request.job_id).prediction;
+  const wire::JobSummary job = call.backend.coordinator.summary(request.job_id);
   const ModelReference wanted = parse_model_reference(request.model);
-  return first.version > 0 && first.model == wanted.model && wanted.version == 0
-             ? version_reference(first.model, static_cast<std::uint32_t>(first.version))
-             : request.model;
+  if (job.prediction.version == 0 || job.prediction.model != wanted.model || wanted.version != 0) {
+    return request.model;
+  }
+  const std::string first =
+      version_reference(wanted.model, static_cast<std::uint32_t>(job.prediction.version));
+  bool stood_for_it = request.model == wanted.model;  // A name alone needs no champion.
+  for (const wire::AliasMove& move : call.backend.coordinator.models().details(first).history) {
+    if (move.alias_name == wanted.alias && move.time <= job.submitted) {
+      stood_for_it = move.to == job.prediction.version;
+    }
+  }
+  return stood_for_it ? first : request.model;
 } catch (const Error&) {
   return request.model;
 }

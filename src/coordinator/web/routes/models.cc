@@ -9,10 +9,11 @@ namespace gradmill::coordinator::web {
 namespace {
 
 wire::ModelPage list_models(Call& call, const wire::PageRequest& request) {
-  return page_of(&wire::ModelPage::models,
-                 call.backend.coordinator.models().champions(),
-                 request,
-                 &wire::ModelSummary::model);
+  return page_of(
+      &wire::ModelPage::models,
+      call.backend.coordinator.models().champions(request.cursor, limit_of(request.limit) + 1),
+      request,
+      &wire::ModelSummary::model);
 }
 
 wire::ModelPage list_versions(Call& call, const wire::VersionPageRequest& request) {

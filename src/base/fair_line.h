@@ -8,7 +8,7 @@
 #include <mutex>
 #include <string>
 
-namespace gradmill::coordinator::web {
+namespace gradmill {
 
 /// One at a time, caller by caller: however many requests of somebody wait, another caller waits
 /// for one of them. Thread-safe.
@@ -49,4 +49,4 @@ class FairLine {
   bool is_taken_ = false;
 };
 
-}  // namespace gradmill::coordinator::web
+}  // namespace gradmill
