@@ -71,7 +71,7 @@ DataSet read_data_set(DataFiles files) {
 }
 
 std::string name_of_table(const std::string& path) {
-  if (path == "-" || path.starts_with("/dev/")) {
+  if (path == "-" || path == "/dev/stdin" || path.starts_with("/dev/fd/")) {
     return "model";
   }
   std::error_code failure;

@@ -49,7 +49,8 @@ class RaggedRows {
   void check(const std::string& file, std::size_t columns, const char* which) const {
     if (count_ > 0) {
       throw invalid_input(file + ": rows that do not have " + columns_text(columns) + ", as " +
-                          which + ": " + std::to_string(count_) + "; " + named_);
+                          which + ": " + std::to_string(count_) + "; " + named_ +
+                          "; write empty fields out, and put those with a delimiter in quotes");
     }
   }
 

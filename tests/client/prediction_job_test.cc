@@ -183,7 +183,9 @@ TEST_F(PredictionJobTest, BatchesAreOf4096RowsOrAsManyAsFit) {
 
 TEST_F(PredictionJobTest, NamesWhatIsWrongWithTheRows) {
   const std::vector<std::pair<std::string, std::string>> wrong = {
-      {"1,2\n1\n", ": rows that do not have 2 columns, as the first one has: 1; line 2 has 1"},
+      {"1,2\n1\n",
+       ": rows that do not have 2 columns, as the first one has: 1; line 2 has 1; write empty "
+       "fields out, and put those with a delimiter in quotes"},
       {"1,nan\n", ": column '2' has no value in row 1; the model takes numbers there"},
       {"", ": is empty"}};
   for (const auto& [text, message] : wrong) {

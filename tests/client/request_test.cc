@@ -180,6 +180,8 @@ TEST(Request, FollowsTheRecipeUnlessItSpeaksOfRounds) {
   EXPECT_EQ(changed.rule.search, 32U);
   EXPECT_EQ(changed.tables, (Words{"a.csv", "b.csv"}));
   EXPECT_EQ(changed.given, (decltype(changed.given){"dropout", "search"}));
+  EXPECT_EQ(refusal({"train", "a.csv", "--search", "8", "--budget", "1min"}),
+            "--budget does not go with --search, whose number it would choose");
   EXPECT_EQ(refusal(fast({"--search", "8"})), "--search does not go with a job of rounds");
 }
 

@@ -206,6 +206,13 @@ TEST(TrainingJob, LeavesOutATargetBeyondFloatsWhereValidationWouldTakeIt) {
   }
 }
 
+TEST(TrainingJob, IsCalledAsItsFileUnlessThatIsAStream) {
+  EXPECT_EQ(name_of_table("/dev/shm/fruit.csv.gz"), "fruit");
+  for (const char* const stream : {"-", "/dev/stdin", "/dev/fd/63"}) {
+    EXPECT_EQ(name_of_table(stream), "model");
+  }
+}
+
 TEST(TrainingJob, NamesTheCellThatWouldDecideAlone) {
   const std::string clean = rows_on_a_line(60, 0.5);
   TrainingWishes wishes = small_rounds();

@@ -264,7 +264,8 @@ TEST(ReadTable, NamesWhatIsWrongWithAFile) {
   EXPECT_THAT(refusal("a,b\n"), EndsWith(": has names of columns and no rows"));
   EXPECT_THAT(refusal("1,2\n3\n4,5\n6,7,8\n9\n1\n"),
               EndsWith(": rows that do not have 2 columns, as the first one has: 4; line 2 has 1, "
-                       "line 4 has 3, line 5 has 1"));
+                       "line 4 has 3, line 5 has 1; write empty fields out, and put those with a "
+                       "delimiter in quotes"));
   EXPECT_THAT(refusal("1,2\n3,\"4\n5,6\n"), EndsWith(": line 2 opens a quote that nothing closes"));
   EXPECT_THAT(refusal("a,b,a\n1,2,3\n"), EndsWith(": two columns are called 'a'"));
   EXPECT_THAT(refusal("PK\x03\x04rest"),
@@ -522,9 +523,9 @@ TEST(ReadTable, DoesNotExplainAFaultAway) {
   const auto refusal = [](std::string_view text) {
     return error_of([&] { return table_of(text); });
   };
-  EXPECT_THAT(refusal("1,2\r3,4,5\r6,7,8\r"), EndsWith("as most have: 1; line 1 has 2"));
+  EXPECT_THAT(refusal("1,2\r3,4,5\r6,7,8\r"), HasSubstr("as most have: 1; line 1 has 2; write"));
   EXPECT_THAT(refusal("2024-01-01 10:00,1\n2024-01-01 11:00,1\n2024-01-01 12:00,1,2\n"),
-              EndsWith("line 3 has 3"));
+              HasSubstr("line 3 has 3; write"));
   EXPECT_THAT(refusal("[{\"a\": 1, \"b\": 2}]"), HasSubstr("is JSON"));
   const TableFile first("a,b\n1,2\n");
   const TableFile other("b,c\n4,3\n");

@@ -232,6 +232,9 @@ class TrainReader {
       }
     }
     if (arguments_.given("--budget")) {
+      if (arguments_.given("--search")) {
+        contradict("--budget", "--search, whose number it would choose");
+      }
       request.time = arguments_.duration("--budget");
     }
   }
