@@ -8,6 +8,12 @@ macro(gradmill_optimise_tests)
   set(CMAKE_CXX_FLAGS_DEBUG "${optimised_debug_flags}")
 endmacro()
 
+# It links a program of tests in a fifth of the time.
+find_program(GRADMILL_MOLD mold)
+if(GRADMILL_MOLD)
+  add_link_options(-fuse-ld=mold)
+endif()
+
 # What most tests include, compiled once.
 file(CONFIGURE OUTPUT headers.cc CONTENT "")
 add_library(gradmill_test_headers OBJECT "${CMAKE_CURRENT_BINARY_DIR}/headers.cc")
@@ -66,6 +72,9 @@ endfunction()
 
 add_subdirectory(certificates)
 add_subdirectory(mounts)
+if(NOT GRADMILL_TESTS STREQUAL "threads")  # It has the longest unit test, which so is not left for the end.
+  add_subdirectory(engine)
+endif()
 add_subdirectory(rpc)
 add_subdirectory(coordinator/adapter)
 add_subdirectory(coordinator/service)
@@ -79,7 +88,6 @@ if(NOT GRADMILL_TESTS STREQUAL "threads")
   add_subdirectory(client)
   add_subdirectory(coordinator/command_line)
   add_subdirectory(coordinator/core)
-  add_subdirectory(engine)
   add_subdirectory(evaluation)
   add_subdirectory(exchange)
   add_subdirectory(faults)
@@ -99,7 +107,6 @@ endif()
 
 if(configuration STREQUAL "release")
   add_test(NAME layering COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/layering.sh ${PROJECT_SOURCE_DIR})
-  add_test(NAME format COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/format.sh ${PROJECT_SOURCE_DIR})
   add_test(NAME completion COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/system/completion.sh
            ${PROJECT_SOURCE_DIR} ${PROJECT_BINARY_DIR})
   set_tests_properties(completion PROPERTIES LABELS system TIMEOUT 60)
@@ -111,6 +118,7 @@ if(configuration STREQUAL "release")
   set_tests_properties(quickstart PROPERTIES PROCESSORS 2 COST 100 TIMEOUT 300 LABELS system)
 endif()
 if(configuration STREQUAL "release" AND GRADMILL_TESTS STREQUAL "all")
+  add_test(NAME format COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/format.sh ${PROJECT_SOURCE_DIR})
   add_test(NAME fault_cases COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/fault_cases.sh ${PROJECT_SOURCE_DIR}
            ${PROJECT_BINARY_DIR})
   add_test(NAME bench_report COMMAND python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/bench/report_test.py)

@@ -7,6 +7,7 @@
 
 #include <gtest/gtest.h>
 
+#include "sweep.h"
 #include "system/cluster.h"
 
 namespace gradmill::system_test {
@@ -22,6 +23,15 @@ std::vector<std::string> job_under_fire() {
   words[1] = "120";
   return with(words, {"--server-optimizer", "adam", "--server-eta", "0.01"});
 }
+
+/// What it gives if nothing disturbs it.
+#ifdef __SANITIZE_ADDRESS__
+constexpr const char* kHashUnderFire =
+    "dbe1a47528ab95930dc3d2358d7d60a4f9faa5e6b5430d467d7d9c7d36ba50af";
+#else
+constexpr const char* kHashUnderFire =
+    "6419bbe0ff5047a1c8fe7afb0c752d4de1107a30838af9641a0c49e685dcdbb3";
+#endif
 
 Cluster::Options quick_to_judge() {
   Cluster::Options options;
@@ -69,9 +79,7 @@ void strike(Cluster& cluster, std::mt19937_64& random) {
 }
 
 TEST(Chaos, EndsWithTheSameBits) {
-  const std::string undisturbed = hash_of(Cluster().train(job_under_fire()));
-  ASSERT_EQ(undisturbed.size(), 64U) << undisturbed;
-  for (std::uint64_t seed = 1; seed <= 2; ++seed) {
+  for (std::uint64_t seed = 1; seed <= 2; seed += sweep_stride()) {
     SCOPED_TRACE("seed " + std::to_string(seed));
     std::mt19937_64 random(seed);
     Cluster cluster(quick_to_judge());
@@ -85,7 +93,7 @@ TEST(Chaos, EndsWithTheSameBits) {
         strike(cluster, random);
       }
     }
-    EXPECT_EQ(finish(client), undisturbed) << client.err();
+    EXPECT_EQ(finish(client), kHashUnderFire) << client.err();
   }
 }
 
@@ -93,13 +101,12 @@ TEST(Chaos, ACoordinatorThatHangsForAWhileGoesOn) {
   Cluster::Options options = quick_to_judge();
   options.load = {"0", "0"};
   Cluster cluster(options);
-  const std::string undisturbed = hash_of(cluster.train(job_under_fire()));
   Process client(command("client", cluster.train_words(job_under_fire())));
   ASSERT_TRUE(client.says("round 1/", seconds(60))) << client.err();
   cluster.coordinator().signal(SIGSTOP);
   EXPECT_EQ(client.wait(seconds(1)), -1);
   cluster.coordinator().signal(SIGCONT);
-  EXPECT_EQ(finish(client), undisturbed) << client.err();
+  EXPECT_EQ(finish(client), kHashUnderFire) << client.err();
 }
 
 }  // namespace

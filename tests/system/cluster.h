@@ -138,6 +138,18 @@ class Cluster {
 [[nodiscard]] std::vector<std::string> long_job();
 /// A job of many short rounds: a second or two on two nodes.
 [[nodiscard]] std::vector<std::string> many_rounds();
+// What these two give if nothing disturbs them. To train them for that would double many a test.
+#ifdef __SANITIZE_ADDRESS__
+inline const std::string kHashOfLongJob =
+    "48c47245f80c1ca21b2fb5ebbd0758839df994a908b7eeecb108cb03969f12ee";
+inline const std::string kHashOfManyRounds =
+    "cc57ce7d4add692e5f75b1be9af97f0c121f51b5b029346ea528f5fca5359468";
+#else
+inline const std::string kHashOfLongJob =
+    "08268d8c6fe9002d2866615fb4bb18e6b2fd0c02fa204b4ab44584a0b4e146f2";
+inline const std::string kHashOfManyRounds =
+    "d518dfa18946fd4d5184d911825e200180f3906114d5e9eb6d4f2653b0a20f0b";
+#endif
 /// `words` and `more`.
 [[nodiscard]] std::vector<std::string> with(std::vector<std::string> words,
                                             const std::vector<std::string>& more);

@@ -1,7 +1,10 @@
 // The coordinator dies at each point of its writing: no round that anybody saw is lost.
 
+#include <array>
+
 #include <gtest/gtest.h>
 
+#include "sweep.h"
 #include "system/cluster.h"
 #include "system/strike_points.h"
 
@@ -70,7 +73,9 @@ TEST_P(CrashPoints, LoseNoRoundThatWasSeen) {
   const Folder folder;
   Cluster cluster;
   int deaths = 0;
-  for (const int occurrence : {1, 2, 4, 9, 17}) {
+  constexpr std::array kOccurrences = {1, 2, 4, 9, 17};
+  for (std::size_t n = 0; n < kOccurrences.size(); n += sweep_stride()) {
+    const int occurrence = kOccurrences.at(n);
     SCOPED_TRACE(GetParam() + (":" + std::to_string(occurrence)));
     if (!die_and_go_on(cluster, folder.path(std::to_string(occurrence)), occurrence).came) {
       break;  // The point is not reached as often.

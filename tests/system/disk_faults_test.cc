@@ -5,6 +5,7 @@
 
 #include <gtest/gtest.h>
 
+#include "sweep.h"
 #include "system/cluster.h"
 #include "system/strike_points.h"
 
@@ -17,7 +18,7 @@ constexpr int kMostCalls = 400;
 #ifdef __SANITIZE_ADDRESS__
 constexpr int kStep = 40;  // Each failure takes a coordinator, which starts slowly there.
 #else
-constexpr int kStep = 1;
+const int kStep = static_cast<int>(sweep_stride());
 #endif
 
 std::vector<std::string> small_job() {

@@ -7,6 +7,7 @@
 
 #include <gtest/gtest.h>
 
+#include "sweep.h"
 #include "system/cluster.h"
 
 namespace gradmill::system_test {
@@ -17,20 +18,6 @@ using std::chrono::seconds;
 using Clock = std::chrono::steady_clock;
 
 constexpr const char* kTakenUp = "goes on after round ";
-
-class Durability : public testing::Test {
- protected:
-  static void SetUpTestSuite() {
-    const auto start = Clock::now();
-    undisturbed_ = hash_of(Cluster().train(many_rounds()));
-    length_ = std::chrono::duration_cast<milliseconds>(Clock::now() - start);
-  }
-  void SetUp() override { ASSERT_EQ(undisturbed_.size(), 64U) << undisturbed_; }
-  static std::string undisturbed_;
-  static milliseconds length_;  // Of the job, undisturbed.
-};
-std::string Durability::undisturbed_;
-milliseconds Durability::length_{};
 
 /// The round that the coordinator went on from, or nothing.
 std::optional<int> taken_up_from(Process& coordinator) {
@@ -61,9 +48,12 @@ void kill_at_moments(std::uint64_t seed, milliseconds longest, const std::string
   EXPECT_EQ(finish(client), expected) << client.err();
 }
 
-TEST_F(Durability, KilledAtAnyMomentTheJobEndsWithTheSameBits) {
-  for (std::uint64_t seed = 1; seed <= 5; ++seed) {
-    kill_at_moments(seed, length_ / 2, undisturbed_);
+TEST(Durability, KilledAtAnyMomentTheJobEndsWithTheSameBits) {
+  const auto start = Clock::now();
+  ASSERT_EQ(hash_of(Cluster().train(many_rounds())), kHashOfManyRounds);
+  const auto length = std::chrono::duration_cast<milliseconds>(Clock::now() - start);
+  for (std::uint64_t seed = 1; seed <= 5; seed += sweep_stride()) {
+    kill_at_moments(seed, length / 2, kHashOfManyRounds);
   }
 }
 
@@ -98,7 +88,7 @@ TEST(Ensemble, KeepsMembersThatFinishedBehindAnUnfinishedOneOverACrash) {
   EXPECT_LE(cluster.stats(fresh).at("tasks"), 4);
 }
 
-TEST_F(Durability, TheFirstTaskIsHandedOutWithinTwoSecondsOfARestart) {
+TEST(Durability, TheFirstTaskIsHandedOutWithinTwoSecondsOfARestart) {
   Cluster cluster;
   Process client(command("client", cluster.train_words(many_rounds())));
   ASSERT_TRUE(client.says("round 1/", seconds(60))) << client.err();
@@ -117,27 +107,27 @@ TEST_F(Durability, TheFirstTaskIsHandedOutWithinTwoSecondsOfARestart) {
       },
       seconds(2)));
   EXPECT_LT(Clock::now() - start, seconds(2));
-  EXPECT_EQ(finish(client), undisturbed_) << client.err();
+  EXPECT_EQ(finish(client), kHashOfManyRounds) << client.err();
 }
 
-TEST_F(Durability, EndedJobsKeepTheirResultsOverARestart) {
+TEST(Durability, EndedJobsKeepTheirResultsOverARestart) {
   Cluster cluster;
   const Ended trained = cluster.train(with(many_rounds(), {"--id", "kept"}));
-  EXPECT_EQ(hash_of(trained), undisturbed_);
+  EXPECT_EQ(hash_of(trained), kHashOfManyRounds);
   const nlohmann::json before = cluster.ask({"job", "show", "kept"});
   cluster.restart_coordinator();
   nlohmann::json after = cluster.ask({"job", "show", "kept"});
   EXPECT_EQ(after, before);
   const Ended followed = cluster.client({"job", "follow", "kept", "--format", "json"});
-  EXPECT_EQ(hash_of(followed), undisturbed_);
+  EXPECT_EQ(hash_of(followed), kHashOfManyRounds);
   EXPECT_EQ(nlohmann::json::parse(followed.out).at("rounds"),
             nlohmann::json::parse(trained.out).at("rounds"));
-  EXPECT_EQ(hash_of(cluster.train(with(many_rounds(), {"--id", "kept"}))), undisturbed_)
+  EXPECT_EQ(hash_of(cluster.train(with(many_rounds(), {"--id", "kept"}))), kHashOfManyRounds)
       << "submitted again";
   EXPECT_EQ(cluster.ask({"job", "list"}).size(), 1U);
 }
 
-TEST_F(Durability, JobsInLineKeepTheirOrderOverARestart) {
+TEST(Durability, JobsInLineKeepTheirOrderOverARestart) {
   Cluster::Options options;
   options.coordinator_options = {"--max-running-jobs", "1"};
   Cluster cluster(options);
@@ -150,8 +140,8 @@ TEST_F(Durability, JobsInLineKeepTheirOrderOverARestart) {
   EXPECT_EQ(cluster.ask({"job", "show", "second"}).at("ahead"), 1);
   EXPECT_EQ(cluster.ask({"job", "show", "third"}).at("ahead"), 2);
   EXPECT_EQ(cluster.client({"job", "cancel", "first"}).code, 0);
-  EXPECT_EQ(finish(second), undisturbed_) << second.err();
-  EXPECT_EQ(finish(third), undisturbed_) << third.err();
+  EXPECT_EQ(finish(second), kHashOfManyRounds) << second.err();
+  EXPECT_EQ(finish(third), kHashOfManyRounds) << third.err();
 }
 
 // The client reads, says hello, uploads and submits meanwhile.

@@ -16,32 +16,24 @@ namespace {
 
 using std::chrono::seconds;
 
-class Faults : public testing::Test {
- protected:
-  static void SetUpTestSuite() { undisturbed_ = hash_of(Cluster().train(long_job())); }
-  void SetUp() override { ASSERT_EQ(undisturbed_.size(), 64U) << undisturbed_; }
-  static std::string undisturbed_;
-};
-std::string Faults::undisturbed_;
-
-TEST_F(Faults, NodeDownAtTheStartComesLater) {
+TEST(Faults, NodeDownAtTheStartComesLater) {
   Cluster cluster;
   cluster.node(1).signal(SIGKILL);
   ASSERT_EQ(cluster.node(1).wait(seconds(5)), 128 + SIGKILL);
   Process client(command("client", cluster.train_words(long_job())));
   ASSERT_TRUE(client.says("round 1/", seconds(60))) << client.err();
   cluster.restart_node(1);
-  EXPECT_EQ(finish(client), undisturbed_);
+  EXPECT_EQ(finish(client), kHashOfLongJob);
   EXPECT_TRUE(cluster.coordinator().says("node_alive node=" + cluster.node_address(1), seconds(10)))
       << cluster.coordinator().err();
 }
 
-TEST_F(Faults, NodeKilledWhileItTrains) {
+TEST(Faults, NodeKilledWhileItTrains) {
   Cluster cluster;
   Process client(command("client", cluster.train_words(long_job())));
   ASSERT_TRUE(client.says("round 1/", seconds(60))) << client.err();
   cluster.node(0).signal(SIGKILL);
-  EXPECT_EQ(finish(client), undisturbed_);
+  EXPECT_EQ(finish(client), kHashOfLongJob);
 }
 
 TEST(ServerOptimizer, SameBitsWhenANodeIsKilledAndWhenSubmittedTwice) {
@@ -62,7 +54,7 @@ TEST(ServerOptimizer, SameBitsWhenANodeIsKilledAndWhenSubmittedTwice) {
   }
 }
 
-TEST_F(Faults, NodeKilledAndBackAgain) {
+TEST(Faults, NodeKilledAndBackAgain) {
   Cluster::Options options;
   options.load = {"0"};
   Cluster cluster(options);
@@ -71,25 +63,25 @@ TEST_F(Faults, NodeKilledAndBackAgain) {
   cluster.node(0).signal(SIGKILL);
   ASSERT_EQ(cluster.node(0).wait(seconds(5)), 128 + SIGKILL);
   cluster.restart_node(0);
-  EXPECT_EQ(finish(client), undisturbed_);
+  EXPECT_EQ(finish(client), kHashOfLongJob);
 }
 
-TEST_F(Faults, NodeHangs) {
+TEST(Faults, NodeHangs) {
   Cluster cluster;
   Process client(command("client", cluster.train_words(long_job())));
   ASSERT_TRUE(client.says("round 1/", seconds(60))) << client.err();
   cluster.node(0).signal(SIGSTOP);
-  EXPECT_EQ(finish(client), undisturbed_);
+  EXPECT_EQ(finish(client), kHashOfLongJob);
   cluster.node(0).signal(SIGCONT);
 }
 
-TEST_F(Faults, NodeLeavesOnSigterm) {
+TEST(Faults, NodeLeavesOnSigterm) {
   Cluster cluster;
   Process client(command("client", cluster.train_words(long_job())));
   ASSERT_TRUE(client.says("round 1/", seconds(60))) << client.err();
   cluster.node(0).signal(SIGTERM);
   EXPECT_EQ(cluster.node(0).wait(seconds(5)), 0);
-  EXPECT_EQ(finish(client), undisturbed_);
+  EXPECT_EQ(finish(client), kHashOfLongJob);
 }
 
 /// Submits a job of one task, which outlasts any test.
@@ -170,13 +162,13 @@ class GarbageServer {
   std::thread thread_;
 };
 
-TEST_F(Faults, NodeAnswersGarbage) {
+TEST(Faults, NodeAnswersGarbage) {
   const GarbageServer garbage;
   Cluster::Options options;
   options.load = {"0"};
   options.other_ports = {garbage.port()};
   const Cluster cluster(options);
-  EXPECT_EQ(hash_of(cluster.train(long_job())), undisturbed_);
+  EXPECT_EQ(hash_of(cluster.train(long_job())), kHashOfLongJob);
 }
 
 TEST(NoCapacity, NoNodeLeftFailsTheJobNamingTheNodes) {
@@ -215,14 +207,14 @@ TEST(NoCapacity, NodesThatRefuseForEverFailTheJob) {
   EXPECT_NE(result.err.find("simulated load"), std::string::npos) << result.err;
 }
 
-TEST_F(Faults, ServersLeaveOnSigtermAndTheJobGoesOnAfterARestart) {
+TEST(Faults, ServersLeaveOnSigtermAndTheJobGoesOnAfterARestart) {
   Cluster cluster;
   Process client(command("client", cluster.train_words(long_job())));
   ASSERT_TRUE(client.says("round 1/", seconds(60))) << client.err();
   cluster.coordinator().signal(SIGTERM);
   EXPECT_EQ(cluster.coordinator().wait(seconds(5)), 0);
   cluster.restart_coordinator();
-  EXPECT_EQ(finish(client), undisturbed_) << client.err();
+  EXPECT_EQ(finish(client), kHashOfLongJob) << client.err();
   cluster.node(0).signal(SIGTERM);
   EXPECT_EQ(cluster.node(0).wait(seconds(5)), 0);
 }

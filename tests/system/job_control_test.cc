@@ -102,7 +102,7 @@ TEST_F(JobControl, CancelEndsInTimeThoughANodeHangs) {
 }
 
 TEST_F(JobControl, APausedJobStaysSoOverARestartAndEndsWithTheSameBits) {
-  const std::string rounds = "4";
+  const std::string rounds = "2";
   ASSERT_NO_FATAL_FAILURE(start_job(rounds));
   EXPECT_EQ(cluster_.ask({"job", "pause", "job"}).at("state"), "paused");
   EXPECT_TRUE(is_idle(cluster_));

@@ -133,8 +133,8 @@ TEST(StateFolder, ThatMayNotBeWrittenToIsRefused) {
 class Damaged : public testing::Test {
  protected:
   void SetUp() override {
-    undisturbed_ = hash_of(cluster_.train(with(many_rounds(), {"--id", "whole"})));
-    ASSERT_EQ(undisturbed_.size(), 64U) << undisturbed_;
+    whole_ = hash_of(cluster_.train(with(short_job(), {"--id", "whole"})));
+    ASSERT_EQ(whole_.size(), 64U) << whole_;
     client_.emplace(command("client", with(cluster_.train_words(many_rounds()), {"--id", "half"})));
     ASSERT_TRUE(client_->says("round 5/", seconds(60))) << client_->err();
     cluster_.coordinator().signal(SIGTERM);
@@ -163,17 +163,16 @@ class Damaged : public testing::Test {
 
   void expect_told_and_ended(const std::string& note) {
     cluster_.restart_coordinator();
-    EXPECT_EQ(finish(*client_), undisturbed_) << client_->err();
+    EXPECT_EQ(finish(*client_), kHashOfManyRounds) << client_->err();
     const std::string err = cluster_.coordinator().err();
     EXPECT_NE(err.find("state_repaired"), std::string::npos) << err;
     EXPECT_NE(err.find(note), std::string::npos) << err;
-    EXPECT_EQ(hash_of(cluster_.client({"job", "follow", "whole", "--format", "json"})),
-              undisturbed_);
+    EXPECT_EQ(hash_of(cluster_.client({"job", "follow", "whole", "--format", "json"})), whole_);
   }
 
   Cluster cluster_;
   std::optional<Process> client_;
-  std::string undisturbed_;
+  std::string whole_;  // The hash of the job that has ended.
   std::string job_;
 };
 
@@ -324,7 +323,6 @@ void limit_files(const Process& process, rlim_t bytes) {
 }
 
 TEST(FileSizeLimit, IsMetAsAFullDiskIs) {
-  const std::string hash = hash_of(Cluster().train(many_rounds()));
   Cluster cluster;
   Process job(command("client", cluster.train_words(many_rounds())));
   ASSERT_TRUE(job.says("round 3/", seconds(60))) << job.err();
@@ -337,7 +335,7 @@ TEST(FileSizeLimit, IsMetAsAFullDiskIs) {
             std::string::npos)
       << refused.err;
   limit_files(cluster.coordinator(), RLIM_INFINITY);
-  EXPECT_EQ(finish(job), hash) << job.err() << cluster.coordinator().err();
+  EXPECT_EQ(finish(job), kHashOfManyRounds) << job.err() << cluster.coordinator().err();
 }
 
 }  // namespace

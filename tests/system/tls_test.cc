@@ -277,7 +277,6 @@ TEST_F(TlsCluster, AHangupChangesNothingWithoutTls) {
 }
 
 TEST_F(TlsCluster, ReloadsDuringAJobThatGoesOn) {
-  const std::string hash = hash_of(Cluster().train(many_rounds()));
   Cluster cluster(secure());
   Process job(command("client", cluster.train_words(many_rounds())));
   ASSERT_TRUE(job.says("round 3/", seconds(60))) << job.err();
@@ -287,7 +286,7 @@ TEST_F(TlsCluster, ReloadsDuringAJobThatGoesOn) {
     server->signal(SIGHUP);
     EXPECT_TRUE(server->says(".crt, ", seconds(20))) << server->err();
   }
-  EXPECT_EQ(finish(job), hash) << job.err();
+  EXPECT_EQ(finish(job), kHashOfManyRounds) << job.err();
   for (std::size_t node = 0; node < 2; ++node) {
     EXPECT_EQ(cluster.stats(node).at("failed"), 0);
   }

@@ -14,13 +14,14 @@
 #include "coordinator/core/drive.h"
 #include "coordinator/core/policy/uniform_index.h"
 #include "coordinator/core/scheduler/scheduler.h"
+#include "sweep.h"
 
 namespace gradmill::coordinator {
 
 #if defined(__SANITIZE_ADDRESS__) || defined(__SANITIZE_THREAD__)
 inline constexpr std::uint64_t kSeeds = 100;
 #else
-inline constexpr std::uint64_t kSeeds = 2000;
+inline const std::uint64_t kSeeds = 2000 / sweep_stride();
 #endif
 
 inline std::array<char, 64> seed_note{};

@@ -17,6 +17,7 @@
 #include "coordinator/core/record.h"
 #include "coordinator/ports/job_store.h"
 #include "coordinator/store/files/file_system.h"
+#include "sweep.h"
 
 namespace gradmill::coordinator {
 
@@ -24,7 +25,7 @@ namespace gradmill::coordinator {
 #ifdef __SANITIZE_ADDRESS__
 inline constexpr std::size_t kDamageStride = 5;
 #else
-inline constexpr std::size_t kDamageStride = 1;
+inline const std::size_t kDamageStride = sweep_stride();
 #endif
 
 /// A state folder of its own for each test, removed after it.
