@@ -257,9 +257,10 @@ void Signature::adopt(table::Table& table, const std::string& name, Rows* incomp
   if (incomplete != nullptr) {
     incomplete->assign(filled.begin(), filled.end());
   }
-  // A cell that does not suit is found now, before anything is sent or shown.
+  // A cell that does not suit is found now, before anything is sent or shown; and a column that is
+  // missing, also where all are, and with them all rows.
   const std::size_t at_once = 64 + kFeaturesAtOnce / encoder.features();
-  for (std::size_t first = 0; first < table.rows(); first += at_once) {
+  for (std::size_t first = 0; first == 0 || first < table.rows(); first += at_once) {
     static_cast<void>(
         encoder.encode(table, rows_from(first, std::min(at_once, table.rows() - first))));
   }

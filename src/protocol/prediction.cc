@@ -6,6 +6,7 @@
 #include <cmath>
 #include <cstddef>
 #include <cstring>
+#include <stdexcept>
 
 #include "base/error.h"
 #include "ml/topology.h"
@@ -30,6 +31,9 @@ constexpr bool is_mark_of_none(std::uint32_t bits) {
 
 template <class T>
 T element_at(std::string_view bytes, std::size_t index) {
+  if (index >= bytes.size() / sizeof(T)) {
+    throw std::out_of_range("there is no such prediction");
+  }
   T element{};
   std::memcpy(&element, bytes.data() + index * sizeof element, sizeof element);
   return element;
@@ -101,7 +105,9 @@ std::optional<RowPrediction> PredictionsView::at(std::size_t row) const {
   RowPrediction prediction;
   if (layout.amounts > 0) {
     prediction.amounts.resize(layout.amounts);
-    std::memcpy(prediction.amounts.data(), own.data(), own.size());
+    for (std::size_t k = 0; k < layout.amounts; ++k) {
+      prediction.amounts[k] = element_at<double>(own, k);
+    }
     return std::isnan(prediction.amounts.front()) ? std::nullopt : std::optional(prediction);
   }
   if (is_mark_of_none(element_at<std::uint32_t>(own, 0))) {
