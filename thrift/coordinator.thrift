@@ -57,7 +57,8 @@ struct JobSpecification {
 struct SubmitJobRequest {
   1: string job_id,          // the client's choice; the same id again is the same job
   2: JobSpecification specification,
-  3: string model,           // what its result is registered as; empty: not at all
+  3: string model,           // what its result is registered as; empty: not at all. Of a prediction
+                             // job: the reference that its version was asked for by, or empty
   4: i32 priority,           // -100 to 100: jobs of a higher one come first at each free slot
   5: i32 weight              // 1 to 1000: shares of slot time go by it
 }

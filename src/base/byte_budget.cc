@@ -1,5 +1,7 @@
 #include "base/byte_budget.h"
 
+#include <algorithm>
+
 #include "base/check.h"
 
 namespace gradmill {
@@ -69,11 +71,12 @@ bool ByteShare::take_first(std::uint64_t bytes, ByteBudget::Clock::time_point de
   return true;
 }
 
-void ByteShare::give_back() noexcept {
-  if (budget_ != nullptr && bytes_ > 0) {
-    budget_->give_back(bytes_);
+void ByteShare::give_back(std::uint64_t bytes) noexcept {
+  bytes = std::min(bytes, bytes_);
+  if (budget_ != nullptr && bytes > 0) {
+    budget_->give_back(bytes);
   }
-  bytes_ = 0;
+  bytes_ -= bytes;
 }
 
 }  // namespace gradmill

@@ -59,7 +59,8 @@ class ByteShare {
   [[nodiscard]] bool take(std::uint64_t bytes, ByteBudget::Clock::time_point deadline);
   /// Takes more, see ByteBudget::take_first.
   [[nodiscard]] bool take_first(std::uint64_t bytes, ByteBudget::Clock::time_point deadline);
-  void give_back() noexcept;
+  /// So many, or all that it holds.
+  void give_back(std::uint64_t bytes = UINT64_MAX) noexcept;
   [[nodiscard]] std::uint64_t bytes() const { return bytes_; }
   /// Whether somebody waits for what this one, among others, holds.
   [[nodiscard]] bool is_wanted() const { return bytes_ > 0 && budget_ && budget_->is_wanted(); }

@@ -35,9 +35,13 @@ bool CallerRoom::take_by(Take way, std::uint64_t bytes, ByteBudget::Clock::time_
   return false;
 }
 
-void CallerRoom::give_back() noexcept {
-  common_.give_back();
-  own_.reset();
+void CallerRoom::give_back(std::uint64_t bytes) noexcept {
+  common_.give_back(bytes);
+  if (common_.bytes() == 0) {
+    own_.reset();
+  } else if (own_ && own_->bytes() > common_.bytes()) {
+    own_->give_back(own_->bytes() - common_.bytes());
+  }
 }
 
 }  // namespace gradmill

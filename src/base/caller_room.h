@@ -41,7 +41,8 @@ class CallerRoom {
   /// Those who hold some and want more would wait for each other for ever. So such a one gives all
   /// back, and waits for the sum ahead of those who have not begun.
   [[nodiscard]] bool take(std::uint64_t bytes, ByteBudget::Clock::time_point deadline);
-  void give_back() noexcept;
+  /// So many, or all that it holds.
+  void give_back(std::uint64_t bytes = UINT64_MAX) noexcept;
   /// Whether somebody waits for what this one, among others, holds.
   [[nodiscard]] bool is_wanted() const {
     return common_.is_wanted() || (own_ && own_->is_wanted());

@@ -210,7 +210,8 @@ std::unique_ptr<rpc::Server> make_page_server(web::SiteOptions& http,
       rpc::ServerOptions{.name = "page",
                          .address = http.address,
                          .tls = protection.of_page,
-                         .clients_max = http.clients_max},
+                         .clients_max = http.clients_max,
+                         .message_bytes_max = http::kRequestsBytesMax},
       http::conversation([&]() -> http::Handler& { return *services->site; }));
   http.address.port = server->port();
   return server;

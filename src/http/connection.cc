@@ -349,6 +349,8 @@ class Connection final : public Exchange {
     }
   }
 
+  void keep_room(std::uint64_t bytes) override { take_room(room_.shrink_to(bytes)); }
+
  private:
   /// Whether the first bytes of another one are there.
   bool await_request(std::chrono::milliseconds patience) {

@@ -13,6 +13,9 @@ namespace gradmill::http {
 
 /// Most bytes of a request's line and headers.
 inline constexpr std::size_t kHeadBytesMax = 16 << 10;
+/// The budget of a server. Half of it takes the largest request beside two that wait for their
+/// nodes.
+inline constexpr std::uint64_t kRequestsBytesMax = std::uint64_t{384} << 20U;
 
 /// A request whose head has come. Its body is read only if somebody asks for it, and once. All that
 /// reads throws Refusal: 400 for a broken body, 408 for a slow one, 413 for one beyond `bytes_max`.
@@ -27,6 +30,8 @@ class Exchange {
   /// Counts memory against the budget of the server until the response is sent. Waits for some
   /// seconds if others have it all, and then throws Refusal(503).
   virtual void take_room(std::uint64_t bytes) = 0;
+  /// Gives back all but so many bytes, or takes what it lacks of them as take_room() does.
+  virtual void keep_room(std::uint64_t bytes) = 0;
   /// For long work, between its steps: throws Refusal(503) if others wait for its room and the
   /// client has hung up.
   virtual void give_way_if_abandoned() = 0;

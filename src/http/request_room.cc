@@ -5,19 +5,31 @@
 #include "rpc/limits.h"
 
 namespace gradmill::http {
+namespace {
+
+/// A connection's own buffer is free, and no request counts as more than a part of its caller's
+/// share.
+std::uint64_t counted(std::uint64_t bytes) {
+  return std::clamp<std::uint64_t>(bytes, rpc::kKeptBufferBytesMax, 112U << 20U);
+}
+
+}  // namespace
 
 bool RequestRoom::take(std::uint64_t bytes, std::chrono::milliseconds patience) {
   constexpr std::uint64_t kModest = 8U << 20U;
-  // A connection's own buffer is free, and what is larger than a caller's share gets most of it.
-  const auto counted = [&] {
-    return std::clamp<std::uint64_t>(
-        wanted_, rpc::kKeptBufferBytesMax, rpc::kMessageBytesMax / 16 * 7);
-  };
-  const std::uint64_t before = counted();
+  const std::uint64_t more = counted(wanted_ + bytes) - counted(wanted_);
   wanted_ += bytes;
-  const std::uint64_t more = counted() - before;
   return more == 0 || (wanted_ <= kModest && modest_.take(more, {})) ||
          large_.take(more, ByteBudget::Clock::now() + patience);
+}
+
+std::uint64_t RequestRoom::shrink_to(std::uint64_t bytes) noexcept {
+  if (bytes >= wanted_) {
+    return bytes - wanted_;
+  }
+  large_.give_back(counted(wanted_) - counted(bytes));
+  wanted_ = bytes;
+  return 0;
 }
 
 void RequestRoom::give_back() noexcept {

@@ -38,6 +38,8 @@ class RequestRoom {
   [[nodiscard]] bool cover(std::uint64_t bytes) {
     return bytes <= wanted_ || take(bytes - wanted_, {});
   }
+  /// Gives back what it has beyond so many bytes, and returns how many it lacks of them.
+  [[nodiscard]] std::uint64_t shrink_to(std::uint64_t bytes) noexcept;
   void give_back() noexcept;
   [[nodiscard]] const std::shared_ptr<ByteBudget>& disk() const { return disk_; }
   /// Whether others wait for what this holds.

@@ -8,7 +8,7 @@
 namespace gradmill {
 
 struct SubmitOptions {
-  std::string model{};  ///< The result becomes a version of it; empty: it is not registered.
+  std::string model{};  ///< As in SubmitJobRequest of the IDL.
   JobPriority priority{};
 };
 

@@ -93,10 +93,19 @@ class Submissions(Case):
                          [(7000, 7000 * n) for n in range(1, 5)] + [(2000, None)])
         self.train(seed=2)
         self.ok("POST models/fruit@2:promote", {"alias_name": "prod", "force": True})
+        self.crash_and_start()
         self.ok("POST jobs:predict", request)  # The same job, though its alias has moved.
         self.ok("POST models/fruit@2:promote", {"alias_name": "staging"})
         self.refused(400, "'p'", "POST jobs:predict", {**request, "model": "fruit@staging"})
+        self.refused(400, "'p'", "POST jobs:predict", {**request, "model": "fruit"})  # By chance it is that version, too.
         self.refused(404, "nonesuch", "POST jobs:predict", {**request, "model": "fruit@nonesuch"})
+
+    def test_a_table_with_none_of_the_columns_is_refused(self):
+        self.start()
+        self.train()
+        for accept in "text/csv", "application/json":
+            self.refused(400, "no column 'weight'", "POST predictions?model=fruit", fruit(3).upper(),
+                         {"Content-Type": "text/csv", "Accept": accept})
 
     def test_a_name_without_a_champion_says_so(self):
         self.start()
@@ -204,10 +213,12 @@ class Downloads(Case):
 
     def test_long_requests_of_one_caller_leave_memory_for_the_largest_of_another_one(self):
         self.ok("POST predictions", {"model": "fruit", "rows": [ROW]})
-        body = json.dumps({"model": "fruit", "rows": [ROW] * 4000}).encode().ljust(7 << 20)  # Each counts as 140 MB.
+        body = json.dumps({"model": "fruit", "rows": [ROW] * 8000}).encode().ljust(7 << 20)  # To parse each counts as 140 MB.
         head = b"POST /api/v1/predictions HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\nContent-Length: %d\r\n\r\n"
         peers = [self.connect(head % len(body) + body) for _ in range(3)]
         eventually(lambda: b'queue_depth{model="fruit"} 0' not in self.ok("GET /metrics"))
+        for source in "127.0.0.2", "127.0.0.1":  # And of his own, once they are parsed.
+            self.ok("GET audit", source=source)
         self.ok("GET models/fruit/file", source="127.0.0.2")
         self.assertEqual(select.select(peers, [], [], 0)[0], [])
 

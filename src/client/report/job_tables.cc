@@ -252,7 +252,7 @@ void write_details(std::ostream& to,
     return;
   }
   Properties all = properties_of(job.status);
-  if (!job.model.empty()) {
+  if (!job.model.empty() && !specification.prediction()) {
     all.emplace_back("model", job.model);
   }
   all.emplace_back("priority", std::to_string(job.priority));

@@ -88,7 +88,9 @@ struct JobAdded {
   std::vector<Blob> blobs;  ///< Every blob of the specification.
   std::int64_t submitted_ms = 0;
   JobPriority priority{};
-  std::string model{};      ///< What its model is called; empty: it is not registered.
+  /// The name to register its result by, or the reference by which a prediction job was asked for;
+  /// may be empty.
+  std::string model{};
   std::uint64_t place = 0;  ///< In line, among jobs of its priority: the lowest is the next.
 };
 

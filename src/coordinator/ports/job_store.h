@@ -87,6 +87,9 @@ class JobStore {
   [[nodiscard]] virtual std::vector<JobEvent> events(const std::string& job,
                                                      std::uint64_t after,
                                                      std::uint32_t limit) = 0;
+  /// The sequence of the event before the last `count` of the job; 0 if it has no more than these.
+  [[nodiscard]] virtual std::uint64_t before_last_events(const std::string& job,
+                                                         std::uint32_t count) = 0;
   /// Reads those files whose first bytes do not tell whether the store wrote them, so that
   /// collect() knows them. Takes as long as that takes, while others commit.
   virtual void identify_garbage() = 0;

@@ -34,9 +34,10 @@ constexpr std::chrono::milliseconds kLogPause{50};
 constexpr std::uint64_t kRoomForWeightsMin = std::uint64_t{64} << 20U;
 
 void check_submit_options(const SubmitOptions& options, const JobSpecification& specification) {
-  if (!options.model.empty()) {
-    check_model_name(options.model);
-    if (specification.prediction()) {
+  if (const PredictionPlan* const plan = specification.prediction(); !options.model.empty()) {
+    if (plan == nullptr) {
+      check_model_name(options.model);
+    } else if (parse_model_reference(options.model).model != plan->model.model) {
       throw invalid_input("a prediction job makes no model that could be registered");
     }
   }
@@ -95,7 +96,7 @@ std::vector<Digest> Coordinator::submit(const std::string& id,
     const std::lock_guard lock(mutex_);
     check_room_for_a_job(specification);
   }
-  if (!options.model.empty()) {
+  if (!options.model.empty() && !specification.prediction()) {
     model_keeper_.check_room(options.model);
   }
   check_store();
@@ -258,7 +259,7 @@ wire::JobStatus Coordinator::status_of(const Job& job, wire::AnswerRoom& room) {
 }
 
 std::string Coordinator::registered(const Job& job) const {
-  const bool is_registered = job.state == JobState::kSucceeded && !job.model.empty();
+  const bool is_registered = job.state == JobState::kSucceeded && job.registers_model();
   return is_registered ? model_keeper_.registered(job.model, job.id, job.ended_ms) : "";
 }
 
@@ -390,19 +391,7 @@ wire::GetJobResponse Coordinator::job(const std::string& id) {
 std::uint64_t Coordinator::before_last_events(const std::string& id,
                                               std::uint64_t after,
                                               std::uint32_t count) {
-  count = std::min<std::uint32_t>(count, kEventsMax);
-  const auto has_more = [&](std::uint64_t sequence) {
-    return store_.events(id, sequence, count + 1).size() > count;
-  };
-  // A bisection, since sequences have gaps.
-  for (std::uint64_t late = has_more(after) ? INT64_MAX : after; after < late;) {
-    if (const std::uint64_t middle = after + (late - after) / 2; has_more(middle)) {
-      after = middle + 1;
-    } else {
-      late = middle;
-    }
-  }
-  return after;
+  return std::max(after, store_.before_last_events(id, std::min(count, kEventsMax)));
 }
 
 wire::JobLogsResponse Coordinator::logs(const std::string& id,
@@ -420,7 +409,7 @@ wire::JobLogsResponse Coordinator::logs(const std::string& id,
     }
     if (log.ended) {
       try {
-        journal_.flush();
+        journal_.flush(id);
       } catch (const Error&) {
         log.ended = false;  // Its last events may still come.
       }

@@ -112,12 +112,20 @@ bool Journal::withdraw(const std::shared_ptr<std::packaged_task<void()>>& work) 
   return std::erase(work_, work) > 0;
 }
 
-void Journal::flush() {
-  {
-    const std::lock_guard lock(mutex_);
-    urgent_ = true;
+void Journal::flush(const std::string& job) {
+  std::unique_lock lock(mutex_);
+  if (stopping_) {
+    throw Error(ErrorCode::kUnavailable, "the coordinator is stopping");
   }
-  run([] {});
+  std::uint64_t last = commits_begun_;
+  if (std::ranges::any_of(entries_, [&](const Entry& one) { return job_of(one.record) == job; })) {
+    ++last;
+    urgent_ = true;
+    filled_.notify_one();
+  }
+  if (!written_.wait_for(lock, kPatience, [&] { return commits_ended_ >= last; })) {
+    throw Error(ErrorCode::kUnavailable, "the state folder is busy");
+  }
 }
 
 std::shared_ptr<void> Journal::leave_untidy() {
@@ -217,6 +225,7 @@ void Journal::commit(std::unique_lock<std::mutex>& lock) {
   urgent_ = false;
   has_rounds_ = false;
   committed_ = Clock::now();
+  ++commits_begun_;
   lock.unlock();
   std::optional<Failure> failure = commit(entries);
   std::map<std::string, Entries> parts;
@@ -239,6 +248,8 @@ void Journal::commit(std::unique_lock<std::mutex>& lock) {
   for (auto& [job, part] : parts) {
     hold(job, std::move(part), *failure);
   }
+  ++commits_ended_;
+  written_.notify_all();
 }
 
 std::optional<Journal::Failure> Journal::commit(Entries& entries) {

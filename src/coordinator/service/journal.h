@@ -58,8 +58,9 @@ class Journal {
   /// it is done. Rethrows what it throws. Throws Error(kUnavailable), and then never runs it, after
   /// stop() and if its turn does not come within seconds.
   void run(const std::function<void()>& work);
-  /// Returns once everything added before is written, or could not be, but for large files.
-  void flush();
+  /// Returns once all that was added of the job is written, or could not be, but for large files.
+  /// It gives the writer nothing else to do, so that any number may ask. Throws as run().
+  void flush(const std::string& job);
   /// Until the answer is gone, the store is not tidied up: who removes what nobody needs, and tells
   /// people how much that is, is to find it.
   [[nodiscard]] std::shared_ptr<void> leave_untidy();
@@ -139,7 +140,10 @@ class Journal {
   bool has_rounds_ = false;
   std::deque<std::shared_ptr<std::packaged_task<void()>>> work_;
   Clock::time_point committed_{};
-  bool untidy_ = true;  // the store may have something to remove
+  std::uint64_t commits_begun_ = 0;
+  std::uint64_t commits_ended_ = 0;
+  std::condition_variable written_;  // for those who flush
+  bool untidy_ = true;               // the store may have something to remove
   int left_untidy_ = 0;
   bool stopping_ = false;
 

@@ -65,6 +65,9 @@ std::optional<Blob> ModelKeeper::file(const BlobRef& ref) {
     }
   }
   std::optional<Blob> file = store_.model(*version);
+  if (!file && !has_file(ref)) {
+    return std::nullopt;  // It was deleted meanwhile.
+  }
   if (!file) {
     throw Error(ErrorCode::kFailed,
                 "the file of version " + std::to_string(version->version) + " of the model " +

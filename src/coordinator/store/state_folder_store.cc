@@ -253,7 +253,7 @@ class StateFolderStore final : public JobStore {
     constexpr std::uint32_t kOfTurn = 500;
     std::map<std::uint32_t, RoundReport> known;
     for (std::uint32_t done = after; done < last; done += kOfTurn) {
-      known.merge(read(job, [&](DatabaseReader& reader) {
+      known.merge(read(of_rounds_, job, [&](DatabaseReader& reader) {
         return reader.rounds(entry->definition->number, done, std::min(last, done + kOfTurn));
       }));
     }
@@ -272,8 +272,19 @@ class StateFolderStore final : public JobStore {
     if (!entry) {
       return {};
     }
-    return read(job, [&](DatabaseReader& reader) {
+    return read(of_events_, job, [&](DatabaseReader& reader) {
       return reader.events(entry->definition->number, after, limit);
+    });
+  }
+
+  [[nodiscard]] std::uint64_t before_last_events(const std::string& job,
+                                                 std::uint32_t count) override {
+    const auto entry = find(job);
+    if (!entry) {
+      return 0;
+    }
+    return read(of_events_, job, [&](DatabaseReader& reader) {
+      return reader.before_last_events(entry->definition->number, count);
     });
   }
 
@@ -533,15 +544,21 @@ class StateFolderStore final : public JobStore {
   }
 
   /// Jobs take turns, so that the many readers of one hold up nobody who asks for another.
+  struct SharedReader {
+    FairLine line;
+    std::unique_ptr<DatabaseReader> reader;  // his whose turn it is
+  };
+
   template <class Work>
-  auto read(const std::string& job, Work work) -> decltype(work(std::declval<DatabaseReader&>())) {
-    const auto turn = readers_.await_turn(job, FairLine::Clock::time_point::max());
+  auto read(SharedReader& shared, const std::string& job, Work work)
+      -> decltype(work(std::declval<DatabaseReader&>())) {
+    const auto turn = shared.line.await_turn(job, FairLine::Clock::time_point::max());
     return translated([&] {
-      if (!reader_) {
+      if (!shared.reader) {
         require_in_place();
-        reader_ = std::make_unique<DatabaseReader>(paths_.database());
+        shared.reader = std::make_unique<DatabaseReader>(paths_.database());
       }
-      return work(*reader_);
+      return work(*shared.reader);
     });
   }
 
@@ -608,8 +625,8 @@ class StateFolderStore final : public JobStore {
   // Changed under both locks; its generations and what jobs left are `writing_`'s alone.
   StoreIndex index_;
 
-  FairLine readers_;
-  std::unique_ptr<DatabaseReader> reader_;  // his whose turn it is
+  SharedReader of_rounds_;
+  SharedReader of_events_;  // Which are short, and need not wait for rounds.
 };
 
 }  // namespace

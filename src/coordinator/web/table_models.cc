@@ -23,17 +23,15 @@ TableModel spelled(std::shared_ptr<const ServedModel> served) {
 
 std::shared_ptr<const TableModel> TableModels::known(const ServedModel* served) {
   const std::lock_guard lock(mutex_);
-  const auto found = known_.find(served);
-  return found == known_.end() ? nullptr : found->second;
+  return known_.find(served);
 }
 
 std::shared_ptr<const TableModel> TableModels::find(const std::string& reference) {
-  constexpr std::size_t kKnownMax = 256;
   const std::shared_ptr<const ServedModel> served = predictor_.served(reference);
   if (auto model = known(served.get())) {
     return model;
   }
-  const std::lock_guard reading(reading_);
+  const auto turn = reading_.await_turn(served->model, FairLine::Clock::time_point::max());
   if (auto model = known(served.get())) {
     return model;
   }
@@ -46,17 +44,14 @@ std::shared_ptr<const TableModel> TableModels::find(const std::string& reference
           : engine::Signature::plain(*served);
   model->inputs = exchange::graph_inputs(model->signature.encoder);
   const std::lock_guard lock(mutex_);
-  if (known_.size() >= kKnownMax) {
-    known_.clear();
-  }
-  return known_[served.get()] = model;
+  known_.put(served.get(), model, served->file.bytes);
+  return model;
 }
 
 Predictions TableModels::predict(const TableModel& model,
                                  std::size_t rows,
                                  const Encode& encode,
-                                 const std::string& caller,
-                                 http::Exchange& exchange) {
+                                 const Asker& asker) {
   constexpr std::size_t kBytesOfCall = 1 << 20;
   if (const std::uint64_t most = std::max<std::uint64_t>(1, kAnswerBytesMax / model.answer_bytes);
       rows > most) {
@@ -67,10 +62,14 @@ Predictions TableModels::predict(const TableModel& model,
   const std::size_t row_bytes = model.served->features * sizeof(float);
   const std::size_t at_once =
       std::clamp<std::size_t>(kBytesOfCall / row_bytes, 1, rows_at_once(*model.served));
-  exchange.take_room(rows * model.answer_bytes + std::min(rows, at_once) * row_bytes);
+  // The body, its rows as they were written, and its texts; cells, where rows start, and results.
+  const std::size_t of_row = (model.signature.encoder.columns().size() + 1) * sizeof(table::Cell) +
+                             2 * model.served->layout.value_bytes();
+  asker.exchange.keep_room(3 * asker.body_bytes + rows * of_row +
+                           std::min(rows, at_once) * row_bytes);
   Predictions all;
   for (std::size_t first = 0; first < rows; first += at_once) {
-    exchange.give_way_if_abandoned();
+    asker.exchange.give_way_if_abandoned();
     const std::size_t count = std::min(at_once, rows - first);
     const std::vector<float> features = encode(first, count);
     const RawRows raw = {ElementType::kFloat,
@@ -78,24 +77,23 @@ Predictions TableModels::predict(const TableModel& model,
                          model.served->features,
                          {reinterpret_cast<const char*>(features.data()), count * row_bytes}};
     check_rows(raw);
-    const Predictions part = predictor_.predict(model.served, raw, caller).rows;
+    const Predictions part = predictor_.predict(model.served, raw, asker.caller).rows;
     all.classes += part.classes;
     all.values += part.values;
   }
+  asker.exchange.take_room(rows * model.answer_bytes);
   return all;
 }
 
 Predictions TableModels::predict(const TableModel& model,
                                  const table::CellRows& rows,
-                                 const std::string& caller,
-                                 http::Exchange& exchange) {
+                                 const Asker& asker) {
   const table::Encoder& encoder = model.signature.encoder;
   return predict(
       model,
       rows.cells.size() / encoder.columns().size(),
       [&](std::size_t first, std::size_t count) { return encoder.encode(rows, first, count); },
-      caller,
-      exchange);
+      asker);
 }
 
 }  // namespace gradmill::coordinator::web

@@ -2,10 +2,11 @@
 #pragma once
 
 #include <functional>
-#include <map>
 #include <memory>
 #include <mutex>
 
+#include "base/costly_cache.h"
+#include "base/fair_line.h"
 #include "coordinator/service/coordinator.h"
 #include "coordinator/service/prediction/predictor.h"
 #include "engine/signature.h"
@@ -32,6 +33,11 @@ class TableModels {
  public:
   /// The features of `count` rows from `first` on.
   using Encode = std::function<std::vector<float>(std::size_t first, std::size_t count)>;
+  struct Asker {
+    std::string caller;
+    http::Exchange& exchange;
+    std::size_t body_bytes = 0;
+  };
 
   /// Both must outlive it.
   TableModels(Coordinator& coordinator, Predictor& predictor)
@@ -39,25 +45,25 @@ class TableModels {
 
   /// Reads the model's file the first time.
   [[nodiscard]] std::shared_ptr<const TableModel> find(const std::string& reference);
-  /// In as many calls as it takes. Takes room for the answer, or throws http::Refusal(413).
+  /// In as many calls as it takes. That may be minutes, in which the request keeps room for its
+  /// body and its cells alone: what parsing took must be gone. Then it takes room for the answer.
+  /// Throws http::Refusal(413) if that would be too large.
   [[nodiscard]] Predictions predict(const TableModel& model,
                                     std::size_t rows,
                                     const Encode& encode,
-                                    const std::string& caller,
-                                    http::Exchange& exchange);
+                                    const Asker& asker);
   [[nodiscard]] Predictions predict(const TableModel& model,
                                     const table::CellRows& rows,
-                                    const std::string& caller,
-                                    http::Exchange& exchange);
+                                    const Asker& asker);
 
  private:
   [[nodiscard]] std::shared_ptr<const TableModel> known(const ServedModel* served);
 
   Coordinator& coordinator_;
   Predictor& predictor_;
-  std::mutex reading_;  // A crowd that asks for a new version reads its file once.
+  FairLine reading_;  // By model. A crowd that asks for a new version reads its file once.
   std::mutex mutex_;
-  std::map<const ServedModel*, std::shared_ptr<const TableModel>> known_;  // guarded by mutex_
+  CostlyCache<const ServedModel*, TableModel> known_{256};  // guarded by mutex_
 };
 
 /// Most bytes of an answer with predictions.

@@ -3,8 +3,10 @@
 #include <algorithm>
 #include <chrono>
 #include <condition_variable>
+#include <future>
 #include <mutex>
 #include <string>
+#include <thread>
 #include <vector>
 
 #include <gmock/gmock.h>
@@ -61,7 +63,7 @@ class JournalTest : public testing::Test {
   }
   void await_trouble_of(const std::string& job) {
     while (journal_.trouble_of(job).empty()) {
-      journal_.flush();
+      journal_.flush(job);
     }
   }
 
@@ -98,7 +100,7 @@ TEST_F(JournalTest, TriesAgainInOrderUntilThereIsRoom) {
   store_.full = true;
   journal_.add(1, NodeAdded{{"a", 1}, NodeSource::kJoined});
   while (journal_.trouble().empty()) {
-    journal_.flush();
+    journal_.flush("");
   }
   EXPECT_EQ(journal_.trouble(), "the state folder: No space left on device");
   journal_.add(2, NodeRemoved{{"a", 1}});
@@ -133,7 +135,7 @@ TEST_F(JournalTest, LargeFilesAreWrittenWhileOtherJobsAreCommitted) {
   journal_.add(2, end_called("a"));
   journal_.add(3, job_called("b"));
   EXPECT_TRUE(saves(3));
-  journal_.flush();
+  journal_.flush("b");
   EXPECT_THAT(saved(), ElementsAre(3));
   store_.release_ahead();
   EXPECT_TRUE(saves(2));
@@ -177,7 +179,7 @@ TEST_F(JournalTest, WhatWaitsForRoomCanBeWithdrawn) {
 TEST_F(JournalTest, RunsWorkAfterWhatCameBefore) {
   journal_.add(0, JobLogged{"job", event_called("first")});
   std::size_t events = 0;
-  journal_.flush();
+  journal_.flush("job");
   journal_.run([&] { events = store_.events("job", 0, 10).size(); });
   EXPECT_EQ(events, 1U);
   EXPECT_THROW(journal_.run([] { throw Error(ErrorCode::kFailed, "no"); }), Error);
@@ -189,8 +191,23 @@ TEST_F(JournalTest, WorkThatDoesNotGetItsTurnIsNeverDone) {
   bool is_done = false;
   EXPECT_THROW(journal_.run([&] { is_done = true; }), Error);
   store_.release();
-  journal_.flush();
+  journal_.flush("");
   EXPECT_FALSE(is_done);
+}
+
+TEST_F(JournalTest, WhoFlushesAJobWithoutRecordsWaitsBehindNoWork) {
+  std::promise<void> begun;
+  std::promise<void> flushed;
+  const std::jthread worker([&] {
+    journal_.run([&] {
+      begun.set_value();
+      flushed.get_future().wait();
+    });
+  });
+  begun.get_future().wait();
+  journal_.add(1, job_called("other"));
+  EXPECT_NO_THROW(journal_.flush("ended"));
+  flushed.set_value();
 }
 
 TEST_F(JournalTest, WritesWhatIsLeftWhenItStops) {

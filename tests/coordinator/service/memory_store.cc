@@ -293,6 +293,11 @@ std::vector<JobEvent> MemoryStore::events(const std::string& job,
   return found;
 }
 
+std::uint64_t MemoryStore::before_last_events(const std::string& job, std::uint32_t count) {
+  const std::vector<JobEvent> all = events(job, 0, UINT32_MAX);
+  return all.size() > count ? all[all.size() - count - 1].sequence : 0;
+}
+
 Garbage MemoryStore::collect(std::span<const std::string> jobs, bool dry_run) {
   Garbage garbage;
   if (!dry_run && leftovers > 0) {

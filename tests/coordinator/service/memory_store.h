@@ -85,6 +85,8 @@ class MemoryStore final : public JobStore {
   [[nodiscard]] std::vector<JobEvent> events(const std::string& job,
                                              std::uint64_t after,
                                              std::uint32_t limit) override;
+  [[nodiscard]] std::uint64_t before_last_events(const std::string& job,
+                                                 std::uint32_t count) override;
   void identify_garbage() override { reading.wait(true); }
   [[nodiscard]] Garbage collect(std::span<const std::string> jobs, bool dry_run) override;
   [[nodiscard]] std::uint64_t bytes() override { return 1'000'000; }

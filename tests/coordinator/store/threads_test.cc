@@ -47,7 +47,8 @@ TEST_F(StoreThreads, IsReadWhileItIsWritten) {
 TEST_F(StoreThreads, ManyReadersOfALongJobHoldUpNoneOfAnother) {
   constexpr std::uint32_t kRounds = 1200;
   constexpr int kReaders = 24;
-  std::vector<Record> records = {added("a"), added("b"), logged("b", 1)};
+  std::vector<Record> records = {
+      added("a"), added("b"), finished("b", 1), logged("a", 3), logged("a", 7)};
   for (std::uint32_t round = 1; round <= kRounds; ++round) {
     records.emplace_back(finished("a", round));
   }
@@ -70,7 +71,9 @@ TEST_F(StoreThreads, ManyReadersOfALongJobHoldUpNoneOfAnother) {
   reads.wait(0);
   const int before = reads;
   for (int n = 0; n < 5; ++n) {
-    EXPECT_EQ(store->events("b", 0, 10).size(), 1U);
+    EXPECT_EQ(store->rounds("b", 0, 10).size(), 1U);
+    EXPECT_EQ(store->before_last_events("a", 1), 3U);
+    EXPECT_EQ(store->before_last_events("a", 2), 0U);
   }
   EXPECT_LT(reads - before, kReaders);
   done = true;

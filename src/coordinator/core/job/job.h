@@ -83,6 +83,8 @@ struct Job {
   std::map<std::string, NodeTally> earlier_tallies;  ///< From before the coordinator's start.
   EndReason end;
   bool is_spent = false;  ///< It has ended, and nobody is known to need its result from here.
+
+  [[nodiscard]] bool registers_model() const { return !model.empty() && work->makes_model(); }
 };
 
 }  // namespace gradmill::coordinator

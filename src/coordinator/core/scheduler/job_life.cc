@@ -241,7 +241,7 @@ void Scheduler::start_waiting(TimePoint now, Actions& actions) {
 }
 
 void Scheduler::end_if_over(Job& job, TimePoint now, Actions& actions) {
-  if (job.has_data || job.model.empty()) {
+  if (job.has_data || !job.registers_model()) {
     job.work->end_if_over({job, *this, now, actions});
   }
 }
@@ -261,7 +261,7 @@ void Scheduler::begin_move(Job& job, Transition move, TimePoint now, Actions& ac
   move.place = has_place ? jobs_.new_place() : 0;
   job.move = std::move(move);
   ++job.version;
-  if (job.move->to == JobState::kSucceeded && !job.model.empty() && job.work->makes_model()) {
+  if (job.move->to == JobState::kSucceeded && job.registers_model()) {
     actions.emplace_back(MakeVersion{job.id});
   } else {
     save_move(job, now, actions);

@@ -5,9 +5,6 @@
 namespace gradmill::coordinator {
 namespace {
 
-// Versions in use are few; those that are no longer asked for go with all others.
-constexpr std::size_t kServedMax = 256;
-
 ServedModel served_of(const ModelVersion& version) {
   const bool tells_all = version.members > 1 || version.has_encoder;  // As formats::network_of().
   return {.model = version.model,
@@ -25,14 +22,11 @@ ServedModel served_of(const ModelVersion& version) {
 std::shared_ptr<const ServedModel> RegisteredModels::resolve(const std::string& reference) {
   std::shared_ptr<const ModelVersion> version = coordinator_.models().resolve(reference);
   const std::lock_guard lock(mutex_);
-  if (const auto found = served_.find(version); found != served_.end()) {
-    return found->second;
+  std::shared_ptr<const ServedModel> served = served_.find(version);
+  if (served == nullptr) {
+    served = std::make_shared<const ServedModel>(served_of(*version));
+    served_.put(std::move(version), served, served->file.bytes);
   }
-  if (served_.size() >= kServedMax) {
-    served_.clear();
-  }
-  auto served = std::make_shared<const ServedModel>(served_of(*version));
-  served_.emplace(std::move(version), served);
   return served;
 }
 

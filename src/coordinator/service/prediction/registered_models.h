@@ -1,11 +1,11 @@
 // The coordinator's registered models, for predictions.
 #pragma once
 
-#include <map>
 #include <memory>
 #include <mutex>
 #include <string>
 
+#include "base/costly_cache.h"
 #include "coordinator/service/coordinator.h"
 #include "coordinator/service/prediction/model_source.h"
 
@@ -24,7 +24,8 @@ class RegisteredModels final : public ModelSource {
   Coordinator& coordinator_;
   std::mutex mutex_;
   /// A key lives as long as its entry, so no other version has its address.
-  std::map<std::shared_ptr<const ModelVersion>, std::shared_ptr<const ServedModel>> served_;
+  /// Others know a model by its address here, and read its file if they do not: that is its cost.
+  CostlyCache<std::shared_ptr<const ModelVersion>, ServedModel> served_{256};
 };
 
 }  // namespace gradmill::coordinator

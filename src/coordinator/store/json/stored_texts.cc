@@ -249,7 +249,7 @@ Definition definition_of(std::string_view text) {
     }
     if (object.contains("model")) {
       get(object, "model", definition.model);
-      check_model_name(definition.model);
+      static_cast<void>(parse_model_reference(definition.model));
     }
     return definition;
   });

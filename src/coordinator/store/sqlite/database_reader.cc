@@ -82,4 +82,16 @@ std::vector<JobEvent> DatabaseReader::events(std::uint64_t job,
   });
 }
 
+std::uint64_t DatabaseReader::before_last_events(std::uint64_t job, std::uint32_t count) {
+  return translated([&] {
+    const auto number = static_cast<long long>(job);
+    const auto last = static_cast<long long>(count);
+    long long sequence = 0;
+    session_ << "SELECT sequence FROM events WHERE job = :j"
+                " ORDER BY sequence DESC LIMIT 1 OFFSET :l",
+        use(number), use(last), into(sequence);
+    return session_.got_data() ? static_cast<std::uint64_t>(sequence) : 0;
+  });
+}
+
 }  // namespace gradmill::coordinator

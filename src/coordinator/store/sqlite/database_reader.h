@@ -26,6 +26,8 @@ class DatabaseReader {
   [[nodiscard]] std::vector<JobEvent> events(std::uint64_t job,
                                              std::uint64_t after,
                                              std::uint32_t limit);
+  /// As JobStore::before_last_events().
+  [[nodiscard]] std::uint64_t before_last_events(std::uint64_t job, std::uint32_t count);
 
  private:
   soci::session session_;

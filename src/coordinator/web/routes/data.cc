@@ -173,20 +173,11 @@ wire::JobAccepted train_data(Call& call, const wire::TrainDataRequest& request) 
 /// A request that is made again means the version that its alias stood for the first time,
 /// whichever has the alias by now.
 std::string reference_for(const Call& call, const wire::PredictDataRequest& request) try {
-  const wire::JobSummary job = call.backend.coordinator.summary(request.job_id);
-  const ModelReference wanted = parse_model_reference(request.model);
-  if (job.prediction.version == 0 || job.prediction.model != wanted.model || wanted.version != 0) {
-    return request.model;
-  }
-  const std::string first =
-      version_reference(wanted.model, static_cast<std::uint32_t>(job.prediction.version));
-  bool stood_for_it = request.model == wanted.model;  // A name alone needs no champion.
-  for (const wire::AliasMove& move : call.backend.coordinator.models().details(first).history) {
-    if (move.alias_name == wanted.alias && move.time <= job.submitted) {
-      stood_for_it = move.to == job.prediction.version;
-    }
-  }
-  return stood_for_it ? first : request.model;
+  const wire::GetJobResponse first = call.backend.coordinator.job(request.job_id);
+  const wire::PredictionStatus& used = first.status.prediction;
+  return used.version > 0 && first.model == request.model
+             ? version_reference(used.model, static_cast<std::uint32_t>(used.version))
+             : request.model;
 } catch (const Error&) {
   return request.model;
 }
@@ -207,7 +198,7 @@ wire::JobAccepted predict_data(Call& call, const wire::PredictDataRequest& reque
       table, incomplete, model->signature, {.model = *model->served, .labelled = request.labelled});
   turn.end_if_small();
   wire::JobAccepted accepted;
-  accepted.job_id = submit(call, request, job, "");
+  accepted.job_id = submit(call, request, job, request.model);
   accepted.warnings = job.notes;
   return accepted;
 }

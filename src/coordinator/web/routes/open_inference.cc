@@ -206,12 +206,11 @@ http::Response infer(Call& call) {
   const std::string_view binary = std::string_view(body).substr(head.size());
   json request = parse_object(head);
   const std::vector<wire::TensorMetadata> outputs = outputs_wanted(request, model->served->layout);
-  const Predictions said = call.backend.models.predict(
-      *model,
-      rows_in_tensors(request, binary, model->signature.encoder, model->inputs),
-      call.caller(),
-      call.exchange);
-
+  const table::CellRows rows =
+      rows_in_tensors(request, binary, model->signature.encoder, model->inputs);
+  request.erase("inputs");
+  const Predictions said =
+      call.backend.models.predict(*model, rows, {call.caller(), call.exchange, body.size()});
   return inference_response(request, outputs, *model, said.view(model->served->layout));
 }
 

@@ -83,8 +83,8 @@ http::Response predict_table(Call& call,
   const auto encode = [&](std::size_t first, std::size_t count) {
     return encoder.encode(table, engine::rows_from(first, count));
   };
-  Predictions said =
-      call.backend.models.predict(model, table.rows(), encode, call.caller(), call.exchange);
+  Predictions said = call.backend.models.predict(
+      model, table.rows(), encode, {call.caller(), call.exchange, body.size()});
   engine::withhold(said, model.served->layout, engine::rows_from(0, table.rows()), incomplete);
   notes.insert(notes.end(), table.notes.begin(), table.notes.end());
   if (call.request().header("accept") == kCsv) {
@@ -95,28 +95,43 @@ http::Response predict_table(Call& call,
   return predictions_response(model, said, notes);
 }
 
+/// Throws Error(kInvalidInput) for a cell that the model cannot take. Of one row alone that is left
+/// to its prediction, since there is no other to spare.
+table::CellRows checked_rows(const nlohmann::json& rows, const table::Encoder& encoder) {
+  constexpr std::size_t kAtOnce = 64;
+  table::CellRows cells = rows_in(rows, encoder);
+  for (std::size_t first = 0; rows.size() > 1 && first < rows.size(); first += kAtOnce) {
+    static_cast<void>(encoder.encode(cells, first, std::min(kAtOnce, rows.size() - first)));
+  }
+  return cells;
+}
+
 /// A few rows with cells that the model cannot take get an error each, and cost the others nothing.
 http::Response predict_json(Call& call,
                             const TableModel& model,
-                            nlohmann::json& rows,
+                            nlohmann::json rows,
+                            std::size_t body_bytes,
                             std::vector<std::string> notes) {
   const table::Encoder& encoder = model.signature.encoder;
-  const auto predict = [&] {
-    return call.backend.models.predict(model, rows_in(rows, encoder), call.caller(), call.exchange);
-  };
+  table::CellRows cells;
+  engine::Rows odd;
   try {
-    return predictions_response(model, predict(), notes);
+    cells = checked_rows(rows, encoder);
   } catch (const Error& error) {
-    const engine::Rows odd =
-        error.code() == ErrorCode::kInvalidInput ? replace_odd_rows(rows, encoder) : engine::Rows();
+    odd = error.code() == ErrorCode::kInvalidInput ? replace_odd_rows(rows, encoder) : odd;
     if (odd.empty()) {
       throw;
     }
-    Predictions said = predict();
-    engine::withhold(said, model.served->layout, engine::rows_from(0, rows.size()), odd);
+    cells = rows_in(rows, encoder);
     notes.emplace_back(error.what());
-    return predictions_response(model, said, notes);
   }
+  const std::size_t count = std::exchange(rows, nullptr).size();
+  Predictions said =
+      call.backend.models.predict(model, cells, {call.caller(), call.exchange, body_bytes});
+  if (!odd.empty()) {
+    engine::withhold(said, model.served->layout, engine::rows_from(0, count), odd);
+  }
+  return predictions_response(model, said, notes);
 }
 
 http::Response predict_rows(Call& call) {
@@ -151,7 +166,7 @@ http::Response predict_rows(Call& call) {
   if (type == kCsv) {
     return predict_table(call, *model, body, std::move(notes));
   }
-  return predict_json(call, *model, fields["rows"], std::move(notes));
+  return predict_json(call, *model, std::move(fields["rows"]), body.size(), std::move(notes));
 }
 
 /// So many rows, or all that are there: the coordinator gives no more at a time than lie in one
