@@ -5,9 +5,11 @@ list(TRANSFORM libraries PREPEND gradmill_)
 foreach(library IN LISTS libraries)
   add_library(${library} STATIC)
   target_link_libraries(${library} PUBLIC gradmill_options PRIVATE gradmill_warnings)
-  # To copy all but the smallest functions into their callers costs a sixth of the time to compile.
+  # To copy all but the smallest functions into their callers costs a sixth of the time to compile, and
+  # to find out what pointers may point to a tenth.
   if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND NOT library STREQUAL "gradmill_ml")
-    target_compile_options(${library} PRIVATE $<$<CONFIG:Release>:--param=max-inline-insns-single=10>)
+    target_compile_options(${library} PRIVATE
+      "$<$<CONFIG:Release>:--param=max-inline-insns-single=10;-fno-ipa-modref;-fno-tree-pta>")
   endif()
 endforeach()
 target_link_libraries(gradmill_coordinator PUBLIC gradmill_engine gradmill_http)

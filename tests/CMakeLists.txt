@@ -8,6 +8,11 @@ macro(gradmill_optimise_tests)
   set(CMAKE_CXX_FLAGS_DEBUG "${optimised_debug_flags}")
 endmacro()
 
+# Less to compile: no function for each std::move, and no analysis of pointers.
+if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_CXX_COMPILER_VERSION VERSION_GREATER_EQUAL 12)
+  add_compile_options(-ffold-simple-inlines -fno-ipa-modref -fno-tree-pta)
+endif()
+
 # It links a program of tests in a fifth of the time.
 find_program(GRADMILL_MOLD mold)
 if(GRADMILL_MOLD)

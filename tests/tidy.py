@@ -21,6 +21,8 @@ import shutil
 import subprocess
 import sys
 
+ONLY_OF_GCC = ("--param=", "-fno-ipa-", "-fno-tree-")
+
 
 def tracked(source_dir, pattern):
     """The files of the checkout that match, as absolute paths."""
@@ -59,7 +61,7 @@ def as_compilation(entry):
     at = words.index("-o")
     output = os.path.join("tidy", words[at + 1])
     options = [word for word in words[1:at] + words[at + 2:]
-               if word not in ("-c", entry["file"]) and not word.startswith("--param=")]
+               if word not in ("-c", entry["file"]) and not word.startswith(ONLY_OF_GCC)]
     return [*options, "-MD", "-MF", output + ".d", "-o", output,
             "-c", os.path.relpath(entry["file"], entry["directory"])]
 

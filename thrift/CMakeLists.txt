@@ -29,6 +29,8 @@ list(APPEND commands COMMAND sed -i "/ConcurrentClient::/,$c}}"
      "${generated}/wire/CoordinatorService.cpp" "${generated}/wire/NodeService.cpp")
 # So does a swap() for each struct, which std::swap does as well.
 list(APPEND commands COMMAND sed -i -e "/^void swap(.*{$/,/^}/d" -e "/^void swap(/d" ${sources} ${headers})
+# So does printing a struct field by field, for which there is src/wire/json.h. Exceptions keep their message.
+list(APPEND commands COMMAND sed -i "/^  out << .*to_string(/{/\"message=\"/!d}" ${sources})
 add_custom_command(OUTPUT ${sources} ${headers} "${description}" DEPENDS ${idl_files} embed.cmake
                    COMMAND ${CMAKE_COMMAND} -E make_directory "${generated}/wire" ${commands}
                    VERBATIM)
