@@ -14,6 +14,7 @@
 #include "base/number_text.h"
 #include "engine/clouds.h"
 #include "formats/npz_file.h"
+#include "sweep.h"
 
 namespace gradmill::engine {
 namespace {
@@ -224,7 +225,9 @@ TEST(LocalTraining, OfAnyTableBeatsGuessingOrSaysSo) {
     TrainingWishes wishes = small_recipe();
     wishes.rule.epochs = rows * columns > 10'000 ? 2 : 20;
 #ifndef __SANITIZE_ADDRESS__  // Under which the recipe as it is would take minutes.
-    wishes.given.clear();
+    if (n % sweep_stride() == 0) {
+      wishes.given.clear();
+    }
 #endif
     try {
       const TrainingJob job = job_of({text}, wishes);

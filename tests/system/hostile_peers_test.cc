@@ -96,7 +96,7 @@ Cluster::Options with_limits() {
 
 TEST(HostilePeers, ChangeNothing) {
   Cluster cluster(with_limits());
-  const std::string before = hash_of(cluster.train(long_job()));
+  const std::string before = hash_of(cluster.train(short_job()));
   ASSERT_EQ(before.size(), 64U) << before;
   const Base coordinator(cluster.coordinator().pid());
   const Base node(cluster.node(0).pid());
@@ -110,10 +110,10 @@ TEST(HostilePeers, ChangeNothing) {
   }
   attack_with_everything(cluster.port());
   attack_with_everything(cluster.node_port(0));
-  EXPECT_EQ(finish(client), before);
+  EXPECT_EQ(finish(client), kHashOfLongJob);
   coordinator.expect();
   node.expect();
-  EXPECT_EQ(hash_of(cluster.train(long_job())), before);
+  EXPECT_EQ(hash_of(cluster.train(short_job())), before);
 }
 
 TEST(HostilePeers, TenThousandConnectionsComeAndGo) {

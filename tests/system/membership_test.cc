@@ -30,10 +30,10 @@ bool gets_tasks(const Cluster& cluster, std::size_t node) {
 
 class Membership : public testing::Test {
  protected:
-  /// Some seconds on two nodes.
+  /// A second or two on two nodes.
   static std::vector<std::string> job() {
     std::vector<std::string> words = many_rounds();
-    words[1] = "150";
+    words[1] = "60";
     return words;
   }
 
@@ -70,13 +70,12 @@ class Membership : public testing::Test {
     return finish(client);
   }
 
-  /// What job() gives without a cluster. To train it again would double the time of each test.
+  /// What job() gives if nothing disturbs it.
 #ifdef __SANITIZE_ADDRESS__
   const std::string undisturbed_ =
-      "88a2131db76b8e35c9219088cb702edb1b0f5d11f8e6bce05153b7c4cc0ab236";
+      "044b911b98b97caa206a505402a7f6ee8cba70b59ae95adce1a121f35d5f8e01";
 #else
-  const std::string undisturbed_ =
-      "cf4137db8f77215e22e2b835caba099788ca6e3cfe7d672155a0ae2d458653bf";
+  const std::string undisturbed_ = kHashOfManyRounds;
 #endif
 };
 

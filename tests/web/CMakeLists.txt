@@ -3,7 +3,10 @@ set(files api clients hostile users)
 if(GRADMILL_SANITIZE STREQUAL "thread")
   set(files crowd)
 elseif(NOT GRADMILL_SANITIZE)
-  list(APPEND files crowd neighbours thousands up)
+  list(APPEND files crowd neighbours up)
+  if(GRADMILL_TESTS STREQUAL "all")  # It measures times, alone.
+    list(APPEND files thousands)
+  endif()
 endif()
 foreach(name IN LISTS files)
   set(file "${CMAKE_CURRENT_SOURCE_DIR}/${name}_test.py")
@@ -17,7 +20,7 @@ foreach(name IN LISTS files)
                          ENVIRONMENT "GRADMILL_BIN=${PROJECT_BINARY_DIR}/bin;GRADMILL_SANITIZE=${GRADMILL_SANITIZE}")
   endforeach()
 endforeach()
-if(NOT GRADMILL_SANITIZE)  # Its thousands of commits and those of other tests would hold each other up.
+if(thousands IN_LIST files)  # Its thousands of commits and those of other tests would hold each other up.
   set_tests_properties(${configuration}.web.Thousands PROPERTIES RUN_SERIAL ON)
 endif()
 
