@@ -41,6 +41,12 @@ class CallerRoom {
   /// Those who hold some and want more would wait for each other for ever. So such a one gives all
   /// back, and waits for the sum ahead of those who have not begun.
   [[nodiscard]] bool take(std::uint64_t bytes, ByteBudget::Clock::time_point deadline);
+  /// As take(), but ahead of those who have not begun even if it holds nothing here yet.
+  [[nodiscard]] bool take_first(std::uint64_t bytes, ByteBudget::Clock::time_point deadline) {
+    return common_.bytes() > 0 ? take(bytes, deadline)
+                               : take_by(&ByteShare::take_first, bytes, deadline);
+  }
+  [[nodiscard]] std::uint64_t bytes() const { return common_.bytes(); }
   /// So many, or all that it holds.
   void give_back(std::uint64_t bytes = UINT64_MAX) noexcept;
   /// Whether somebody waits for what this one, among others, holds.

@@ -7,6 +7,7 @@
 #include <memory>
 #include <mutex>
 #include <string>
+#include <utility>
 
 namespace gradmill {
 
@@ -18,12 +19,12 @@ class FairLine {
 
   /// Null if the turn does not come before `deadline`. It ends with its last owner, whom this must
   /// outlive.
-  [[nodiscard]] std::shared_ptr<void> await_turn(const std::string& caller,
-                                                 Clock::time_point deadline) {
+  [[nodiscard]] std::shared_ptr<void> await_turn(
+      const std::string& caller, Clock::time_point deadline = Clock::time_point::max()) {
     std::unique_lock lock(mutex_);
-    const auto place = line_.insert(line_.end(), caller);
-    const bool has_come =
-        changed_.wait_until(lock, deadline, [&] { return !is_taken_ && place == line_.begin(); });
+    const auto place = line_.emplace(line_.end(), caller);
+    const bool has_come = place->called.wait_until(
+        lock, deadline, [&] { return !is_taken_ && place == line_.begin(); });
     line_.erase(place);
     if (!has_come) {
       return nullptr;
@@ -34,18 +35,25 @@ class FairLine {
   }
 
  private:
+  struct Waiter {
+    explicit Waiter(std::string name) : caller(std::move(name)) {}
+    std::string caller;
+    std::condition_variable called;  // His own, so that a turn does not wake a crowd.
+  };
+
   void end_turn(const std::string& caller) {
     const std::lock_guard lock(mutex_);
     // The sort is stable, and leaves each waiter his iterator.
     line_.sort(
-        [&](const std::string& a, const std::string& b) { return a != caller && b == caller; });
+        [&](const Waiter& a, const Waiter& b) { return a.caller != caller && b.caller == caller; });
     is_taken_ = false;
-    changed_.notify_all();
+    if (!line_.empty()) {
+      line_.front().called.notify_one();
+    }
   }
 
-  std::mutex mutex_;  // guards all below
-  std::condition_variable changed_;
-  std::list<std::string> line_;  // the callers of those who wait, the next one first
+  std::mutex mutex_;        // guards all below
+  std::list<Waiter> line_;  // the next one first
   bool is_taken_ = false;
 };
 

@@ -18,16 +18,22 @@ std::uint64_t counted(std::uint64_t bytes) {
 bool RequestRoom::take(std::uint64_t bytes, std::chrono::milliseconds patience) {
   constexpr std::uint64_t kModest = 8U << 20U;
   const std::uint64_t more = counted(wanted_ + bytes) - counted(wanted_);
+  const bool has_begun = wanted_ > 0;
   wanted_ += bytes;
-  return more == 0 || (wanted_ <= kModest && modest_.take(more, {})) ||
-         large_.take(more, ByteBudget::Clock::now() + patience);
+  if (more == 0 || (wanted_ <= kModest && modest_.take(more, {}))) {
+    return true;
+  }
+  const auto deadline = ByteBudget::Clock::now() + patience;
+  return has_begun ? large_.take_first(more, deadline) : large_.take(more, deadline);
 }
 
 std::uint64_t RequestRoom::shrink_to(std::uint64_t bytes) noexcept {
   if (bytes >= wanted_) {
     return bytes - wanted_;
   }
-  large_.give_back(counted(wanted_) - counted(bytes));
+  const std::uint64_t less = counted(wanted_) - counted(bytes);
+  modest_.give_back(less - std::min(less, large_.bytes()));
+  large_.give_back(less);
   wanted_ = bytes;
   return 0;
 }

@@ -97,7 +97,7 @@ class Submissions(Case):
         self.ok("POST jobs:predict", request)  # The same job, though its alias has moved.
         self.ok("POST models/fruit@2:promote", {"alias_name": "staging"})
         self.refused(400, "'p'", "POST jobs:predict", {**request, "model": "fruit@staging"})
-        self.refused(400, "'p'", "POST jobs:predict", {**request, "model": "fruit"})  # By chance it is that version, too.
+        self.ok("POST jobs:predict", {**request, "model": "fruit"})  # That is the same version.
         self.refused(404, "nonesuch", "POST jobs:predict", {**request, "model": "fruit@nonesuch"})
 
     def test_a_table_with_none_of_the_columns_is_refused(self):

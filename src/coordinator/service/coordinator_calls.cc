@@ -38,7 +38,7 @@ void check_submit_options(const SubmitOptions& options, const JobSpecification& 
     if (plan == nullptr) {
       check_model_name(options.model);
     } else if (parse_model_reference(options.model).model != plan->model.model) {
-      throw invalid_input("a prediction job makes no model that could be registered");
+      throw invalid_input("a prediction job registers no model, and may name only its own");
     }
   }
   if (!is_valid(options.priority)) {
@@ -73,12 +73,16 @@ std::vector<Digest> Coordinator::submit(const std::string& id,
   check_submit_options(options, specification);
   const auto shared = std::make_shared<const JobSpecification>(specification);
   const std::vector<BlobRef> blobs = shared->blobs();
+  // The digest of a prediction job has its version, by whatever name that was asked for.
+  const auto is_for_the_same_model = [&](const Job& job) {
+    return specification.prediction() != nullptr || job.model == options.model;
+  };
   const auto submitted = [&] {
     const Job* const job = scheduler_.find(id);
     if (job != nullptr && job->digest != job_digest(*shared)) {
       throw invalid_input("job '" + id + "' exists with another specification; use another --id");
     }
-    if (job != nullptr && (job->model != options.model || job->priority != options.priority)) {
+    if (job != nullptr && (!is_for_the_same_model(*job) || job->priority != options.priority)) {
       throw invalid_input("job '" + id + "' exists with another --model, --priority or --weight; " +
                           "use another --id");
     }

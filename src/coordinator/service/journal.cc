@@ -117,13 +117,21 @@ void Journal::flush(const std::string& job) {
   if (stopping_) {
     throw Error(ErrorCode::kUnavailable, "the coordinator is stopping");
   }
+  const auto is_waiting = [&] {
+    return std::ranges::any_of(entries_,
+                               [&](const Entry& one) { return job_of(one.record) == job; });
+  };
   std::uint64_t last = commits_begun_;
-  if (std::ranges::any_of(entries_, [&](const Entry& one) { return job_of(one.record) == job; })) {
+  if (is_waiting()) {
     ++last;
     urgent_ = true;
     filled_.notify_one();
   }
-  if (!written_.wait_for(lock, kPatience, [&] { return commits_ended_ >= last; })) {
+  // A commit that fails moves the job's later records to its own line, so that no other may come.
+  const auto is_done = [&] {
+    return commits_ended_ >= last || (commits_ended_ == commits_begun_ && !is_waiting());
+  };
+  if (!written_.wait_for(lock, kPatience, is_done)) {
     throw Error(ErrorCode::kUnavailable, "the state folder is busy");
   }
 }

@@ -251,6 +251,8 @@ class StateFolderStore final : public JobStore {
     }
     const std::uint32_t last = after + std::min(limit, entry->progress.round - after);
     constexpr std::uint32_t kOfTurn = 500;
+    // One long read at a time, or a crowd would all have theirs half done, and in memory.
+    const auto turn = last - after > kOfTurn ? long_reads_.await_turn(job) : nullptr;
     std::map<std::uint32_t, RoundReport> known;
     for (std::uint32_t done = after; done < last; done += kOfTurn) {
       known.merge(read(of_rounds_, job, [&](DatabaseReader& reader) {
@@ -552,7 +554,7 @@ class StateFolderStore final : public JobStore {
   template <class Work>
   auto read(SharedReader& shared, const std::string& job, Work work)
       -> decltype(work(std::declval<DatabaseReader&>())) {
-    const auto turn = shared.line.await_turn(job, FairLine::Clock::time_point::max());
+    const auto turn = shared.line.await_turn(job);
     return translated([&] {
       if (!shared.reader) {
         require_in_place();
@@ -625,6 +627,7 @@ class StateFolderStore final : public JobStore {
   // Changed under both locks; its generations and what jobs left are `writing_`'s alone.
   StoreIndex index_;
 
+  FairLine long_reads_;
   SharedReader of_rounds_;
   SharedReader of_events_;  // Which are short, and need not wait for rounds.
 };

@@ -21,6 +21,15 @@ TableModel spelled(std::shared_ptr<const ServedModel> served) {
   return model;
 }
 
+void check_answer_size(const TableModel& model, std::size_t rows) {
+  if (const std::uint64_t most = std::max<std::uint64_t>(1, kAnswerBytesMax / model.answer_bytes);
+      rows > most) {
+    throw http::Refusal(413,
+                        "the answer would be too large: ask for " + std::to_string(most) +
+                            " rows at most, or submit a prediction job");
+  }
+}
+
 std::shared_ptr<const TableModel> TableModels::known(const ServedModel* served) {
   const std::lock_guard lock(mutex_);
   return known_.find(served);
@@ -31,7 +40,7 @@ std::shared_ptr<const TableModel> TableModels::find(const std::string& reference
   if (auto model = known(served.get())) {
     return model;
   }
-  const auto turn = reading_.await_turn(served->model, FairLine::Clock::time_point::max());
+  const auto turn = reading_.await_turn(served->model);
   if (auto model = known(served.get())) {
     return model;
   }
@@ -53,12 +62,7 @@ Predictions TableModels::predict(const TableModel& model,
                                  const Encode& encode,
                                  const Asker& asker) {
   constexpr std::size_t kBytesOfCall = 1 << 20;
-  if (const std::uint64_t most = std::max<std::uint64_t>(1, kAnswerBytesMax / model.answer_bytes);
-      rows > most) {
-    throw http::Refusal(413,
-                        "the answer would be too large: ask for " + std::to_string(most) +
-                            " rows at most, or submit a prediction job");
-  }
+  check_answer_size(model, rows);
   const std::size_t row_bytes = model.served->features * sizeof(float);
   const std::size_t at_once =
       std::clamp<std::size_t>(kBytesOfCall / row_bytes, 1, rows_at_once(*model.served));

@@ -28,6 +28,9 @@ struct TableModel {
 /// Without signature and inputs: enough to write what it has said.
 [[nodiscard]] TableModel spelled(std::shared_ptr<const ServedModel> served);
 
+/// Throws http::Refusal(413) if the answer to so many rows may have more than kAnswerBytesMax.
+void check_answer_size(const TableModel& model, std::size_t rows);
+
 /// Thread-safe. Throws as Predictor::predict().
 class TableModels {
  public:

@@ -191,7 +191,7 @@ TEST_F(JournalTest, WorkThatDoesNotGetItsTurnIsNeverDone) {
   bool is_done = false;
   EXPECT_THROW(journal_.run([&] { is_done = true; }), Error);
   store_.release();
-  journal_.flush("");
+  journal_.run([] {});
   EXPECT_FALSE(is_done);
 }
 

@@ -95,6 +95,27 @@ bool is_binary(const json& request, const std::string& output) {
   return parameter(request, "binary_data_output") == true;
 }
 
+/// All that the answer needs of a request, which so need not be kept while nodes compute.
+struct AnswerForm {
+  std::string id_in_json;  ///< Empty: it has none.
+  std::vector<wire::TensorMetadata> outputs;
+  std::set<std::string> binary;  ///< Their names.
+};
+
+AnswerForm form_of(const json& request, const PredictionLayout& layout) {
+  AnswerForm form;
+  if (request.contains("id") && request["id"].is_string()) {
+    form.id_in_json = json_line(request["id"].get<std::string>());
+  }
+  form.outputs = outputs_wanted(request, layout);
+  for (const wire::TensorMetadata& output : form.outputs) {
+    if (is_binary(request, output.name)) {
+      form.binary.insert(output.name);
+    }
+  }
+  return form;
+}
+
 /// Hands the elements of an output over, row by row: a label by its class.
 template <class Label, class Number>
 void visit_elements(const std::string& output,
@@ -152,8 +173,7 @@ std::string binary_data(const wire::TensorMetadata& output,
   return bytes;
 }
 
-http::Response inference_response(const json& request,
-                                  const std::vector<wire::TensorMetadata>& outputs,
+http::Response inference_response(const AnswerForm& form,
                                   const TableModel& model,
                                   const PredictionsView& said) {
   const std::string rows = std::to_string(said.values.size() / said.layout.value_bytes());
@@ -161,16 +181,16 @@ http::Response inference_response(const json& request,
   text.reserve(512);
   text.append(R"({"model_name":)").append(model.name_in_json).append(R"(,"model_version":")");
   text.append(std::to_string(model.served->version)) += '"';
-  if (request.contains("id") && request["id"].is_string()) {
-    text += R"(,"id":)" + json_line(request["id"].get<std::string>());
+  if (!form.id_in_json.empty()) {
+    text += R"(,"id":)" + form.id_in_json;
   }
   std::string behind;
-  for (const wire::TensorMetadata& output : outputs) {
-    text += &output == outputs.data() ? R"(,"outputs":[)" : ",";
+  for (const wire::TensorMetadata& output : form.outputs) {
+    text += &output == form.outputs.data() ? R"(,"outputs":[)" : ",";
     text.append(R"({"name":")").append(output.name).append(R"(","datatype":")");
     text.append(output.datatype).append(R"(","shape":[)").append(rows);
     text.append(output.shape.size() > 1 ? ',' + std::to_string(output.shape[1]) : "") += "],";
-    if (is_binary(request, output.name)) {
+    if (form.binary.contains(output.name)) {
       const std::string bytes = binary_data(output, model, said);
       text += R"("parameters":{"binary_data_size":)" + std::to_string(bytes.size()) + '}';
       behind += bytes;
@@ -205,13 +225,13 @@ http::Response infer(Call& call) {
           .value_or(body.size()));
   const std::string_view binary = std::string_view(body).substr(head.size());
   json request = parse_object(head);
-  const std::vector<wire::TensorMetadata> outputs = outputs_wanted(request, model->served->layout);
+  const AnswerForm form = form_of(request, model->served->layout);
   const table::CellRows rows =
       rows_in_tensors(request, binary, model->signature.encoder, model->inputs);
-  request.erase("inputs");
+  request = nullptr;
   const Predictions said =
       call.backend.models.predict(*model, rows, {call.caller(), call.exchange, body.size()});
-  return inference_response(request, outputs, *model, said.view(model->served->layout));
+  return inference_response(form, *model, said.view(model->served->layout));
 }
 
 wire::InferenceServer server_metadata(Call& /*call*/, const wire::Nothing& /*request*/) {

@@ -113,6 +113,7 @@ http::Response predict_json(Call& call,
                             std::size_t body_bytes,
                             std::vector<std::string> notes) {
   const table::Encoder& encoder = model.signature.encoder;
+  check_answer_size(model, rows.size());
   table::CellRows cells;
   engine::Rows odd;
   try {
