@@ -17,15 +17,15 @@ using std::chrono::seconds;
 constexpr int kClients = kSanitized ? 20 : 100;
 
 TEST(Crowd, OfClientsAtOnceGetsItsResults) {
+  const std::vector<std::string> job = {GRADMILL_LETTERS, "2", "1", "24", "0.0001"};
   Cluster cluster;
-  const std::string right = hash_of(cluster.train(short_job()));
+  const std::string right = hash_of(cluster.train(job));
   ASSERT_EQ(right.size(), 64U) << right;
   const Base coordinator(cluster.coordinator().pid());
   const Base node(cluster.node(0).pid());
   std::vector<std::unique_ptr<Process>> clients;
   for (int n = 0; n < kClients; ++n) {
-    clients.push_back(
-        std::make_unique<Process>(command("client", cluster.train_words(short_job()))));
+    clients.push_back(std::make_unique<Process>(command("client", cluster.train_words(job))));
   }
   for (const auto& client : clients) {
     EXPECT_EQ(client->wait(seconds(150)), 0) << client->err();

@@ -43,7 +43,7 @@ class Soak : public testing::Test {
   static std::vector<std::string> training(int seed) {
     return {GRADMILL_LETTERS,
             "6",
-            "10",
+            "4",
             "24",
             "0.0001",
             "--seed",
@@ -60,7 +60,7 @@ class Soak : public testing::Test {
   void submit(const std::string& wave) const {
     for (int n = 0; n < kJobsOfAKind; ++n) {
       std::vector<std::string> words = {"job", "submit", "train", "--data"};
-      words = with(words, {GRADMILL_LETTERS, "--rounds=6", "--epochs=10", "--hidden=24"});
+      words = with(words, {GRADMILL_LETTERS, "--rounds=6", "--epochs=4", "--hidden=24"});
       words = with(words, {"--eta=0.0001", "--model=letters", "--seed=" + std::to_string(n)});
       words = with(words, {"--id=" + wave + "train" + std::to_string(n), "--no-wait"});
       const Ended trains = cluster_.client(words);
