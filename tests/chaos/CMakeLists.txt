@@ -11,9 +11,6 @@ gradmill_test(chaos_unit_test unit
   SOURCES measures_test.cc plan_test.cc proxy_test.cc report_test.cc
   LINK gradmill_chaos_core)
 
-if(NOT GRADMILL_TESTS STREQUAL "all")
-  return()
-endif()
 add_executable(gradmill_chaos main.cc)
 target_link_libraries(gradmill_chaos PRIVATE gradmill_chaos_core gradmill_options gradmill_warnings)
 

@@ -151,7 +151,7 @@ TEST(Submission, KilledDuringSubmissionThereIsOneJob) {
   const std::string undisturbed = hash_of(Cluster().train(job));
   std::mt19937_64 random(7);
   std::uniform_int_distribution<int> moment(0, 60);
-  for (int n = 0; n < 8; ++n) {
+  for (int n = 0; n < 8; n += static_cast<int>(sweep_stride())) {
     SCOPED_TRACE("try " + std::to_string(n));
     Cluster cluster;
     const std::vector<std::string> words = with(cluster.train_words(job), {"--id", "only"});
