@@ -6,43 +6,78 @@
 
 namespace gradmill {
 
-bool ByteBudget::take(std::uint64_t bytes, Clock::time_point deadline, std::uint64_t held) {
-  if (bytes > bytes_max_ || held > bytes_max_ - bytes) {
+bool ByteBudget::take(Request request, Clock::time_point deadline) {
+  if (request.bytes > bytes_max_ || request.held > bytes_max_ - request.bytes) {
     return false;
   }
   std::unique_lock lock(mutex_);
-  return wait_at(line_.insert(held > 0 ? line_.begin() : line_.end(), bytes), deadline, lock);
-}
-
-bool ByteBudget::take_first(std::uint64_t bytes, Clock::time_point deadline) {
-  std::unique_lock lock(mutex_);
-  return bytes <= bytes_max_ && wait_at(line_.insert(line_.begin(), bytes), deadline, lock);
-}
-
-bool ByteBudget::wait_at(Line::iterator place,
-                         Clock::time_point deadline,
-                         std::unique_lock<std::mutex>& lock) {
-  const std::uint64_t bytes = *place;
-  const auto is_due = [&] { return place == line_.begin() && taken_ <= bytes_max_ - bytes; };
-  changed_.wait_until(lock, deadline, [&] { return closed_ || is_due(); });
-  const bool takes = !closed_ && is_due();
-  taken_ += takes ? bytes : 0;
+  const auto account = accounts_.try_emplace(request.caller).first;
+  const auto behind = request.goes_first ? line_.begin() : line_.end();
+  const auto place = line_.emplace(behind, std::move(request));
+  ++account->second.waiters;
+  serve_waiters();
+  place->called.wait_until(lock, deadline, [&] { return closed_ || place->is_served; });
+  const bool is_served = place->is_served;
   line_.erase(place);
-  changed_.notify_all();
-  return takes;
+  if (--account->second.waiters == 0 && account->second.bytes == 0) {
+    accounts_.erase(account);
+  }
+  if (!is_served) {
+    serve_waiters();
+  }
+  return is_served;
 }
 
-void ByteBudget::give_back(std::uint64_t bytes) noexcept {
+bool ByteBudget::is_beyond_threshold(const Request& request) const {
+  const std::uint64_t own = accounts_.at(request.caller).bytes;
+  // A request that is its caller's only one may be of any size.
+  return !request.caller.empty() && own > request.held &&
+         own + 2 * request.bytes > bytes_max_ - taken_;
+}
+
+void ByteBudget::serve_waiters() noexcept {
+  ++passes_;
+  for (Waiter& waiter : line_) {
+    const Request& request = waiter.request;
+    Account& account = accounts_.find(request.caller)->second;
+    if (waiter.is_served || account.passed_over_in == passes_) {
+      continue;
+    }
+    if (is_beyond_threshold(request)) {
+      account.passed_over_in = passes_;
+      continue;
+    }
+    if (closed_ || request.bytes > bytes_max_ - taken_) {
+      return;
+    }
+    taken_ += request.bytes;
+    account.bytes += request.bytes;
+    waiter.is_served = true;
+    waiter.called.notify_one();
+  }
+}
+
+void ByteBudget::give_back(std::uint64_t bytes, const std::string& caller) noexcept {
+  if (bytes == 0) {
+    return;
+  }
   const std::lock_guard lock(mutex_);
-  GRADMILL_CHECK(bytes <= taken_);
+  const auto account = accounts_.find(caller);
+  GRADMILL_CHECK(account != accounts_.end() && bytes <= account->second.bytes);
   taken_ -= bytes;
-  changed_.notify_all();
+  account->second.bytes -= bytes;
+  if (account->second.waiters == 0 && account->second.bytes == 0) {
+    accounts_.erase(account);
+  }
+  serve_waiters();
 }
 
 void ByteBudget::close() noexcept {
   const std::lock_guard lock(mutex_);
   closed_ = true;
-  changed_.notify_all();
+  for (Waiter& waiter : line_) {
+    waiter.called.notify_one();
+  }
 }
 
 std::uint64_t ByteBudget::taken() const {
@@ -50,21 +85,35 @@ std::uint64_t ByteBudget::taken() const {
   return taken_;
 }
 
-bool ByteBudget::is_wanted() const {
+bool ByteBudget::is_wanted(const std::string& caller) const {
   const std::lock_guard lock(mutex_);
-  return !line_.empty();
+  return std::any_of(line_.begin(), line_.end(), [&](const Waiter& waiter) {
+    return !waiter.is_served &&
+           (waiter.request.caller == caller || !is_beyond_threshold(waiter.request));
+  });
 }
 
-bool ByteShare::take(std::uint64_t bytes, ByteBudget::Clock::time_point deadline) {
-  if (budget_ != nullptr && !budget_->take(bytes, deadline, bytes_)) {
-    return false;
+bool ByteShare::take(std::uint64_t bytes, Deadline deadline) {
+  return bytes_ == 0 ? ask({.bytes = bytes}, deadline) : take_first(bytes, deadline);
+}
+
+bool ByteShare::take_first(std::uint64_t bytes, Deadline deadline) {
+  const std::uint64_t held = bytes_;
+  if (held > 0 && try_take(bytes)) {
+    return true;
   }
-  bytes_ += bytes;
-  return true;
+  give_back();
+  return ask({.bytes = held + bytes, .goes_first = true}, deadline);
 }
 
-bool ByteShare::take_first(std::uint64_t bytes, ByteBudget::Clock::time_point deadline) {
-  if (budget_ != nullptr && !budget_->take_first(bytes, deadline)) {
+bool ByteShare::ask(ByteBudget::Request request, Deadline deadline) {
+  if (bytes_ == 0) {
+    caller_ = next_caller_;
+  }
+  const std::uint64_t bytes = request.bytes;
+  request.held = bytes_;
+  request.caller = caller_;
+  if (budget_ != nullptr && !budget_->take(std::move(request), deadline)) {
     return false;
   }
   bytes_ += bytes;
@@ -73,8 +122,8 @@ bool ByteShare::take_first(std::uint64_t bytes, ByteBudget::Clock::time_point de
 
 void ByteShare::give_back(std::uint64_t bytes) noexcept {
   bytes = std::min(bytes, bytes_);
-  if (budget_ != nullptr && bytes > 0) {
-    budget_->give_back(bytes);
+  if (budget_ != nullptr) {
+    budget_->give_back(bytes, caller_);
   }
   bytes_ -= bytes;
 }

@@ -17,7 +17,7 @@ bool OutgoingBody::make_way() {
   if (file_ || (is_counted_ && !room_.is_wanted())) {
     return true;
   }
-  if (!disk_.take(size_, {}) || !file_.emplace().append(bytes_)) {
+  if (!disk_.try_take(size_) || !file_.emplace().append(bytes_)) {
     disk_.give_back();
     file_.reset();
     return Clock::now() <= deadline_;

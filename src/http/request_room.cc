@@ -7,8 +7,7 @@
 namespace gradmill::http {
 namespace {
 
-/// A connection's own buffer is free, and no request counts as more than a part of its caller's
-/// share.
+/// A connection's own buffer is free, and no request counts as more than a third of all.
 std::uint64_t counted(std::uint64_t bytes) {
   return std::clamp<std::uint64_t>(bytes, rpc::kKeptBufferBytesMax, 112U << 20U);
 }
@@ -20,7 +19,7 @@ bool RequestRoom::take(std::uint64_t bytes, std::chrono::milliseconds patience) 
   const std::uint64_t more = counted(wanted_ + bytes) - counted(wanted_);
   const bool has_begun = wanted_ > 0;
   wanted_ += bytes;
-  if (more == 0 || (wanted_ <= kModest && modest_.take(more, {}))) {
+  if (more == 0 || (wanted_ <= kModest && modest_.try_take(more))) {
     return true;
   }
   const auto deadline = ByteBudget::Clock::now() + patience;

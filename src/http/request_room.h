@@ -7,7 +7,7 @@
 #include <string>
 #include <utility>
 
-#include "base/caller_room.h"
+#include "base/byte_budget.h"
 
 namespace gradmill::http {
 
@@ -21,15 +21,12 @@ class RequestRoom {
     std::shared_ptr<ByteBudget> modest = std::make_shared<ByteBudget>(64U << 20U);
     /// For answers that wait on the disk, which is often that of the state folder.
     std::shared_ptr<ByteBudget> disk = std::make_shared<ByteBudget>(std::uint64_t{2} << 30U);
-    std::shared_ptr<CallerShares> callers = std::make_shared<CallerShares>();
   };
 
   RequestRoom(std::shared_ptr<ByteBudget> budget, const Reserves& reserves)
-      : large_(std::move(budget), reserves.callers),
-        modest_(reserves.modest),
-        disk_(reserves.disk) {}
+      : large_(std::move(budget)), modest_(reserves.modest), disk_(reserves.disk) {}
 
-  /// Whose share the request counts against.
+  /// Whose threshold the request counts against.
   void set_caller(std::string caller) { large_.set_caller(std::move(caller)); }
 
   /// So many bytes more; false if they do not come within `patience`, and then it may have none.
@@ -46,7 +43,7 @@ class RequestRoom {
   [[nodiscard]] bool is_wanted() const { return large_.is_wanted(); }
 
  private:
-  CallerRoom large_;
+  ByteShare large_;
   ByteShare modest_;
   std::shared_ptr<ByteBudget> disk_;
   std::uint64_t wanted_ = 0;

@@ -49,7 +49,7 @@ void answer_greeting(std::string_view first_bytes, Socket& socket) {
 /// which it would be moved in time: what was announced and does not come gives way to what is
 /// there.
 std::function<bool()> falls_behind(const Socket& socket,
-                                   const CallerRoom& room,
+                                   const ByteShare& room,
                                    std::uint64_t bytes) {
   return [&socket,
           &room,
@@ -81,12 +81,11 @@ std::string caller_of(const Socket& socket, std::string_view message) {
 
 FramedTransport::FramedTransport(std::shared_ptr<Socket> socket,
                                  std::optional<FrameBounds> bounds,
-                                 std::shared_ptr<ByteBudget> budget,
-                                 std::shared_ptr<CallerShares> shares)
+                                 std::shared_ptr<ByteBudget> budget)
     : TFramedTransport(socket, DEFAULT_BUFFER_SIZE, kKeptBufferBytesMax, make_configuration()),
       socket_(std::move(socket)),
       bounds_(std::move(bounds)),
-      room_(std::move(budget), std::move(shares)),
+      room_(std::move(budget)),
       frame_due_(bounds_.has_value()) {
   read_nothing();
 }

@@ -9,7 +9,7 @@
 
 #include <thrift/transport/TBufferTransports.h>
 
-#include "base/caller_room.h"
+#include "base/byte_budget.h"
 #include "rpc/idleness.h"
 #include "rpc/interrupt.h"
 #include "rpc/limits.h"
@@ -58,13 +58,12 @@ class FramedTransport final : public apache::thrift::transport::TFramedTransport
  public:
   /// With `bounds`: the server's end of a connection. Without: the client's, whose user bounds the
   /// socket himself and who may read one frame for each that it flushes. No `budget`: no bound on
-  /// the sum of messages. With `shares`, the calls of one method by one caller may have half of it:
+  /// the sum of messages. On a server the calls of one method by one peer are a caller of it:
   /// so his predictions, which may wait for long, hold up neither others nor his own uploads.
   /// Throws NoRoomForMessage besides what Socket throws.
   FramedTransport(std::shared_ptr<Socket> socket,
                   std::optional<FrameBounds> bounds,
-                  std::shared_ptr<ByteBudget> budget = nullptr,
-                  std::shared_ptr<CallerShares> shares = nullptr);
+                  std::shared_ptr<ByteBudget> budget = nullptr);
 
   void flush() override;
   std::uint32_t readEnd() override;
@@ -89,7 +88,7 @@ class FramedTransport final : public apache::thrift::transport::TFramedTransport
 
   std::shared_ptr<Socket> socket_;
   std::optional<FrameBounds> bounds_;
-  CallerRoom room_;               // For the messages of one call.
+  ByteShare room_;                // For the messages of one call.
   std::array<char, 48> start_{};  // Of the last message that came.
   bool frame_due_;                // A new message may begin.
   std::uint8_t nothing_ = 0;      // What there is to read between frames.

@@ -60,20 +60,19 @@ void warn_of_refusal() noexcept {
 
 Conversation thrift_calls(std::shared_ptr<apache::thrift::TProcessorFactory> handlers,
                           const CallFaults& faults) {
-  const auto serve =
-      [handlers = std::move(handlers), faults, shares = std::make_shared<CallerShares>()](
-          const auto& socket, const FrameBounds& bounds, const auto& budget) {
-        const auto protocol = std::make_shared<Protocol>(
-            std::make_shared<FramedTransport>(socket, bounds, budget, shares));
-        Guard processor(handlers->getProcessor({protocol, protocol, socket}), faults);
-        try {
-          while (processor.process(protocol, protocol, nullptr)) {
-          }
-        } catch (const CallSkipped& skipped) {
-          answer_with(*protocol, {TApplicationException::INTERNAL_ERROR, skipped.what()});
-          throw;
-        }
-      };
+  const auto serve = [handlers = std::move(handlers), faults](
+                         const auto& socket, const FrameBounds& bounds, const auto& budget) {
+    const auto protocol =
+        std::make_shared<Protocol>(std::make_shared<FramedTransport>(socket, bounds, budget));
+    Guard processor(handlers->getProcessor({protocol, protocol, socket}), faults);
+    try {
+      while (processor.process(protocol, protocol, nullptr)) {
+      }
+    } catch (const CallSkipped& skipped) {
+      answer_with(*protocol, {TApplicationException::INTERNAL_ERROR, skipped.what()});
+      throw;
+    }
+  };
   const auto refuse = [](const auto& socket) {
     Protocol out(std::make_shared<FramedTransport>(socket, std::nullopt));
     answer_with(out, {TApplicationException::INTERNAL_ERROR, std::string(kTooManyClients)});

@@ -42,10 +42,46 @@ TEST(ByteBudget, LetsThoseWhoHoldSomeFinishFirst) {
   EXPECT_FALSE(share.is_wanted());
   std::future<bool> other = waits_for(*budget, 8);
   EXPECT_TRUE(share.is_wanted());
-  EXPECT_FALSE(share.take(5, ByteBudget::Clock::time_point::max())) << "never, as it holds 6";
+  EXPECT_FALSE(share.try_take(5)) << "never, as it holds 6";
   EXPECT_TRUE(share.take(4, in({})));
-  share.give_back();
+  EXPECT_FALSE(share.take(1, ByteBudget::Clock::time_point::max()));
+  EXPECT_EQ(share.bytes(), 0U);
   EXPECT_TRUE(other.get());
+}
+
+/// Takes parts of 10 for as long as they come at once.
+std::uint64_t all_that_comes(ByteBudget& budget, const std::string& caller) {
+  std::uint64_t bytes = 0;
+  while (budget.take({.bytes = 10, .caller = caller}, in({}))) {
+    bytes += 10;
+  }
+  return bytes;
+}
+
+TEST(ByteBudget, LeavesRoomForTheNextCallerHoweverMuchOthersWant) {
+  ByteBudget budget(320);
+  EXPECT_EQ(all_that_comes(budget, "ann"), 160U);
+  EXPECT_EQ(all_that_comes(budget, "bob"), 80U);
+  EXPECT_EQ(all_that_comes(budget, "cay"), 40U);
+  EXPECT_TRUE(budget.take({.bytes = 40, .caller = "dan"}, in({}))) << "his only request";
+  budget.give_back(160, "ann");
+  EXPECT_EQ(all_that_comes(budget, "bob"), 40U);
+}
+
+TEST(ByteBudget, LetsACallerBeyondHisThresholdHoldUpOnlyHimself) {
+  ByteBudget budget(100);
+  ASSERT_TRUE(budget.take({.bytes = 30, .caller = "ann"}, in({})));
+  std::future<bool> more = std::async(std::launch::async, [&] {
+    return budget.take({.bytes = 30, .caller = "ann"}, in(milliseconds(60'000)));
+  });
+  while (!budget.is_wanted("ann")) {
+    std::this_thread::yield();
+  }
+  EXPECT_FALSE(budget.take({.bytes = 1, .caller = "ann"}, in({}))) << "in the order of her own";
+  EXPECT_TRUE(budget.take({.bytes = 60, .caller = "bob"}, in({})));
+  EXPECT_FALSE(budget.is_wanted("bob")) << "else she could have his transfers cut";
+  budget.give_back(30, "ann");
+  EXPECT_TRUE(more.get());
 }
 
 TEST(ByteBudget, DoesNotLetAnybodyWaitForWhatCanNeverBe) {
