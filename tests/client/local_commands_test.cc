@@ -108,6 +108,9 @@ TEST_F(LocalCommandsTest, AnswersOddRowsAndKeepsTheirFile) {
   EXPECT_THAT(err_.str(), HasSubstr("1 of 1 rows were right"));
   EXPECT_THAT(refusal({"predict", path("m"), folder_, "--output", path("new.csv")}),
               HasSubstr("a file of the data"));
+  std::ofstream(path("new.csv.gz")) << "which is not read";
+  EXPECT_THAT(refusal({"predict", path("m"), folder_, "--output", path("new.csv.gz")}),
+              HasSubstr("a packed copy of the data"));
 }
 
 TEST_F(LocalCommandsTest, AnswersBesideAWordAmongNumbers) {

@@ -78,6 +78,9 @@ void check_is_no_part_of(const std::string& option,
   for (const std::string& file : table::files_of(table)) {
     check_is_another(option, path, file == "-" ? "/dev/stdin" : file, "a file of the data");
     check_is_another(option, path, table::labels_file_of(file).value_or(""), "a file of the data");
+    if (std::error_code none; std::filesystem::exists(file + ".gz", none)) {
+      check_is_another(option, path, file + ".gz", "a packed copy of the data");
+    }
   }
 }
 

@@ -20,7 +20,7 @@ void check_is_another(const std::string& option,
                       const std::string& what);
 
 /// As check_is_another() for all that is read of a table: its file or standard input, the files of
-/// its folder, and those of labels beside arrays.
+/// its folder, those of labels beside arrays, and the packed copies that are passed over.
 void check_is_no_part_of(const std::string& option,
                          const std::string& path,
                          const std::string& table);
