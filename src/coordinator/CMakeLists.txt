@@ -16,6 +16,7 @@ gradmill_sources(gradmill_coordinator
   SOURCES service/batch_rows.cc service/coordinator.cc service/coordinator_actions.cc
           service/coordinator_calls.cc service/coordinator_garbage.cc service/coordinator_nodes.cc
           service/coordinator_predictions.cc service/coordinator_statistics.cc
+          service/coordinator_results.cc service/coordinator_submissions.cc
           service/event_quota.cc service/explanation_report.cc service/fault_relay.cc
           service/job_intake.cc service/journal.cc service/model_building.cc service/model_keeper.cc
           service/model_report.cc service/model_service.cc service/node_report.cc
@@ -41,6 +42,7 @@ gradmill_sources(gradmill_coordinator
           store/sqlite/database.cc store/sqlite/database_content.cc store/sqlite/database_reader.cc
           store/sqlite/sqlite_session.cc store/state_folder_store.cc store/state_garbage.cc
           store/store_entry.cc store/account_files.cc store/fit_files.cc store/table_files.cc
+          store/history_readers.cc
   LINK gradmill_soci)
 gradmill_sources(gradmill_coordinator
   SOURCES access/access_list.cc access/accounts.cc access/audit_log.cc access/login_limit.cc access/password.cc

@@ -1,8 +1,7 @@
-// What clients ask of jobs and their data.
+// What clients ask of jobs that are here.
 #include <algorithm>
 #include <chrono>
 #include <iterator>
-#include <set>
 #include <span>
 #include <utility>
 
@@ -11,14 +10,8 @@
 #include "coordinator/core/kinds/prediction.h"
 #include "coordinator/core/kinds/training.h"
 #include "coordinator/service/coordinator.h"
-#include "coordinator/service/job_intake.h"
 #include "coordinator/service/model_report.h"
 #include "coordinator/service/status_report.h"
-#include "ml/server_optimizer.h"
-#include "ml/topology.h"
-#include "ml/training_rule.h"
-#include "protocol/model_name.h"
-#include "protocol/specification_check.h"
 #include "wire/job_convert.h"
 #include "wire/status_convert.h"
 
@@ -30,186 +23,8 @@ using Clock = std::chrono::steady_clock;
 constexpr std::uint32_t kEventsMax = 1000;
 // A log is not looked at more often than this.
 constexpr std::chrono::milliseconds kLogPause{50};
-// Small models may train beside each other however small the cache is.
-constexpr std::uint64_t kRoomForWeightsMin = std::uint64_t{64} << 20U;
-
-void check_submit_options(const SubmitOptions& options, const JobSpecification& specification) {
-  if (const PredictionPlan* const plan = specification.prediction(); !options.model.empty()) {
-    if (plan == nullptr) {
-      check_model_name(options.model);
-    } else if (parse_model_reference(options.model).model != plan->model.model) {
-      throw invalid_input("a prediction job registers no model, and may name only its own");
-    }
-  }
-  if (!is_valid(options.priority)) {
-    throw invalid_input("a priority is from -" + std::to_string(kPriorityMax) + " to " +
-                        std::to_string(kPriorityMax) + ", a weight from 1 to " +
-                        std::to_string(kWeightMax));
-  }
-}
-
-/// Of a training job: so many generations of weights, each with what the server's optimiser
-/// remembers of every parameter, in double, and the best weights, and an ensemble's fits that have
-/// yet to join. The state folder holds two at most, the memory one while the job does not run.
-std::uint64_t bytes_of_rounds(const JobSpecification& job, std::uint64_t generations) {
-  if (job.prediction() != nullptr) {
-    return 0;
-  }
-  const auto& [rule, server] = std::tie(job.training().rule, job.training().server);
-  const std::uint64_t weight = ml::element_bytes(rule.precision);
-  const std::uint64_t moments = server.optimizer == ml::ServerOptimizer::kAdam       ? 2
-                                : server.optimizer == ml::ServerOptimizer::kMomentum ? 1
-                                                                                     : 0;
-  return ml::network_count(rule) * ml::parameter_count(rule.topology) *
-         ((job.is_ensemble() ? 2 : 1) * weight + generations * (weight + moments * sizeof(double)));
-}
 
 }  // namespace
-
-std::vector<Digest> Coordinator::submit(const std::string& id,
-                                        const JobSpecification& specification,
-                                        const SubmitOptions& options) {
-  check_specification(specification);
-  check_submit_options(options, specification);
-  const auto shared = std::make_shared<const JobSpecification>(specification);
-  const std::vector<BlobRef> blobs = shared->blobs();
-  // The digest of a prediction job has its version, by whatever name that was asked for.
-  const auto is_for_the_same_model = [&](const Job& job) {
-    return specification.prediction() != nullptr || job.model == options.model;
-  };
-  const auto submitted = [&] {
-    const Job* const job = scheduler_.find(id);
-    if (job != nullptr && job->digest != job_digest(*shared)) {
-      throw invalid_input("job '" + id + "' exists with another specification; use another --id");
-    }
-    if (job != nullptr && (!is_for_the_same_model(*job) || job->priority != options.priority)) {
-      throw invalid_input("job '" + id + "' exists with another --model, --priority or --weight; " +
-                          "use another --id");
-    }
-    return job != nullptr;
-  };
-  {
-    std::unique_lock lock(mutex_);
-    if (submitted()) {
-      await_durable(lock, id);
-      return {};
-    }
-  }
-  check_size(blobs);
-  {
-    const std::lock_guard lock(mutex_);
-    check_room_for_a_job(specification);
-  }
-  if (!options.model.empty() && !specification.prediction()) {
-    model_keeper_.check_room(options.model);
-  }
-  check_store();
-  store_.check_room(blobs, bytes_of_rounds(specification, 2));
-  std::vector<Digest> missing = blobs_.pin(blobs);
-  if (!missing.empty()) {
-    prepare_room(blobs, options.priority);
-    return missing;
-  }
-  std::unique_lock<std::mutex> lock(mutex_, std::defer_lock);
-  try {
-    JobSubmission submission = admit(id, shared);
-    submission.model = options.model;
-    submission.priority = options.priority;
-    store_.put_ahead(submission.blobs);
-    lock.lock();
-    check_running();
-    if (submitted()) {
-      blobs_.unpin(blobs);
-    } else {
-      check_room_for_a_job(specification);
-      pinned_.insert(id);
-      ask({}, [&](TimePoint now) { return scheduler_.submit(std::move(submission), now); });
-    }
-  } catch (const std::exception&) {
-    blobs_.unpin(blobs);
-    throw;
-  }
-  await_durable(lock, id);
-  return {};
-}
-
-JobSubmission Coordinator::admit(const std::string& id,
-                                 const std::shared_ptr<const JobSpecification>& specification) {
-  if (!specification->prediction()) {
-    return admit_job(id, specification, blobs_);
-  }
-  const BlobRef& ref = specification->prediction()->model.file;
-  const std::optional<Blob> file = model_keeper_.file(ref);
-  if (!file) {
-    throw Error(ErrorCode::kNotFound,
-                "the model of the job, " + specification->prediction()->model.model + '@' +
-                    std::to_string(specification->prediction()->model.version) +
-                    ", is not (or no longer) here");
-  }
-  return admit_prediction(id, specification, *file, blobs_);
-}
-
-void Coordinator::prepare_room(const std::vector<BlobRef>& blobs, const JobPriority& priority) {
-  HeldBlobs held(blobs_);  // Else those that are here would make the room.
-  std::uint64_t bytes = 0;
-  for (const BlobRef& blob : blobs) {
-    bytes += held.hold({&blob, 1}) ? 0 : blob.bytes;
-  }
-  try {
-    take_room(bytes);
-    give_room_back(bytes);
-  } catch (const Error& error) {
-    if (error.code() != ErrorCode::kUnavailable) {
-      throw;
-    }
-    handle([&](TimePoint now) {
-      return scheduler_.newcomer_found_no_room(blobs, priority.level, now);
-    });
-  }
-}
-
-void Coordinator::check_size(const std::vector<BlobRef>& blobs) const {
-  std::uint64_t bytes = 0;
-  for (const BlobRef& blob : blobs) {
-    bytes += std::min(blob.bytes, UINT64_MAX - bytes);
-  }
-  if (bytes > options_.blob_bytes_max) {
-    throw invalid_input("the shards and initial weights of the job have " + std::to_string(bytes) +
-                        " bytes; the coordinator keeps at most " +
-                        std::to_string(options_.blob_bytes_max) + " (its --cache-bytes)");
-  }
-}
-
-void Coordinator::check_room_for_a_job(const JobSpecification& specification) const {
-  // There may be more than that: it may have been lowered at the last start.
-  if (const std::size_t jobs = scheduler_.jobs().all().size() - scheduler_.jobs().ended().size();
-      jobs >= options_.jobs_max) {
-    throw Error(ErrorCode::kUnavailable,
-                "the coordinator takes no more jobs: " + std::to_string(jobs) +
-                    " have not ended, and its --max-jobs is " + std::to_string(options_.jobs_max));
-  }
-  std::set<BlobRef> models;  // Prediction jobs share them.
-  const auto more_bytes = [&](const JobSpecification& job) -> std::uint64_t {
-    if (const PredictionPlan* const plan = job.prediction()) {
-      return models.insert(plan->model.file).second ? plan->model.file.bytes : 0;
-    }
-    return bytes_of_rounds(job, 1);
-  };
-  std::uint64_t held = 0;
-  for (const std::string& id : scheduler_.jobs().all()) {
-    const Job& job = job_at(id);
-    held += has_ended(job.state) ? 0 : more_bytes(*job.specification);
-  }
-  const std::uint64_t room = std::max(options_.blob_bytes_max, kRoomForWeightsMin);
-  // A job alone is taken whatever its size, since no waiting would help it.
-  if (const std::uint64_t more = more_bytes(specification);
-      held > 0 && more > room - std::min(held, room)) {
-    throw Error(ErrorCode::kUnavailable,
-                "the coordinator has no room for the weights of the job, " + std::to_string(more) +
-                    " bytes: jobs that have not ended take " + std::to_string(held) + " of " +
-                    std::to_string(room) + "; let some end, or raise its --cache-bytes");
-  }
-}
 
 wire::JobStatus Coordinator::follow(const JobQuery& query, std::chrono::milliseconds wait) {
   wire::JobStatus status;
@@ -500,62 +315,6 @@ std::unique_lock<std::mutex> Coordinator::lock_running() const {
   std::unique_lock lock(mutex_);
   check_running();
   return lock;
-}
-
-Blob Coordinator::get_blob(const BlobRef& ref) {
-  if (const std::optional<Blob> blob = blobs_.find(ref.digest); blob && blob->ref == ref) {
-    return *blob;
-  }
-  if (std::optional<Blob> file = model_keeper_.file(ref)) {
-    return *std::move(file);
-  }
-  const std::string owner = job_with_result(ref);
-  const std::optional<Blob> weights = owner.empty() ? store_.blob(ref) : store_.weights(owner);
-  if (!weights || weights->ref != ref) {
-    throw Error(ErrorCode::kNotFound,
-                "the blob " + ref.digest.hex() + " is not (or no longer) here");
-  }
-  return *weights;
-}
-
-bool Coordinator::is_result(const BlobRef& ref) {
-  return model_keeper_.has_file(ref) || !job_with_result(ref).empty();
-}
-
-void Coordinator::note_taken(const BlobRef& ref) {
-  const std::lock_guard lock(mutex_);
-  std::vector<std::string> owners;
-  for (const std::string& id : scheduler_.jobs().all()) {
-    const Job& job = job_at(id);
-    const TrainingWork* const training = training_of(job);
-    if (training != nullptr && has_ended(job.state) && training->durable().result().ref == ref) {
-      owners.push_back(id);
-    }
-  }
-  if (owners.size() == 1) {  // Of several, who knows whose it was?
-    spend(owners.front());
-  }
-}
-
-void Coordinator::note_taken(const std::string& job) {
-  const std::lock_guard lock(mutex_);
-  spend(job);
-}
-
-void Coordinator::spend(const std::string& job) {
-  if (scheduler_.result_taken(job)) {
-    journal_.add(0, ResultTaken{job});
-  }
-}
-
-std::string Coordinator::job_with_result(const BlobRef& ref) {
-  const std::lock_guard lock(mutex_);
-  const std::vector<std::string>& all = scheduler_.jobs().all();
-  const auto found = std::find_if(all.rbegin(), all.rend(), [&](const std::string& id) {
-    const TrainingWork* const training = training_of(job_at(id));
-    return training != nullptr && training->durable().result().ref == ref;
-  });
-  return found == all.rend() ? "" : *found;
 }
 
 }  // namespace gradmill::coordinator

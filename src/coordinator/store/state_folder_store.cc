@@ -9,7 +9,6 @@
 
 #include "base/check.h"
 #include "base/error.h"
-#include "base/fair_line.h"
 #include "coordinator/store/commit/cleanup.h"
 #include "coordinator/store/commit/commit_plan.h"
 #include "coordinator/store/files/file_batch.h"
@@ -19,6 +18,7 @@
 #include "coordinator/store/files/own_file.h"
 #include "coordinator/store/files/room_reserve.h"
 #include "coordinator/store/files/scratch_files.h"
+#include "coordinator/store/history_readers.h"
 #include "coordinator/store/job_files.h"
 #include "coordinator/store/large_files.h"
 #include "coordinator/store/load/state_loader.h"
@@ -26,7 +26,6 @@
 #include "coordinator/store/own_folder.h"
 #include "coordinator/store/predicted_files.h"
 #include "coordinator/store/sqlite/database.h"
-#include "coordinator/store/sqlite/database_reader.h"
 #include "coordinator/store/sqlite/sqlite_session.h"
 #include "coordinator/store/state_garbage.h"
 
@@ -46,7 +45,7 @@ bool has(std::span<const Record> records) {
   });
 }
 
-/// The store. `writing_` is held for a whole commit; `reading_` guards the index and the reader,
+/// The store. `writing_` is held for a whole commit; `reading_` guards the index,
 /// and is held for moments.
 class StateFolderStore final : public JobStore {
  public:
@@ -57,7 +56,11 @@ class StateFolderStore final : public JobStore {
         ahead_(path, files),
         scratch_(path),
         size_(path),
-        reserve_(paths_.reserve()) {}
+        reserve_(paths_.reserve()),
+        history_([this] {
+          require_in_place();
+          return std::make_unique<DatabaseReader>(paths_.database());
+        }) {}
 
   [[nodiscard]] StoredState load() override {
     const std::lock_guard writing(writing_);
@@ -250,21 +253,7 @@ class StateFolderStore final : public JobStore {
       return {};
     }
     const std::uint32_t last = after + std::min(limit, entry->progress.round - after);
-    constexpr std::uint32_t kOfTurn = 500;
-    // One long read at a time, or a crowd would all have theirs half done, and in memory.
-    const auto turn = last - after > kOfTurn ? long_reads_.await_turn(job) : nullptr;
-    std::map<std::uint32_t, RoundReport> known;
-    for (std::uint32_t done = after; done < last; done += kOfTurn) {
-      known.merge(read(of_rounds_, job, [&](DatabaseReader& reader) {
-        return reader.rounds(entry->definition->number, done, std::min(last, done + kOfTurn));
-      }));
-    }
-    std::vector<RoundReport> reports;
-    for (std::uint32_t round = after + 1; round <= last; ++round) {
-      known[round].round = round;
-      reports.push_back(std::move(known[round]));
-    }
-    return reports;
+    return translated([&] { return history_.rounds(entry->definition->number, after, last); });
   }
 
   [[nodiscard]] std::vector<JobEvent> events(const std::string& job,
@@ -274,9 +263,7 @@ class StateFolderStore final : public JobStore {
     if (!entry) {
       return {};
     }
-    return read(of_events_, job, [&](DatabaseReader& reader) {
-      return reader.events(entry->definition->number, after, limit);
-    });
+    return translated([&] { return history_.events(entry->definition->number, after, limit); });
   }
 
   [[nodiscard]] std::uint64_t before_last_events(const std::string& job,
@@ -285,9 +272,8 @@ class StateFolderStore final : public JobStore {
     if (!entry) {
       return 0;
     }
-    return read(of_events_, job, [&](DatabaseReader& reader) {
-      return reader.before_last_events(entry->definition->number, count);
-    });
+    return translated(
+        [&] { return history_.before_last_events(entry->definition->number, count); });
   }
 
   void identify_garbage() override {
@@ -545,25 +531,6 @@ class StateFolderStore final : public JobStore {
     return found == index_.jobs.end() ? std::nullopt : std::optional(found->second);
   }
 
-  /// Jobs take turns, so that the many readers of one hold up nobody who asks for another.
-  struct SharedReader {
-    FairLine line;
-    std::unique_ptr<DatabaseReader> reader;  // his whose turn it is
-  };
-
-  template <class Work>
-  auto read(SharedReader& shared, const std::string& job, Work work)
-      -> decltype(work(std::declval<DatabaseReader&>())) {
-    const auto turn = shared.line.await_turn(job);
-    return translated([&] {
-      if (!shared.reader) {
-        require_in_place();
-        shared.reader = std::make_unique<DatabaseReader>(paths_.database());
-      }
-      return work(*shared.reader);
-    });
-  }
-
   /// The commits that need these write them again.
   void forget_ahead(std::span<const UnneededFile> gone) {
     const std::lock_guard reading(reading_);
@@ -627,9 +594,7 @@ class StateFolderStore final : public JobStore {
   // Changed under both locks; its generations and what jobs left are `writing_`'s alone.
   StoreIndex index_;
 
-  FairLine long_reads_;
-  SharedReader of_rounds_;
-  SharedReader of_events_;  // Which are short, and need not wait for rounds.
+  HistoryReaders history_;
 };
 
 }  // namespace
