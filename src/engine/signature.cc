@@ -182,8 +182,14 @@ std::vector<std::uint16_t> classes_of(const table::Column& column,
   }
   std::vector<std::uint16_t> classes;
   classes.reserve(rows.size());
+  std::optional<table::Cell> last;  // Rows are mostly in the order of their labels.
   for (const std::uint32_t row : rows) {
-    const auto found = places.find(column.in_words(column.cells[row]));
+    const table::Cell cell = column.cells[row];
+    if (std::exchange(last, cell) == cell) {
+      classes.push_back(classes.back());
+      continue;
+    }
+    const auto found = places.find(column.in_words(cell));
     if (found == places.end() && labels.size() >= ml::kUnitsMax) {
       throw invalid_input("row " + std::to_string(row + 1) +
                           " has a label that the model does not know");

@@ -28,14 +28,26 @@ struct Mean {
   }
 };
 
+/// As std::lower_bound() on one value or more, without its branches, which no processor
+/// predicts: Khuong and Morin, Array Layouts for Comparison-Based Searching, 2017.
+std::size_t count_below(std::span<const float> sorted, float value) {
+  std::size_t first = 0;
+  for (std::size_t left = sorted.size(); left > 1; left -= left / 2) {
+    first += left / 2 * static_cast<std::size_t>(sorted[first + left / 2] < value);
+  }
+  return first + static_cast<std::size_t>(sorted[first] < value);
+}
+
 /// The share of all pairs in which `own` is the larger, ties counting half: Mann and Whitney's U.
 double area_under_roc(std::vector<float> own, const std::vector<float>& others) {
   std::sort(own.begin(), own.end());
   double pairs = 0;
   for (const float other : others) {
-    const auto equal = other < own.front() ? std::pair(own.begin(), own.begin())
-                                           : std::equal_range(own.begin(), own.end(), other);
-    pairs += static_cast<double>((own.end() - equal.first) + (own.end() - equal.second)) / 2;
+    const std::size_t below = other <= own.front() ? 0 : count_below(own, other);
+    const auto first = own.begin() + static_cast<std::ptrdiff_t>(below);
+    const auto above =
+        first != own.end() && *first == other ? std::upper_bound(first, own.end(), other) : first;
+    pairs += static_cast<double>((own.end() - first) + (own.end() - above)) / 2;
   }
   return pairs / static_cast<double>(own.size()) / static_cast<double>(others.size());
 }

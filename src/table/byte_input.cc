@@ -5,6 +5,7 @@
 #include <zlib.h>
 
 #include <algorithm>
+#include <array>
 #include <cerrno>
 #include <system_error>
 #include <utility>
@@ -63,13 +64,13 @@ bool ByteInput::read(std::string& bytes) {
   if (file_ == nullptr) {
     return false;
   }
-  const std::size_t before = bytes.size();
-  bytes.resize(before + kPieceBytes);
-  const int count = ::gzread(file_.get(), bytes.data() + before, kPieceBytes);
+  // Not zeroed, as a string would be: most of its pages are never touched for a small file.
+  const auto piece = std::make_unique_for_overwrite<std::array<char, kPieceBytes>>();
+  const int count = ::gzread(file_.get(), piece->data(), kPieceBytes);
   const int system_fault = errno;
   int fault = Z_OK;
   static_cast<void>(::gzerror(file_.get(), &fault));
-  bytes.resize(before + static_cast<std::size_t>(std::max(count, 0)));
+  bytes.append(piece->data(), static_cast<std::size_t>(std::max(count, 0)));
   if (fault == Z_ERRNO) {
     throw unreadable(name_, system_fault);
   }

@@ -53,7 +53,7 @@ template <class Code>
 }
 
 template <class Code>
-Cell unpack(const char* codes, std::size_t n, double scale) {
+[[gnu::always_inline]] inline Cell unpack(const char* codes, std::size_t n, double scale) {
   Code code{};
   std::memcpy(&code, codes + n * sizeof(Code), sizeof(Code));
   return cell_of_code(code, scale);
@@ -111,8 +111,10 @@ constexpr std::array kForms = {
 
 }  // namespace
 
-inline Cell Cells::Chunk::at(std::size_t n) const {
-  return kForms[form].unpack(codes.data(), n, kForms[form].scale);
+[[gnu::always_inline]] inline Cell Cells::Chunk::at(std::size_t n) const {
+  // Bytes take less time to unpack than a call by a pointer does.
+  return form == 0 ? unpack<std::uint8_t>(codes.data(), n, 1)
+                   : kForms[form].unpack(codes.data(), n, kForms[form].scale);
 }
 
 std::size_t Cells::Chunk::append_while_exact(std::span<const Cell> cells, std::size_t room) {

@@ -39,7 +39,9 @@ double unbent(double feature) {
 }
 
 /// Writes the features of a number to `to`.
-void write(const NumberInput& input, std::optional<double> value, float* to) {
+[[gnu::always_inline]] inline void write(const NumberInput& input,
+                                         std::optional<double> value,
+                                         float* to) {
   const double x = value ? *value : *input.middle;
   const double z = (x - input.mean) / input.deviation;
   *to++ = static_cast<float>(input.is_bent ? bent(z) : z);
@@ -85,16 +87,13 @@ Error unfit(const CellSource& column, Cell cell, std::uint32_t row, const std::s
       std::to_string(row + 1) + "; the model takes " + wanted + " there");
 }
 
-/// The number in a cell; nothing for a gap. The row is for messages.
-std::optional<double> value_for(const NumberInput& input,
-                                const CellSource& column,
-                                Cell cell,
-                                std::uint32_t row) {
+/// As value_for(), of a cell that has no number which the input takes.
+std::optional<double> value_for_odd(const NumberInput& input,
+                                    const CellSource& column,
+                                    Cell cell,
+                                    std::uint32_t row) {
   if (cell.is_number()) {
-    if (!input.takes(cell.number())) {
-      throw unfit(column, cell, row, "numbers up to 3.4e38");
-    }
-    return cell.number();
+    throw unfit(column, cell, row, "numbers up to 3.4e38");
   }
   const bool is_date = !input.date_format.empty();
   const std::optional<double> seconds =
@@ -105,6 +104,15 @@ std::optional<double> value_for(const NumberInput& input,
     throw unfit(column, cell, row, is_date ? "dates as " + input.date_format : "numbers");
   }
   return seconds;
+}
+
+/// The number in a cell; nothing for a gap. The row is for messages.
+[[gnu::always_inline]] inline std::optional<double> value_for(const NumberInput& input,
+                                                              const CellSource& column,
+                                                              Cell cell,
+                                                              std::uint32_t row) {
+  return cell.is_number() && input.takes(cell.number()) ? cell.number()
+                                                        : value_for_odd(input, column, cell, row);
 }
 
 /// The place of a cell among the values; nothing for others.
@@ -135,6 +143,14 @@ Cell decoded(const CategoryInput& input, const float* features, TextPool& texts)
 }
 
 }  // namespace
+
+std::vector<std::string> Header::target_names(const std::string& unnamed) const {
+  std::vector<std::string> all = targets;
+  for (std::size_t k = 0; !has_names && k < all.size(); ++k) {
+    all[k] = all.size() == 1 ? unnamed : unnamed + ' ' + std::to_string(k + 1);
+  }
+  return all;
+}
 
 bool NumberInput::takes(double number) const {
   constexpr double kBeyondFloats = 0x1.ffffffp127;  // The least that is rounded to infinity.

@@ -69,6 +69,10 @@ struct Header {
   std::vector<std::string> targets;  ///< Those that the model tells.
   bool has_names = false;            ///< As in Table.
 
+  /// What a table of answers calls the targets. Without names they are `unnamed`, with a number if
+  /// there are several.
+  [[nodiscard]] std::vector<std::string> target_names(const std::string& unnamed) const;
+
   friend bool operator==(const Header&, const Header&) = default;
 };
 

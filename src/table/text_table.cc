@@ -22,12 +22,15 @@ constexpr std::size_t kRowBytesMax = std::size_t{16} << 20U;
 constexpr std::size_t kTileCells = 16'384;
 constexpr std::size_t kTileRowsMin = 32;
 
-/// LF, CRLF and CR count once each.
-std::uint64_t line_ends_in(std::string_view text) {
+/// LF, CRLF and CR count once each, up to `most`.
+std::uint64_t line_ends_in(std::string_view text, std::uint64_t most = UINT64_MAX) {
   std::uint64_t count = 0;
   char last = 0;
   for (const char byte : text) {
     count += byte == '\r' || (byte == '\n' && last != '\r') ? 1 : 0;
+    if (count == most) {
+      break;
+    }
     last = byte;
   }
   return count;
@@ -150,9 +153,9 @@ class TextReader {
 
   void read_sample() {
     constexpr std::uint64_t kLines = 32;
-    while (line_ends_in(text_) < kLines && text_.size() <= kRowBytesMax && read_more()) {
+    while (line_ends_in(text_, kLines) < kLines && text_.size() <= kRowBytesMax && read_more()) {
     }
-    if (!text_.empty() && line_ends_in(text_) == 0) {
+    if (!text_.empty() && line_ends_in(text_, 1) == 0) {
       throw unfinished_row();
     }
   }

@@ -53,10 +53,10 @@ std::vector<ValueCount> count_by_sorting(const Cells& cells) {
   return counts;
 }
 
-/// Most columns have few different numbers. Nothing if their hash table would not fit the cache.
-std::optional<std::vector<ValueCount>> count_by_hashing(const Cells& cells) {
+/// Nothing if the different numbers fill more than half of `slots_max`, a power of two.
+std::optional<std::vector<ValueCount>> count_by_hashing(const Cells& cells, std::size_t slots_max) {
   constexpr std::uint64_t kGoldenRatio = 0x9E37'79B9'7F4A'7C15;
-  std::vector<ValueCount> slots(std::bit_ceil(std::min<std::size_t>(2 * cells.size() + 2, 32'768)));
+  std::vector<ValueCount> slots(std::bit_ceil(std::min(2 * cells.size() + 2, slots_max)));
   const std::size_t mask = slots.size() - 1;
   const int shift = std::countl_zero(mask);
   std::size_t used = 0;
@@ -81,12 +81,21 @@ std::optional<std::vector<ValueCount>> count_by_hashing(const Cells& cells) {
   return slots;
 }
 
+/// Most columns have few different numbers. Even the larger hash table fits the cache.
+std::vector<ValueCount> count_numbers(const Cells& cells) {
+  for (const std::size_t slots : {1024U, 32'768U}) {
+    if (auto few = count_by_hashing(cells, slots)) {
+      return std::move(*few);
+    }
+  }
+  return count_by_sorting(cells);
+}
+
 }  // namespace
 
 ValueCounts count_values(const Column& column) {
   ValueCounts counts;
-  auto few = count_by_hashing(column.cells);
-  counts.values = few ? std::move(*few) : count_by_sorting(column.cells);
+  counts.values = count_numbers(column.cells);
   counts.numbers = counts.values.size();
   std::vector<std::uint64_t> rows_of_text(column.texts.size());
   for (const Cell cell : column.cells.without_numbers()) {

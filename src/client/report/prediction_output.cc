@@ -39,11 +39,10 @@ PredictionOutput::PredictionOutput(std::ostream& to,
                                    const ServedModel& model,
                                    const table::Header& header)
     : to_(to), model_(model) {
-  for (std::size_t k = 0; k < header.targets.size(); ++k) {
-    const std::string unnamed = !model.labels.empty()        ? "label"
-                                : header.targets.size() == 1 ? "value"
-                                                             : "value " + std::to_string(k + 1);
-    to_ << (k == 0 ? "" : ",") << in_csv(header.has_names ? header.targets[k] : unnamed);
+  const std::vector<std::string> names =
+      header.target_names(model.labels.empty() ? "value" : "label");
+  for (std::size_t k = 0; k < names.size(); ++k) {
+    to_ << (k == 0 ? "" : ",") << in_csv(names[k]);
   }
   for (const std::string& label : model.labels) {
     labels_.push_back(in_csv(label));
