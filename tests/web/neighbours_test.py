@@ -118,6 +118,12 @@ class Submissions(Case):
         answer = self.ok("POST predictions?model=fruit", b"# id,weight\n7,1\n8,2\n\x1a", {"Content-Type": "text/csv", "Accept": "text/csv"})
         self.assertRegex(answer.decode(), "^\ufeffid,weight,predicted y[ -~]+\r\n7,1,a[ -~]+\r\n8,2,b,")
 
+    def test_a_table_of_answers_numbers_columns_that_had_no_names(self):
+        self.start()
+        self.train(data_id=self.upload(("1,5,a\n2,6,b\n" * 9).encode()))
+        answer = self.ok("POST predictions?model=fruit", b"1,5\n2,6\n", {"Content-Type": "text/csv", "Accept": "text/csv"})
+        self.assertRegex(answer.decode(), "^\ufeffcolumn 1,column 2,predicted label,probability\r\n1,5,a,")
+
     def test_answers_stand_beside_their_own_rows_whatever_is_skipped(self):
         self.start()
         self.train(data_id=self.upload(("weight,y\n" + "1,a\n2,b\n" * 9).encode()))

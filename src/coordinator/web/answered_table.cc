@@ -1,6 +1,7 @@
 #include "coordinator/web/answered_table.h"
 
 #include <algorithm>
+#include <functional>
 
 #include "base/number_text.h"
 #include "base/plain_text.h"
@@ -46,6 +47,24 @@ void add_answer(table::Fields& fields,
   }
 }
 
+/// Those of the table, or numbers if it has none, and then those of what the model tells.
+table::Fields names_of(table::Fields names, const TableModel& model) {
+  if (std::all_of(names.begin(), names.end(), std::mem_fn(&std::string::empty))) {
+    for (std::size_t k = 0; k < names.size(); ++k) {
+      names[k] = "column " + std::to_string(k + 1);
+    }
+  }
+  const bool has_classes = model.served->layout.amounts == 0;
+  for (const std::string& target :
+       model.signature.encoder.header().target_names(has_classes ? "label" : "value")) {
+    names.push_back("predicted " + plain_line(target));
+  }
+  if (has_classes) {
+    names.emplace_back("probability");
+  }
+  return names;
+}
+
 }  // namespace
 
 std::string answered_table(const table::WrittenRows& rows,
@@ -53,13 +72,7 @@ std::string answered_table(const table::WrittenRows& rows,
                            const PredictionsView& said) {
   const char delimiter = rows.dialect.delimiter == ' ' ? ',' : rows.dialect.delimiter;
   const char decimal = rows.decimal.value_or(delimiter == ';' ? ',' : '.');
-  table::Fields fields = rows.names;
-  for (const std::string& target : model.signature.encoder.header().targets) {
-    fields.push_back("predicted " + plain_line(target));
-  }
-  if (said.layout.amounts == 0) {
-    fields.emplace_back("probability");
-  }
+  table::Fields fields = names_of(rows.names, model);
   std::string csv = "\xEF\xBB\xBF";
   append_row(csv, fields, delimiter);
   for (std::size_t row = 0; row < rows.starts.size(); ++row) {
