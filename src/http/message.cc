@@ -84,6 +84,7 @@ std::string lower_case(std::string_view text) {
 
 std::vector<std::string_view> split(std::string_view text, char separator) {
   std::vector<std::string_view> parts;
+  parts.reserve(static_cast<std::size_t>(std::count(text.begin(), text.end(), separator)) + 1);
   for (std::size_t first = 0; !text.empty() && first <= text.size();
        first += parts.back().size() + 1) {
     parts.push_back(text.substr(first, text.find(separator, first) - first));

@@ -6,6 +6,7 @@
 #include <wire/web_types.h>
 
 #include "base/error.h"
+#include "coordinator/web/json_body.h"
 #include "coordinator/web/json_rows.h"
 #include "coordinator/web/tensor_rows.h"
 #include "fuzz/target.h"
@@ -36,7 +37,7 @@ void check_body(std::string_view input) {
   const table::Encoder& encoder = encoders.at(body.count("plain"));
   const table::CellRows rows =
       body.contains("rows") ? rows_in(body["rows"], encoder)
-                            : rows_in_tensors(body,
+                            : rows_in_tensors(parse_inference_request(line).inputs,
                                               input.substr(std::min(input.size(), line.size() + 1)),
                                               encoder,
                                               exchange::graph_inputs(encoder));

@@ -117,8 +117,20 @@ class OpenInference(Case):
         self.assertEqual(len(self.ok(line, {"inputs": [matrix], "outputs": [{"name": "label"}]})["outputs"]), 1)
         self.refused(400, "no output 'x'", line, {"inputs": [matrix], "outputs": [{"name": "x"}]})
         for wrong, words in (({"shape": [2, 1]}, "takes [rows, 2]"), ({"data": [1]}, "has 1 values"), ({"data": 1}, "'data'"),
-                             ({"name": "Features"}, "'features' is missing"), ({"datatype": "FP8"}, "'datatype'")):
+                             ({"name": "Features"}, "'features' is missing"), ({"datatype": "FP8"}, "'datatype'"),
+                             ({"name": ["features"]}, "'name'"), ({"shape": [[1], 2]}, "takes [rows, 2]"), ({"shape": {}}, "'shape'"),
+                             ({"data": [{"data": [1]}, 2]}, "a list or an object"), ({"datatype": 32}, "'datatype'"),
+                             ({"parameters": {"binary_data_size": -1}}, "'binary_data_size'")):
             self.refused(400, words, line, {"inputs": [{**matrix, **wrong}]})
+        for wrong, words in (([{"inputs": [matrix]}], "no object"), ({"inputs": matrix}, "'inputs'"), ({"inputs": [[matrix]]}, "'inputs'"),
+                             ({"inputs": [matrix, matrix]}, "twice"), ({"inputs": [matrix], "outputs": "label"}, "'outputs'"),
+                             ({"inputs": [matrix], "outputs": [{}]}, "'name'")):
+            self.refused(400, words, line, json.dumps(wrong).encode())
+        # Members that the protocol does not have change nothing, whatever lies in them, and their order is free.
+        odd = {"name": "x", "data": [[7]], "shape": [], "inputs": [{}], "id": "other", "parameters": {"binary_data_output": True}}
+        turned = {**dict(reversed(matrix.items())), "more": odd, "parameters": {"content_type": "np", "more": odd}}
+        self.assertEqual(self.ok(line, {"more": [odd], "outputs": None, "inputs": [turned], "parameters": {"more": odd}}),
+                         self.ok(line, {"inputs": [matrix]}))
 
     def test_a_binary_float_finds_its_category(self):
         self.start()

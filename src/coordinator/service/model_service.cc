@@ -91,8 +91,7 @@ std::shared_ptr<const ModelVersion> ModelService::find(std::string_view referenc
 }
 
 std::uint32_t ModelService::champion_of(const std::string& model) const {
-  const std::shared_ptr<const ModelVersion> champion = find(model + '@' + std::string(kChampion));
-  return champion == nullptr ? 0 : champion->version;
+  return models_.registry()->champion_of(model);
 }
 
 wire::AliasMove ModelService::promote(const std::string& reference,

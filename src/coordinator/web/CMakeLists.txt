@@ -8,7 +8,8 @@ add_library(gradmill_page STATIC "${CMAKE_CURRENT_BINARY_DIR}/embedded.cc")
 target_link_libraries(gradmill_page PRIVATE gradmill_options)
 
 gradmill_sources(gradmill_coordinator
-  SOURCES gate.cc json_rows.cc live/event_feed.cc live/metrics.cc live/timeline.cc route.cc routes/open_inference.cc
+  SOURCES gate.cc inference_request.cc json_body.cc json_rows.cc
+          live/event_feed.cc live/metrics.cc live/timeline.cc route.cc routes/open_inference.cc
           routes/predictions.cc site.cc table_models.cc tensor_rows.cc
           answered_table.cc openapi.cc routes/data.cc routes/jobs.cc routes/models.cc routes/monitoring.cc routes/nodes.cc
           routes/page.cc routes/users.cc uploads.cc

@@ -1,84 +1,14 @@
 #include "coordinator/web/json_rows.h"
 
-#include <charconv>
-
 #include "base/error.h"
-#include "base/plain_text.h"
 #include "formats/text.h"
 #include "http/message.h"
-#include "rpc/limits.h"
 #include "table/cell_text.h"
 
 namespace gradmill::coordinator::web {
 namespace {
 
 using nlohmann::json;
-
-/// Builds the value as json::parse() does, whose own way to watch the depth takes quadratic time.
-class BoundedBuilder : public nlohmann::detail::json_sax_dom_parser<json> {
- public:
-  using json_sax_dom_parser::json_sax_dom_parser;
-
-  bool start_object(std::size_t size) {
-    return descend() && json_sax_dom_parser::start_object(size);
-  }
-  bool start_array(std::size_t size) { return descend() && json_sax_dom_parser::start_array(size); }
-  bool end_object() {
-    --depth_;
-    return json_sax_dom_parser::end_object();
-  }
-  bool end_array() {
-    --depth_;
-    return json_sax_dom_parser::end_array();
-  }
-  static bool parse_error(std::size_t byte,
-                          const std::string& token,
-                          const json::exception& error) {
-    if (dynamic_cast<const json::out_of_range*>(&error) != nullptr) {
-      throw invalid_input("the body has " + quoted_value(token, 40) + " at byte " +
-                          std::to_string(byte) + ", which no double holds; null is a gap");
-    }
-    const bool is_no_number = token.ends_with('N') || token.ends_with('I');
-    throw invalid_input("the body is not JSON from byte " + std::to_string(byte) +
-                        (is_no_number ? "; it has no NaN or Infinity, and null is a gap" : ""));
-  }
-
- private:
-  bool descend() {
-    if (++depth_ > rpc::kRecursionMax) {
-      throw invalid_input("the body is nested too deeply");
-    }
-    return true;
-  }
-
-  int depth_ = 0;
-};
-
-/// The UTF-16 unit that an escape at the start of `text` stands for; 0 if there is none.
-unsigned escaped_unit(std::string_view text) {
-  unsigned unit = 0;
-  if (text.size() >= 6 && text.starts_with("\\u")) {
-    std::from_chars(text.data() + 2, text.data() + 6, unit, 16);
-  }
-  return unit;
-}
-
-/// JavaScript and Python write half a surrogate pair for an emoji that was cut, which the parser
-/// refuses. Each becomes U+FFFD, so that it costs no other row its answer.
-std::string without_half_pairs(std::string text) {
-  const auto half_at = [&](std::size_t at) {
-    return escaped_unit(std::string_view(text).substr(at)) & 0xFC00U;
-  };
-  for (std::size_t at = 0; (at = text.find('\\', at)) != std::string::npos; at += 2) {
-    const unsigned half = half_at(at);
-    if (half == 0xD800 && half_at(at + 6) == 0xDC00) {
-      at += 6;
-    } else if (half == 0xD800 || half == 0xDC00) {
-      text.replace(at + 2, 4, "fffd");
-    }
-  }
-  return text;
-}
 
 /// True or false as the column has it: pandas, R and spreadsheets each spell them in their own way.
 std::string spelling_of(bool truth, const table::EncodedColumn& column) {
@@ -145,27 +75,6 @@ void add_cells(const json& row,
 }
 
 }  // namespace
-
-json parse_object(std::string_view text) {
-  std::string mended;
-  if (text.find("\\u") != std::string_view::npos) {
-    text = mended = without_half_pairs(std::string(text));
-  }
-  json value;
-  BoundedBuilder builder(value);
-  // Unlike json::sax_parse(), this does not compile readers of four binary formats.
-  nlohmann::detail::parser<json, nlohmann::detail::iterator_input_adapter<const char*>>(
-      {text.data(), text.data() + text.size()})
-      .sax_parse(&builder);
-  if (!value.is_object()) {
-    throw invalid_input("the body is no object of JSON");
-  }
-  return value;
-}
-
-std::string json_line(const nlohmann::ordered_json& json) {
-  return plain_line(json.dump(-1, ' ', false, nlohmann::ordered_json::error_handler_t::replace));
-}
 
 table::Cell cell_in(const json& value, const table::EncodedColumn& column, table::TextPool& texts) {
   if (value.is_number()) {

@@ -1,8 +1,8 @@
-// JSON of strangers, and the rows of a table in it.
+// The rows of a table in JSON.
 #pragma once
 
-#include <string>
-#include <string_view>
+#include <cstdint>
+#include <vector>
 
 #include <nlohmann/json.hpp>
 
@@ -16,11 +16,6 @@ namespace gradmill::coordinator::web {
 /// parsed.
 inline constexpr std::uint64_t kRowsBytesMax = 8 << 20;
 inline constexpr std::uint64_t kParsedFactor = 20;
-
-/// The object that all of `text` is, nested no deeper than the Thrift port allows.
-[[nodiscard]] nlohmann::json parse_object(std::string_view text);
-/// On one line that is fit for a terminal, whatever its strings hold.
-[[nodiscard]] std::string json_line(const nlohmann::ordered_json& json);
 
 /// A number; a gap for null; a string, true and false as they would be read from a file.
 [[nodiscard]] table::Cell cell_in(const nlohmann::json& value,

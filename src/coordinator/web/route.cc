@@ -4,7 +4,7 @@
 #include "base/digest.h"
 #include "base/number.h"
 #include "base/plain_text.h"
-#include "coordinator/web/json_rows.h"
+#include "coordinator/web/json_body.h"
 
 namespace gradmill::coordinator::web {
 namespace {

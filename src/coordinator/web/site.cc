@@ -25,6 +25,23 @@ bool suits(std::string_view segment, std::string_view pattern, http::Fields& val
   return true;
 }
 
+/// Those whose paths have as many segments as these and the same first one, in their order.
+std::span<const Route* const> routes_like(std::span<const std::string_view> segments) {
+  using Key = std::pair<std::size_t, std::string_view>;
+  const auto key_of = [](std::span<const std::string_view> parts) {
+    return Key(parts.size(), parts.size() > 2 ? parts[1] : "");
+  };
+  static const auto index = [&] {
+    std::map<Key, std::vector<const Route*>> routes;
+    for (const Route& route : all_routes()) {
+      routes[key_of(route.segments)].push_back(&route);
+    }
+    return routes;
+  }();
+  const auto found = index.find(key_of(segments));
+  return found == index.end() ? std::span<const Route* const>() : found->second;
+}
+
 const Route& find_route(const http::Request& request, http::Fields& values) {
   // KServe's description of the protocol ends this one path with a slash.
   const std::vector<std::string_view> segments =
@@ -32,17 +49,16 @@ const Route& find_route(const http::Request& request, http::Fields& values) {
   const std::string_view method =
       request.method == "HEAD" ? "GET" : std::string_view(request.method);
   std::string others;
-  for (const Route& route : all_routes()) {
+  for (const Route* const route : routes_like(segments)) {
     values.clear();
     if (std::equal(segments.begin(),
                    segments.end(),
-                   route.segments.begin(),
-                   route.segments.end(),
+                   route->segments.begin(),
                    [&](auto segment, auto pattern) { return suits(segment, pattern, values); })) {
-      if (route.method == method) {
-        return route;
+      if (route->method == method) {
+        return *route;
       }
-      others.append(others.empty() ? "" : ", ").append(route.method);
+      others.append(others.empty() ? "" : ", ").append(route->method);
     }
   }
   if (!others.empty()) {

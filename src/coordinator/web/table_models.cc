@@ -1,6 +1,6 @@
 #include "coordinator/web/table_models.h"
 
-#include "coordinator/web/json_rows.h"
+#include "coordinator/web/json_body.h"
 #include "formats/model_file.h"
 
 namespace gradmill::coordinator::web {

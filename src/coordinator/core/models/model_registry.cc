@@ -216,6 +216,15 @@ std::shared_ptr<const ModelVersion> ModelRegistry::share(std::string_view text) 
                                           : alias_at(model, reference.model, reference.alias));
 }
 
+std::uint32_t ModelRegistry::champion_of(const std::string& name) const {
+  const Model* const model = find(name);
+  if (model == nullptr) {
+    return 0;
+  }
+  const auto found = model->aliases.find(std::string(kChampion));
+  return found == model->aliases.end() ? 0 : found->second.back();
+}
+
 const ModelVersion* ModelRegistry::with_file(const BlobRef& file) const {
   for (const auto& model : models_) {
     for (const auto& [number, version] : model->versions) {

@@ -61,6 +61,8 @@ class ModelRegistry {
   }
   /// As resolve(), for those who keep the version.
   [[nodiscard]] std::shared_ptr<const ModelVersion> share(std::string_view reference) const;
+  /// The number of the model's champion; 0 if it has none, or there is no such model.
+  [[nodiscard]] std::uint32_t champion_of(const std::string& model) const;
   /// The version whose file is `file`; null if there is none.
   [[nodiscard]] const ModelVersion* with_file(const BlobRef& file) const;
   /// The version of the model that has this file; null if there is none.

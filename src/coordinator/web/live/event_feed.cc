@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "base/utc_time.h"
-#include "coordinator/web/json_rows.h"
+#include "coordinator/web/json_body.h"
 #include "rpc/process_setup.h"
 #include "wire/json.h"
 

@@ -3,6 +3,7 @@
 
 #include "base/number.h"
 #include "base/number_text.h"
+#include "coordinator/web/json_body.h"
 #include "coordinator/web/json_rows.h"
 #include "coordinator/web/routes/routes.h"
 #include "coordinator/web/tensor_rows.h"
@@ -13,8 +14,6 @@
 namespace gradmill::coordinator::web {
 namespace {
 
-using nlohmann::json;
-
 /// Both paths of a model have its name, and one its version or an alias.
 std::shared_ptr<const TableModel> model_in(const Call& call) {
   const http::Fields& values = call.path_values;
@@ -22,8 +21,8 @@ std::shared_ptr<const TableModel> model_in(const Call& call) {
                                                      : values[0].second + '@' + values[1].second);
 }
 
-wire::TensorMetadata tensor_called(const std::string& name,
-                                   const char* datatype,
+wire::TensorMetadata tensor_called(std::string_view name,
+                                   std::string_view datatype,
                                    std::size_t columns) {
   wire::TensorMetadata tensor;
   tensor.name = name;
@@ -48,77 +47,48 @@ std::vector<wire::TensorMetadata> inputs_of(const TableModel& model) {
   return all;
 }
 
-std::vector<wire::TensorMetadata> outputs_of(const PredictionLayout& layout) {
+struct OutputTensor {
+  std::string_view name;
+  std::string_view datatype;
+  std::size_t columns = 0;  ///< 0: one element a row, and a shape of one number.
+  bool is_binary = false;   ///< It goes behind the JSON.
+};
+
+std::vector<OutputTensor> outputs_of(const PredictionLayout& layout) {
   if (layout.amounts > 0) {
-    return {tensor_called("amounts", "FP64", layout.amounts)};
+    return {{"amounts", "FP64", layout.amounts}};
   }
-  return {tensor_called("label", "BYTES", 0),
-          tensor_called(layout.probabilities > 0 ? "probabilities" : "probability",
-                        "FP32",
-                        layout.probabilities)};
+  return {
+      {"label", "BYTES"},
+      {layout.probabilities > 0 ? "probabilities" : "probability", "FP32", layout.probabilities}};
 }
 
-std::vector<wire::TensorMetadata> outputs_wanted(const json& request,
-                                                 const PredictionLayout& layout) {
-  std::vector<wire::TensorMetadata> all = outputs_of(layout);
-  if (!request.contains("outputs") || request["outputs"].empty()) {
+std::vector<OutputTensor> outputs_wanted(const InferenceRequest& request,
+                                         const PredictionLayout& layout) {
+  std::vector<OutputTensor> all = outputs_of(layout);
+  for (OutputTensor& output : all) {
+    output.is_binary = request.outputs_are_binary;
+  }
+  if (request.outputs.empty()) {
     return all;
   }
-  std::vector<wire::TensorMetadata> wanted;
-  for (const json& output : member_of(request, "outputs", json::value_t::array)) {
-    const std::string name = member_of(output, "name", json::value_t::string);
-    const auto found =
-        std::find_if(all.begin(), all.end(), [&](const auto& one) { return one.name == name; });
+  std::vector<OutputTensor> wanted;
+  for (const RequestedOutput& output : request.outputs) {
+    const auto found = std::find_if(
+        all.begin(), all.end(), [&](const OutputTensor& one) { return one.name == output.name; });
     if (found == all.end()) {
-      throw invalid_input("the model has no output " + formats::in_quotes(name) +
+      throw invalid_input("the model has no output " + formats::in_quotes(output.name) +
                           ", or it is named twice");
     }
-    wanted.push_back(*found);
+    wanted.emplace_back(*found).is_binary = output.is_binary.value_or(found->is_binary);
     all.erase(found);
   }
   return wanted;
 }
 
-/// Whether the request wants this output behind the JSON.
-bool is_binary(const json& request, const std::string& output) {
-  const auto parameter = [](const json& of, const char* name) {
-    return of.contains("parameters") && of["parameters"].contains(name) ? of["parameters"][name]
-                                                                        : json();
-  };
-  if (request.contains("outputs")) {
-    for (const json& one : request["outputs"]) {
-      if (one["name"] == output && !parameter(one, "binary_data").is_null()) {
-        return parameter(one, "binary_data") == true;
-      }
-    }
-  }
-  return parameter(request, "binary_data_output") == true;
-}
-
-/// All that the answer needs of a request, which so need not be kept while nodes compute.
-struct AnswerForm {
-  std::string id_in_json;  ///< Empty: it has none.
-  std::vector<wire::TensorMetadata> outputs;
-  std::set<std::string> binary;  ///< Their names.
-};
-
-AnswerForm form_of(const json& request, const PredictionLayout& layout) {
-  AnswerForm form;
-  if (request.contains("id") && request["id"].is_string()) {
-    form.id_in_json = json_line(request["id"].get<std::string>());
-  }
-  form.outputs = outputs_wanted(request, layout);
-  for (const wire::TensorMetadata& output : form.outputs) {
-    if (is_binary(request, output.name)) {
-      form.binary.insert(output.name);
-    }
-  }
-  return form;
-}
-
 /// Hands the elements of an output over, row by row: a label by its class.
 template <class Label, class Number>
-void visit_elements(const std::string& output,
+void visit_elements(std::string_view output,
                     const PredictionsView& said,
                     const Label& label,
                     const Number& number) {
@@ -139,7 +109,7 @@ void visit_elements(const std::string& output,
 }
 
 void append_data(std::string& to,
-                 const std::string& output,
+                 std::string_view output,
                  const TableModel& model,
                  const PredictionsView& said) {
   to += R"("data":[)";
@@ -151,7 +121,7 @@ void append_data(std::string& to,
   to.back() = ']';
 }
 
-std::string binary_data(const wire::TensorMetadata& output,
+std::string binary_data(const OutputTensor& output,
                         const TableModel& model,
                         const PredictionsView& said) {
   std::string bytes;
@@ -173,7 +143,8 @@ std::string binary_data(const wire::TensorMetadata& output,
   return bytes;
 }
 
-http::Response inference_response(const AnswerForm& form,
+http::Response inference_response(const std::optional<std::string>& id,
+                                  std::span<const OutputTensor> outputs,
                                   const TableModel& model,
                                   const PredictionsView& said) {
   const std::string rows = std::to_string(said.values.size() / said.layout.value_bytes());
@@ -181,16 +152,16 @@ http::Response inference_response(const AnswerForm& form,
   text.reserve(512);
   text.append(R"({"model_name":)").append(model.name_in_json).append(R"(,"model_version":")");
   text.append(std::to_string(model.served->version)) += '"';
-  if (!form.id_in_json.empty()) {
-    text += R"(,"id":)" + form.id_in_json;
+  if (id) {
+    text += R"(,"id":)" + json_line(*id);
   }
   std::string behind;
-  for (const wire::TensorMetadata& output : form.outputs) {
-    text += &output == form.outputs.data() ? R"(,"outputs":[)" : ",";
+  for (const OutputTensor& output : outputs) {
+    text += &output == outputs.data() ? R"(,"outputs":[)" : ",";
     text.append(R"({"name":")").append(output.name).append(R"(","datatype":")");
     text.append(output.datatype).append(R"(","shape":[)").append(rows);
-    text.append(output.shape.size() > 1 ? ',' + std::to_string(output.shape[1]) : "") += "],";
-    if (form.binary.contains(output.name)) {
+    text.append(output.columns > 0 ? ',' + std::to_string(output.columns) : "") += "],";
+    if (output.is_binary) {
       const std::string bytes = binary_data(output, model, said);
       text += R"("parameters":{"binary_data_size":)" + std::to_string(bytes.size()) + '}';
       behind += bytes;
@@ -224,14 +195,13 @@ http::Response infer(Call& call) {
       parse_integer<std::size_t>(call.request().header("inference-header-content-length"))
           .value_or(body.size()));
   const std::string_view binary = std::string_view(body).substr(head.size());
-  json request = parse_object(head);
-  const AnswerForm form = form_of(request, model->served->layout);
+  InferenceRequest request = parse_inference_request(head);
+  const std::vector<OutputTensor> outputs = outputs_wanted(request, model->served->layout);
   const table::CellRows rows =
-      rows_in_tensors(request, binary, model->signature.encoder, model->inputs);
-  request = nullptr;
+      rows_in_tensors(std::move(request.inputs), binary, model->signature.encoder, model->inputs);
   const Predictions said =
       call.backend.models.predict(*model, rows, {call.caller(), call.exchange, body.size()});
-  return inference_response(form, *model, said.view(model->served->layout));
+  return inference_response(request.id, outputs, *model, said.view(model->served->layout));
 }
 
 wire::InferenceServer server_metadata(Call& /*call*/, const wire::Nothing& /*request*/) {
@@ -252,7 +222,9 @@ wire::InferenceModel model_metadata(Call& call, const Path& /*path*/) {
   }
   about.platform = "gradmill";
   about.inputs = inputs_of(*model);
-  about.outputs = outputs_of(model->served->layout);
+  for (const OutputTensor& output : outputs_of(model->served->layout)) {
+    about.outputs.push_back(tensor_called(output.name, output.datatype, output.columns));
+  }
   return about;
 }
 

@@ -1,5 +1,6 @@
 #include "base/plain_text.h"
 #include "coordinator/web/answered_table.h"
+#include "coordinator/web/json_body.h"
 #include "coordinator/web/json_rows.h"
 #include "coordinator/web/routes/routes.h"
 #include "engine/local_prediction.h"
@@ -125,6 +126,9 @@ http::Response predict_json(Call& call,
     }
     cells = rows_in(rows, encoder);
     notes.emplace_back(error.what());
+  }
+  for (nlohmann::json& row : rows) {
+    row.clear();  // The destructor would first move all cells to a stack of its own.
   }
   const std::size_t count = std::exchange(rows, nullptr).size();
   Predictions said =
