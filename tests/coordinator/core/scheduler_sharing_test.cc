@@ -378,8 +378,7 @@ TEST(SchedulerTurns, ACommandWhileAJobGivesItsPlaceUpIsObeyed) {
 }
 
 /// Two jobs of a priority run at a time, and "large" has a place but no room for its data.
-Cluster with_large_job(const SchedulerOptions& options) {
-  Cluster cluster("load-balancing", options);
+void add_large_job(Cluster& cluster) {
   cluster.add_node(4);
   cluster.submit("runs", 1, 60);
   cluster.submit("ends", 1, 60);
@@ -390,11 +389,11 @@ Cluster with_large_job(const SchedulerOptions& options) {
   answer_cancelled(cluster);
   EXPECT_EQ(cluster.state("large"), JobState::kRunning);
   cluster.find_no_room("large");
-  return cluster;
 }
 
 TEST(SchedulerRoom, IsForTheJobThatHasAPlaceBeforeLaterOnesStart) {
-  Cluster cluster = with_large_job(side_by_side(2));
+  Cluster cluster("load-balancing", side_by_side(2));
+  add_large_job(cluster);
   cluster.cancel("runs");
   answer_cancelled(cluster);
   cluster.set_priority({.level = -1});
@@ -421,7 +420,8 @@ SchedulerOptions with_room_for_large(SchedulerOptions options) {
 }
 
 TEST(SchedulerRoom, KeepsNobodyWaitingWhileMoreUrgentJobsHaveIt) {
-  Cluster cluster = with_large_job(with_room_for_large(side_by_side(2)));
+  Cluster cluster("load-balancing", with_room_for_large(side_by_side(2)));
+  add_large_job(cluster);
   cluster.set_priority({.level = 1});
   cluster.submit("urgent", 1, 60);
   cluster.find_no_room("large");
@@ -431,7 +431,8 @@ TEST(SchedulerRoom, KeepsNobodyWaitingWhileMoreUrgentJobsHaveIt) {
 }
 
 TEST(SchedulerRoom, KeepsNobodyWaitingWhileEarlierJobsHaveIt) {
-  Cluster cluster = with_large_job(with_room_for_large(in_turns()));
+  Cluster cluster("load-balancing", with_room_for_large(in_turns()));
+  add_large_job(cluster);
   EXPECT_FALSE(cluster.job("large").gets_next_room);
   for (int minute = 0; minute < 10; ++minute) {
     work_for(cluster, 1min);
@@ -441,7 +442,8 @@ TEST(SchedulerRoom, KeepsNobodyWaitingWhileEarlierJobsHaveIt) {
 }
 
 TEST(SchedulerRoom, IsGivenUpByWhoHasHadHisTurn) {
-  Cluster cluster = with_large_job(in_turns());
+  Cluster cluster("load-balancing", in_turns());
+  add_large_job(cluster);
   for (int minute = 0; minute < 9; ++minute) {
     work_for(cluster, 1min);
     cluster.find_no_room("large");

@@ -85,20 +85,21 @@ StoredJob job_of(const std::string& id, JobState state, std::int64_t ended_ms) {
 }
 
 /// A start on two jobs that ended, one two hours before the other, and one that goes on.
-Scheduler started_at(std::int64_t wall_ms, const Retention& rule) {
-  Scheduler scheduler({.retention = rule, .wall_ms = wall_ms}, make_policy("random", 1));
-  static_cast<void>(scheduler.restore({job_of("old", JobState::kSucceeded, kBefore - 2 * kHourMs),
-                                       job_of("new", JobState::kFailed, kBefore),
-                                       job_of("running", JobState::kPending, 0)},
-                                      {},
-                                      TimePoint{}));
+std::unique_ptr<Scheduler> started_at(std::int64_t wall_ms, const Retention& rule) {
+  auto scheduler = std::make_unique<Scheduler>(
+      SchedulerOptions{.retention = rule, .wall_ms = wall_ms}, make_policy("random", 1));
+  static_cast<void>(scheduler->restore({job_of("old", JobState::kSucceeded, kBefore - 2 * kHourMs),
+                                        job_of("new", JobState::kFailed, kBefore),
+                                        job_of("running", JobState::kPending, 0)},
+                                       {},
+                                       TimePoint{}));
   return scheduler;
 }
 
 TEST(ExpiredJobs, AreOlderThanTheRuleByTheClockOnTheWall) {
   const Retention rule{.jobs = 0, .age = 1h};
-  EXPECT_THAT(expired_jobs(started_at(kBefore, rule), rule, TimePoint{}), ElementsAre("old"));
-  EXPECT_THAT(expired_jobs(started_at(kBefore + 30 * kHourMs, rule), rule, TimePoint{}),
+  EXPECT_THAT(expired_jobs(*started_at(kBefore, rule), rule, TimePoint{}), ElementsAre("old"));
+  EXPECT_THAT(expired_jobs(*started_at(kBefore + 30 * kHourMs, rule), rule, TimePoint{}),
               ElementsAre("old", "new"))
       << "set forward, all that ended is old; what runs never is";
 }
@@ -106,16 +107,16 @@ TEST(ExpiredJobs, AreOlderThanTheRuleByTheClockOnTheWall) {
 TEST(ExpiredJobs, AreNoneThatEndedInTheFuture) {
   const Retention rule{.jobs = 0, .age = 1h};
   for (const std::int64_t back : {kHourMs, 100 * kHourMs, kBefore}) {
-    const Scheduler scheduler = started_at(kBefore - back - 2 * kHourMs, rule);
-    EXPECT_THAT(expired_jobs(scheduler, rule, TimePoint{}), IsEmpty()) << back;
+    const auto scheduler = started_at(kBefore - back - 2 * kHourMs, rule);
+    EXPECT_THAT(expired_jobs(*scheduler, rule, TimePoint{}), IsEmpty()) << back;
   }
 }
 
 TEST(ExpiredJobs, WithoutAnAgeDependOnNoClock) {
   const Retention rule{.jobs = 1};
   for (const std::int64_t wall_ms : {std::int64_t{0}, kBefore, 2 * kBefore}) {
-    const Scheduler scheduler = started_at(wall_ms, rule);
-    EXPECT_THAT(expired_jobs(scheduler, rule, TimePoint{}), ElementsAre("old")) << wall_ms;
+    const auto scheduler = started_at(wall_ms, rule);
+    EXPECT_THAT(expired_jobs(*scheduler, rule, TimePoint{}), ElementsAre("old")) << wall_ms;
   }
 }
 
@@ -184,7 +185,8 @@ TEST(OldJobs, AreKeptForFollowersThoughOneThatEndedBeforeIsDurableLater) {
 }
 
 TEST(OldJobs, AreForgottenAsAlwaysAfterTheClockWasSetBack) {
-  Scheduler scheduler = started_at(0, Retention{.jobs = 1});
+  const auto started = started_at(0, Retention{.jobs = 1});
+  Scheduler& scheduler = *started;
   const Actions ended =
       scheduler.end("running", JobState::kFailed, {"internal", "why"}, TimePoint{} + 1s);
   for (const Action& action : ended) {

@@ -36,7 +36,7 @@ Actions Scheduler::add_node(const Address& address, NodeSource source, TimePoint
     const NodeId node = nodes_.add(address, source, now);
     actions.emplace_back(WatchNode{node, address});
     if (source != NodeSource::kListed) {
-      save(NodeAdded{address, source}, actions);
+      life_.save(NodeAdded{address, source}, actions);
       actions.emplace_back(node_note(nodes_.at(node), "node_joined", "is a member now"));
     }
   } else if (nodes_.at(*known).removed && source == NodeSource::kAdded) {
@@ -66,7 +66,7 @@ Actions Scheduler::announce_node(const Address& address,
 
 void Scheduler::readmit(NodeId node, NodeSource source, TimePoint now, Actions& actions) {
   nodes_.readmit(node, source, now);
-  save(NodeAdded{nodes_.at(node).address, source}, actions);
+  life_.save(NodeAdded{nodes_.at(node).address, source}, actions);
 }
 
 Actions Scheduler::remove_node(NodeId node, TimePoint now) {
@@ -82,11 +82,11 @@ Actions Scheduler::remove_node(NodeId node, TimePoint now) {
 }
 
 void Scheduler::take_out(NodeId node, TimePoint now, Actions& actions) {
-  reclaim_queue(node);
+  placement_.reclaim_queue(node);
   nodes_.remove(node, now);
   const Node& out = nodes_.at(node);
   if (!planted("removal-not-durable")) {
-    save(NodeTakenOut{out.address, out.removed_incarnation}, actions);
+    life_.save(NodeTakenOut{out.address, out.removed_incarnation}, actions);
   }
 }
 
@@ -102,7 +102,7 @@ Actions Scheduler::heartbeat(NodeId node, const Heartbeat& beat, TimePoint now) 
   const bool is_out_unheard = known.removed && known.removed_incarnation.empty();
   nodes_.up(node, beat, now);
   if (is_out_unheard) {
-    save(NodeTakenOut{known.address, known.removed_incarnation}, actions);
+    life_.save(NodeTakenOut{known.address, known.removed_incarnation}, actions);
   }
   for (const NodeId name : nodes_.names_of(node)) {
     if (nodes_.is_out_by_another_name(name) && !planted("other-name-stays")) {
@@ -116,7 +116,7 @@ Actions Scheduler::heartbeat(NodeId node, const Heartbeat& beat, TimePoint now) 
     actions.emplace_back(node_note(known, event_about(known), known.trouble));
   }
   if (known.state != NodeState::kAlive) {
-    reclaim_queue(node);
+    placement_.reclaim_queue(node);
   }
   if ((is_new && !planted("new-process-ignored")) || known.state == NodeState::kFailed) {
     release_node(node, LossReason::kNodeRestarted, now, actions);
@@ -194,7 +194,7 @@ void Scheduler::judge_silence(TimePoint now, Actions& actions) {
     const Node& known = nodes_.at(node);
     if (known.state != before[node] && !known.forgotten) {
       if (known.state == NodeState::kSuspect) {
-        reclaim_queue(node);
+        placement_.reclaim_queue(node);
       }
       actions.emplace_back(node_note(known, event_about(known), known.trouble));
     }
@@ -202,13 +202,7 @@ void Scheduler::judge_silence(TimePoint now, Actions& actions) {
   for (const NodeId node : forgotten) {
     actions.emplace_back(node_note(nodes_.at(node), "node_forgotten", "was silent for too long"));
     actions.emplace_back(UnwatchNode{node});
-    save(NodeRemoved{nodes_.at(node).address}, actions);
-  }
-}
-
-void Scheduler::reclaim_queue(NodeId node) {
-  for (const TaskKey& task : nodes_.take_queue(node)) {
-    jobs_.running().at(task.job)->round->unqueue(task.shard);
+    life_.save(NodeRemoved{nodes_.at(node).address}, actions);
   }
 }
 
@@ -234,16 +228,16 @@ void Scheduler::count_deaths(NodeId node, TimePoint until, TimePoint now, Action
       }
     }
     for (const std::uint32_t shard : shards) {
-      end_if_hopeless(*job, shard, now, actions);
+      life_.end_if_hopeless(*job, shard, now, actions);
     }
   }
 }
 
 void Scheduler::release_node(NodeId node, LossReason reason, TimePoint now, Actions& actions) {
-  reclaim_queue(node);
+  placement_.reclaim_queue(node);
   for (const auto& [number, job] : jobs_.running()) {
     if (job->round && job->round->reopen_to(node)) {  // Its next process may be larger.
-      take_back_foreign();
+      placement_.take_back_foreign();
     }
   }
   const std::set<TaskId> offers = nodes_.at(node).offers;
@@ -259,7 +253,7 @@ void Scheduler::release_node(NodeId node, LossReason reason, TimePoint now, Acti
     nodes_.failed(node);
     ++job->tallies[node].failed;
     ++job->version;
-    end_if_hopeless(*job, task.shard, now, actions);
+    life_.end_if_hopeless(*job, task.shard, now, actions);
   }
   if (!offers.empty()) {
     actions.emplace_back(EndCalls{node});
@@ -268,7 +262,7 @@ void Scheduler::release_node(NodeId node, LossReason reason, TimePoint now, Acti
     for (std::uint32_t shard = job->round ? job->round->first() : 0;
          job->round && shard < job->round->size();
          ++shard) {
-      end_if_diverged(*job, shard, now, actions);  // The others alive may all have said so.
+      life_.end_if_diverged(*job, shard, now, actions);  // The others alive may all have said so.
     }
   }
 }

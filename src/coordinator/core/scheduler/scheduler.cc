@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "base/check.h"
-#include "coordinator/core/nodes/backoff.h"
+#include "coordinator/core/planted.h"
 
 namespace gradmill::coordinator {
 namespace {
@@ -23,16 +23,36 @@ std::string seconds_in_words(Duration duration) {
 
 Scheduler::Scheduler(const SchedulerOptions& options, std::unique_ptr<Policy> policy)
     : options_(options),
-      policy_(std::move(policy)),
-      jitter_(options.seed),
       nodes_(options.detection),
-      job_nodes_(options.scheduling) {
+      turns_(options_, jobs_),
+      slots_(options.scheduling, nodes_, jobs_),
+      placement_(std::move(policy), options.seed, nodes_, jobs_, slots_),
+      life_(options_, jobs_, nodes_, slots_, placement_, turns_) {
   options_.capacity_timeout = std::min<Duration>(options_.capacity_timeout, kCapacityTimeoutMax);
+}
+
+Actions Scheduler::set_scheduling(SchedulingMode mode, TimePoint now) {
+  Actions actions;
+  if (mode != slots_.job_nodes().mode()) {
+    slots_.set_mode(mode);
+    if (!planted("mode-not-durable")) {
+      life_.save(SchedulingSet{mode}, actions);
+    }
+    for (NodeId node = 0; node < nodes_.size(); ++node) {
+      placement_.reclaim_queue(node);
+    }
+    Note note;
+    note.event.event = "scheduling_changed";
+    note.event.message = "scheduling is " + std::string(name_of(mode));
+    actions.emplace_back(std::move(note));
+  }
+  dispatch(now, actions);
+  return actions;
 }
 
 Actions Scheduler::tick(TimePoint now) {
   Actions actions;
-  forget_old_jobs(now, actions);
+  life_.forget_old_jobs(now, actions);
   dispatch(now, actions);
   return actions;
 }
@@ -45,9 +65,7 @@ std::optional<TimePoint> Scheduler::wakeup(TimePoint now) const {
     }
   };
   consider(nodes_.next_judgement());
-  for (const Newcomer& newcomer : newcomers_) {
-    consider(newcomer.until);
-  }
+  consider(turns_.next_expiry(now));
   const bool may_move_queued =
       nodes_.has_free_slot() &&
       std::any_of(jobs_.running().begin(), jobs_.running().end(), [](const auto& one) {
@@ -87,7 +105,7 @@ std::optional<TimePoint> Scheduler::wakeup(const Job& job, TimePoint now) const 
     consider(nodes_.next_usable(now));
   }
   consider(round.next_late());
-  if (holds_back(job, now)) {
+  if (placement_.holds_back(job, now)) {
     consider(now + kHoldMax);
   }
   return earliest;
@@ -106,30 +124,19 @@ std::string Scheduler::why_waiting(const Job& job, TimePoint now) const {
                ? "waits for room for its data in the coordinator's memory (--cache-bytes)"
                : "waits until its data have been read from the state folder";
   }
-  if (const Job* const first = first_to_get_room(job);
+  if (const Job* const first = turns_.first_to_get_room(job);
       first != nullptr && job.state == JobState::kPending) {
     return "waits until job '" + first->id +
            "' has room for its data in the coordinator's memory (--cache-bytes)";
   }
-  if (job.state == JobState::kPending && is_behind_newcomer(job, now)) {
+  if (job.state == JobState::kPending && turns_.is_behind_newcomer(job, now)) {
     return "waits until a job that is being submitted has its data in the coordinator's memory "
            "(--cache-bytes)";
   }
   const bool waits = job.round && !job.round->complete() && job.round->offered() == 0;
-  return waits && !is_crowded_out(job, now)
+  return waits && !slots_.is_crowded_out(job, now)
              ? "no node can take a task: " + nodes_.in_words(job.tallies, job.round->too_small())
              : "";
-}
-
-std::map<std::string, NodeTally> Scheduler::tallies(const Job& job) const {
-  std::map<std::string, NodeTally> all = job.earlier_tallies;
-  for (const auto& [node, tally] : job.tallies) {
-    NodeTally& sum = all[nodes_.at(node).address.text()];
-    sum.tasks += tally.tasks;
-    sum.refused += tally.refused;
-    sum.failed += tally.failed;
-  }
-  return all;
 }
 
 void Scheduler::dispatch(TimePoint now, Actions& actions) {
@@ -140,81 +147,45 @@ void Scheduler::dispatch(TimePoint now, Actions& actions) {
       job->round->excuse_idleness(now);
     }
     if (out_of_capacity(*job, now)) {
-      begin_move(*job,
-                 {JobState::kFailed,
-                  {"no_capacity",
-                   "no node accepted a task for " + seconds_in_words(options_.capacity_timeout) +
-                       ": " + nodes_.in_words(job->tallies, job->round->too_small())}},
-                 now,
-                 actions);
+      life_.begin_move(
+          *job,
+          {JobState::kFailed,
+           {"no_capacity",
+            "no node accepted a task for " + seconds_in_words(options_.capacity_timeout) + ": " +
+                nodes_.in_words(job->tallies, job->round->too_small())}},
+          now,
+          actions);
     }
-    finish_move_if_settled(*job,
-                           now,
-                           actions);  // It waits for nodes; jobs that do not run wait for none.
+    // A move waits for nodes, and jobs that do not run wait for none.
+    life_.finish_move_if_settled(*job, now, actions);
   }
-  end_turns(now, actions);
-  start_waiting(now, actions);
+  life_.take_turns(now, actions);
   for (const auto& [number, job] : jobs_.running()) {
     if (job->has_data) {
-      job->work->go_on({*job, *this, now, actions});
+      job->work->go_on({*job, life_, now, actions});
     }
   }
-  share_nodes_out(now);
-  place_tasks(now, actions);
+  placement_.place_tasks(now, actions);
 }
 
-void Scheduler::place_tasks(TimePoint now, Actions& actions) {
-  undrain_needless(now);
-  assign_pending(now, actions);
-  if (drain_for_suspects(now)) {
-    assign_pending(now, actions);
-  }
-  relieve_late_nodes(now, actions);
-  for (const auto& [number, job] : jobs_.running()) {
-    if (job->round) {
-      copy_stragglers(*job, now, actions);
-    }
-  }
-  for (const auto& [number, job] : jobs_.running()) {
-    job->crowded_out = is_crowded_out(*job, now);
-  }
-}
-
-void Scheduler::check_invariants(const Job& job) const {
-  job.work->check_invariants(job);
-  if (job.round) {
-    job.round->check_invariants();
-    job.round->check_invariants(job.id, job.number, nodes_);
-  }
+bool Scheduler::out_of_capacity(const Job& job, TimePoint now) const {
+  return job.round && !job.round->complete() && !job.round->has_takers() &&
+         now - job.round->idle_since() >= options_.capacity_timeout;
 }
 
 void Scheduler::check_invariants() const {
   jobs_.check_invariants();
   for (const auto& [number, job] : jobs_.running()) {
     GRADMILL_CHECK(jobs_.running_of(job->priority.level) <= options_.running_jobs_max);
-    check_invariants(*job);
-    GRADMILL_CHECK(shares_.knows(number));
-  }
-  std::size_t offers = 0;
-  for (NodeId id = 0; id < nodes_.size(); ++id) {
-    const Node& node = nodes_.at(id);
-    offers += node.offers.size();
-    GRADMILL_CHECK(node.reachable() || node.queued == 0);
-    GRADMILL_CHECK(!node.reserved || node.offers.size() <= 1);
-    GRADMILL_CHECK(!node.drained || node.queued == 0);
-    for (const auto& [number, queue] : node.queues) {
-      const auto job = jobs_.running().find(number);
-      GRADMILL_CHECK(!queue.empty() && job != jobs_.running().end() && job->second->round);
-      for (const std::uint32_t shard : queue) {
-        GRADMILL_CHECK(job_nodes_.is_open_to(*job->second, shard, id));
-      }
-    }
-    for (const TaskId& task : node.offers) {
-      GRADMILL_CHECK(charges_.contains(task));
+    job->work->check_invariants(*job);
+    if (job->round) {
+      job->round->check_invariants();
+      job->round->check_invariants(job->id, job->number, nodes_);
     }
   }
-  GRADMILL_CHECK(offers == charges_.size());
-  GRADMILL_CHECK(tickets_.last_settled() <= tickets_.last());
+  slots_.check_invariants();
+  placement_.check_invariants();
+  GRADMILL_CHECK(tickets().last_settled() <= tickets().last());
 }
 
 }  // namespace gradmill::coordinator

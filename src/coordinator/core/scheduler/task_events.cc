@@ -2,7 +2,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "coordinator/core/nodes/backoff.h"
 #include "coordinator/core/planted.h"
 #include "coordinator/core/scheduler/scheduler.h"
 
@@ -52,21 +51,21 @@ Actions Scheduler::task_accepted(const TaskId& task, TimePoint now) {
 }
 
 Actions Scheduler::task_refused(NodeId node, const TaskId& task, TimePoint now) {
-  end_offer(node, task, SlotTime::kWasted, now);
+  slots_.end_offer(node, task, SlotShares::SlotTime::kWasted, now);
   nodes_.refused(node);
   Actions actions;
   if (Job* const job = holder_of(task)) {
     job->round->refuse(task.shard, task.offer, now);
     ++job->tallies[node].refused;
     ++job->version;
-    end_if_hopeless(*job, task.shard, now, actions);
+    life_.end_if_hopeless(*job, task.shard, now, actions);
   }
   dispatch(now, actions);
   return actions;
 }
 
 Actions Scheduler::task_done(NodeId node, const TaskId& task, TaskResult result, TimePoint now) {
-  end_offer(node, task, SlotTime::kUsed, now);
+  slots_.end_offer(node, task, SlotShares::SlotTime::kUsed, now);
   Actions actions;
   Job* job = jobs_.running(task.job);
   if (planted("result-credited-to-other-job") && !jobs_.running().empty()) {
@@ -83,7 +82,7 @@ Actions Scheduler::task_done(NodeId node, const TaskId& task, TaskResult result,
     if (verdict == Verdict::kCounted ||
         (verdict == Verdict::kDuplicate && planted("reply-counted-twice"))) {
       job->state = JobState::kRunning;
-      measure(*job, node, task.shard, taken, now);
+      slots_.measure(*job, node, task.shard, taken, now);
       ++job->tallies[node].tasks;
       if (!planted("version-stands-still")) {
         ++job->version;
@@ -95,13 +94,13 @@ Actions Scheduler::task_done(NodeId node, const TaskId& task, TaskResult result,
         actions.emplace_back(
             CancelTask{lost.node, job->round->id(job->id, task.shard, lost.offer)});
       }
-      job->work->task_done({*job, *this, now, actions}, task.shard);
+      job->work->task_done({*job, life_, now, actions}, task.shard);
     } else if (verdict == Verdict::kConflict) {
       const std::string first = nodes_.at(job->round->task(task.shard).node).address.text();
       const std::string why = "its result has other bits than that of " + first;
       nodes_.fault(node, why, now);
       nodes_.failed(node);
-      reclaim_queue(node);
+      placement_.reclaim_queue(node);
       ++job->tallies[node].failed;
       Note note = task_note(task, job, "results_differ", nodes_.at(node).address.text());
       note.event.warning = true;
@@ -116,32 +115,32 @@ Actions Scheduler::task_done(NodeId node, const TaskId& task, TaskResult result,
 
 Actions Scheduler::task_failed(
     NodeId node, const TaskId& task, LossReason reason, const std::string& why, TimePoint now) {
-  end_offer(node, task, SlotTime::kUsed, now);
+  slots_.end_offer(node, task, SlotShares::SlotTime::kUsed, now);
   if (reason != LossReason::kTooLarge) {
     nodes_.fault(node, why, now);
   }
   nodes_.failed(node);
-  reclaim_queue(node);
+  placement_.reclaim_queue(node);
   Actions actions;
   note_loss(node, task, reason, why, actions);
   if (Job* const job = holder_of(task)) {
     if (reason == LossReason::kTooLarge) {
       job->round->give_back(task.shard, task.offer, now);
       job->round->close_to(node, why);
-      end_if_diverged(*job, task.shard, now, actions);
+      life_.end_if_diverged(*job, task.shard, now, actions);
     } else {
       job->round->fail(task.shard, task.offer, nodes_.at(node).address.text() + ": " + why, now);
     }
     ++job->tallies[node].failed;
     ++job->version;
-    end_if_hopeless(*job, task.shard, now, actions);
+    life_.end_if_hopeless(*job, task.shard, now, actions);
   }
   dispatch(now, actions);
   return actions;
 }
 
 Actions Scheduler::task_diverged(NodeId node, const TaskId& task, TimePoint now) {
-  end_offer(node, task, SlotTime::kUsed, now);
+  slots_.end_offer(node, task, SlotShares::SlotTime::kUsed, now);
   Actions actions;
   if (Job* const job = holder_of(task)) {
     Note note = task_note(task, job, "task_diverged", nodes_.at(node).address.text());
@@ -151,7 +150,7 @@ Actions Scheduler::task_diverged(NodeId node, const TaskId& task, TimePoint now)
     actions.emplace_back(std::move(note));
     job->round->diverge(task.shard, task.offer, now);
     ++job->version;
-    end_if_diverged(*job, task.shard, now, actions);
+    life_.end_if_diverged(*job, task.shard, now, actions);
   }
   dispatch(now, actions);
   return actions;
@@ -162,13 +161,13 @@ Actions Scheduler::task_lost(NodeId node,
                              LossReason reason,
                              const std::optional<std::string>& fault,
                              TimePoint now) {
-  end_offer(node, task, SlotTime::kWasted, now);
+  slots_.end_offer(node, task, SlotShares::SlotTime::kWasted, now);
   Actions actions;
   // What breaks when a node leaves is no fault of it.
   const bool is_fault = fault && nodes_.at(node).state != NodeState::kLeft;
   if (is_fault) {
     nodes_.fault(node, *fault, now);
-    reclaim_queue(node);
+    placement_.reclaim_queue(node);
   }
   if (Job* const job = holder_of(task)) {
     if (is_fault) {
@@ -181,30 +180,13 @@ Actions Scheduler::task_lost(NodeId node,
       if (reason == LossReason::kWorksForOthers) {
         job->round->excuse_idleness(now);  // It waits for its turn there, as among our own jobs.
       }
-      nodes_.busy(node, now + backoff(nodes_.at(node).busy_in_a_row, jitter_));
-      reclaim_queue(node);
+      placement_.leave_alone(node, now);
     }
     ++job->version;
-    end_if_hopeless(*job, task.shard, now, actions);
+    life_.end_if_hopeless(*job, task.shard, now, actions);
   }
   dispatch(now, actions);
   return actions;
-}
-
-void Scheduler::end_if_hopeless(Job& job, std::uint32_t shard, TimePoint now, Actions& actions) {
-  if (!job.round) {
-    return;
-  }
-  if (const std::optional<EndReason> end =
-          job.round->hopeless(shard, job.work->name_of(job, shard), nodes_)) {
-    begin_move(job, {JobState::kFailed, *end}, now, actions);
-  }
-}
-
-void Scheduler::end_if_diverged(Job& job, std::uint32_t shard, TimePoint now, Actions& actions) {
-  if (job.round && job.round->diverged(shard, nodes_)) {
-    job.work->task_diverged({job, *this, now, actions}, shard);
-  }
 }
 
 Job* Scheduler::holder_of(const TaskId& task) {

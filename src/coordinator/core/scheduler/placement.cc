@@ -1,15 +1,18 @@
-// Which task goes to which node, and when.
-#include <algorithm>
-#include <utility>
+#include "coordinator/core/scheduler/placement.h"
 
+#include <algorithm>
+#include <deque>
+#include <map>
+
+#include "base/check.h"
 #include "coordinator/core/nodes/backoff.h"
-#include "coordinator/core/scheduler/scheduler.h"
+#include "coordinator/core/planted.h"
 
 namespace gradmill::coordinator {
 
 /// What of a job's pending tasks has not been tried yet: first the restricted ones, then the
 /// others.
-struct Scheduler::Waiting {
+struct Placement::Waiting {
   Job* job = nullptr;
   std::set<std::uint32_t>::const_iterator restricted;
   std::optional<std::set<std::uint32_t>::const_iterator> alike{};  ///< Once those are through.
@@ -19,16 +22,36 @@ struct Scheduler::Waiting {
   [[nodiscard]] bool comes_first() const { return has_displaced && !alike; }
 };
 
-void Scheduler::assign_pending(TimePoint now, Actions& actions) {
+void Placement::place_tasks(TimePoint now, Actions& actions) {
+  if (slots_.share_nodes_out(now) && !planted("foreign-queue-stays")) {
+    take_back_foreign();
+  }
+  undrain_needless(now);
+  assign_pending(now, actions);
+  if (drain_for_suspects(now)) {
+    assign_pending(now, actions);
+  }
+  relieve_late_nodes(now, actions);
+  for (const auto& [number, job] : jobs_.running()) {
+    if (job->round) {
+      copy_stragglers(*job, now, actions);
+    }
+  }
+  for (const auto& [number, job] : jobs_.running()) {
+    job->crowded_out = slots_.is_crowded_out(*job, now);
+  }
+}
+
+void Placement::assign_pending(TimePoint now, Actions& actions) {
   std::vector<Waiting> waiting;
   for (const auto& [number, job] : jobs_.running()) {
-    if (job->round && job->round->queued() > 0 && stands_back(*job, now)) {
+    if (job->round && job->round->queued() > 0 && slots_.stands_back(*job, now)) {
       take_back_queued(*job);
     }
     if (job->round && !job->round->pending().empty()) {
       waiting.push_back({.job = job,
                          .restricted = job->round->restricted().begin(),
-                         .has_displaced = job_nodes_.has_displaced(*job)});
+                         .has_displaced = slots_.job_nodes().has_displaced(*job)});
     }
   }
   assign_by_turns(waiting, now, actions);
@@ -40,13 +63,13 @@ void Scheduler::assign_pending(TimePoint now, Actions& actions) {
   offer_queued(now, actions);
 }
 
-void Scheduler::assign_by_turns(std::vector<Waiting>& waiting, TimePoint now, Actions& actions) {
+void Placement::assign_by_turns(std::vector<Waiting>& waiting, TimePoint now, Actions& actions) {
   const auto is_later = [&](const Waiting& one, const Waiting& other) {
     if (one.comes_first() != other.comes_first()) {
       return other.comes_first();
     }
     return one.comes_first() ? one.job->number > other.job->number
-                             : shares_.precedes(other.job->number, one.job->number);
+                             : slots_.shares().precedes(other.job->number, one.job->number);
   };
   // A heap, so that hundreds of jobs that find no node do not cost a look at all others each.
   bool is_heap = false;
@@ -66,7 +89,7 @@ void Scheduler::assign_by_turns(std::vector<Waiting>& waiting, TimePoint now, Ac
   }
 }
 
-bool Scheduler::assign_next(Waiting& waiting, TimePoint now) {
+bool Placement::assign_next(Waiting& waiting, TimePoint now) {
   Job& job = *waiting.job;
   Round& round = *job.round;
   while (waiting.restricted != round.restricted().end()) {
@@ -96,19 +119,20 @@ bool Scheduler::assign_next(Waiting& waiting, TimePoint now) {
   return false;
 }
 
-bool Scheduler::assign(Job& job, std::uint32_t shard, TimePoint now) {
+bool Placement::assign(Job& job, std::uint32_t shard, TimePoint now) {
   const Round::Task& task = job.round->task(shard);
   std::optional<NodeId> node = task.is_suspect() ? drained_for({job.number, shard}) : std::nullopt;
   if (!node && policy_->waits_for_slots() && !nodes_.has_free_slot()) {
     return false;
   }
-  if (!node && !stands_back(job, now)) {
-    node = task.is_suspect() ? pick_idle(job, shard, {}, now)
-                             : policy_->pick(nodes_.candidates(job.round->closed_to(shard),
-                                                               task.failed_on,
-                                                               now,
-                                                               job_nodes_.open_to(job, shard)),
-                                             job.round->pending().size());
+  if (!node && !slots_.stands_back(job, now)) {
+    node = task.is_suspect()
+               ? pick_idle(job, shard, {}, now)
+               : policy_->pick(nodes_.candidates(job.round->closed_to(shard),
+                                                 task.failed_on,
+                                                 now,
+                                                 slots_.job_nodes().open_to(job, shard)),
+                               job.round->pending().size());
   }
   if (node) {
     queue_at(job, shard, *node);
@@ -116,7 +140,7 @@ bool Scheduler::assign(Job& job, std::uint32_t shard, TimePoint now) {
   return node.has_value();
 }
 
-void Scheduler::queue_at(Job& job, std::uint32_t shard, NodeId node) {
+void Placement::queue_at(Job& job, std::uint32_t shard, NodeId node) {
   if (job.round->task(shard).is_suspect()) {
     nodes_.reserve(node, job.number);
   }
@@ -124,7 +148,7 @@ void Scheduler::queue_at(Job& job, std::uint32_t shard, NodeId node) {
   nodes_.enqueue(node, {job.number, shard});
 }
 
-void Scheduler::offer_queued(TimePoint now, Actions& actions) {
+void Placement::offer_queued(TimePoint now, Actions& actions) {
   while (const std::optional<NodeId> id = nodes_.ready()) {
     const JobNumber turn = turn_at(*id);
     const std::uint32_t shard = nodes_.dequeue(*id, turn).value();
@@ -133,22 +157,22 @@ void Scheduler::offer_queued(TimePoint now, Actions& actions) {
   }
 }
 
-JobNumber Scheduler::turn_at(NodeId id) const {
+JobNumber Placement::turn_at(NodeId id) const {
   const Node& node = nodes_.at(id);
   if (node.reserved) {
     return *node.reserved;  // It was there first, and runs alone.
   }
   std::vector<JobNumber> waiting;
   for (const auto& [number, queue] : node.queues) {
-    if (!job_nodes_.serves(id, *jobs_.running().at(number))) {
+    if (!slots_.job_nodes().serves(id, *jobs_.running().at(number))) {
       return number;  // Displaced tasks: see Waiting.
     }
     waiting.push_back(number);
   }
-  return shares_.first(waiting).value();
+  return slots_.shares().first(waiting).value();
 }
 
-void Scheduler::make_offer(Job& job,
+void Placement::make_offer(Job& job,
                            std::uint32_t shard,
                            NodeId node,
                            std::uint64_t number,
@@ -162,29 +186,28 @@ void Scheduler::make_offer(Job& job,
   job.work->describe(job, shard, action.offer);
   action.offer.load_rule = policy_->load_rule();
   action.offer.prompt = job.round->task(shard).ended_with > 0;
-  nodes_.offer(node, action.offer.id);
-  charges_[action.offer.id] = {shares_.charge(job.number, expected_cost(job, shard)), now};
+  slots_.begin_offer(node, job, action.offer.id, now);
 }
 
-std::optional<NodeId> Scheduler::pick_idle(const Job& job,
+std::optional<NodeId> Placement::pick_idle(const Job& job,
                                            std::uint32_t shard,
                                            const std::set<NodeId>& but,
                                            TimePoint now) {
-  if (stands_back(job, now)) {
+  if (slots_.stands_back(job, now)) {
     return std::nullopt;
   }
   const Round::Task& task = job.round->task(shard);
   std::set<NodeId> closed = job.round->closed_to(shard);
   closed.insert(but.begin(), but.end());
   std::vector<NodeView> idle =
-      nodes_.views(closed, task.failed_on, now, job_nodes_.open_to(job, shard));
+      nodes_.views(closed, task.failed_on, now, slots_.job_nodes().open_to(job, shard));
   const bool alone = task.is_suspect();
   std::erase_if(idle,
                 [&](const NodeView& view) { return view.in_flight >= (alone ? 1U : view.slots); });
   return policy_->pick(idle, 1);
 }
 
-void Scheduler::relieve_late_nodes(TimePoint now, Actions& actions) {
+void Placement::relieve_late_nodes(TimePoint now, Actions& actions) {
   if (!nodes_.has_free_slot()) {
     return;
   }
@@ -199,7 +222,7 @@ void Scheduler::relieve_late_nodes(TimePoint now, Actions& actions) {
     const bool is_wanted =
         std::any_of(jobs_.running().begin(), jobs_.running().end(), [&](const auto& one) {
           return one.second->round && one.second->round->wants(node) &&
-                 job_nodes_.serves(node, *one.second);
+                 slots_.job_nodes().serves(node, *one.second);
         });
     if (is_wanted) {
       but.insert(node);  // What waits for it comes first.
@@ -216,7 +239,7 @@ void Scheduler::relieve_late_nodes(TimePoint now, Actions& actions) {
   }
 }
 
-bool Scheduler::move_queued(const TaskKey& task,
+bool Placement::move_queued(const TaskKey& task,
                             NodeId late,
                             const std::set<NodeId>& but,
                             TimePoint now,
@@ -235,7 +258,7 @@ bool Scheduler::move_queued(const TaskKey& task,
   return true;
 }
 
-void Scheduler::copy_stragglers(Job& job, TimePoint now, Actions& actions) {
+void Placement::copy_stragglers(Job& job, TimePoint now, Actions& actions) {
   Round& round = *job.round;
   if (!round.pending().empty() || !nodes_.has_free_slot()) {
     return;
@@ -254,7 +277,7 @@ void Scheduler::copy_stragglers(Job& job, TimePoint now, Actions& actions) {
   }
 }
 
-void Scheduler::note_straggler(const Job& job,
+void Placement::note_straggler(const Job& job,
                                std::uint32_t shard,
                                const std::string& event,
                                NodeId late,
@@ -272,20 +295,129 @@ void Scheduler::note_straggler(const Job& job,
   actions.emplace_back(std::move(note));
 }
 
-bool Scheduler::out_of_capacity(const Job& job, TimePoint now) const {
-  return job.round && !job.round->complete() && !job.round->has_takers() &&
-         now - job.round->idle_since() >= options_.capacity_timeout;
-}
-
-bool Scheduler::holds_back(const Job& job, TimePoint now) const {
+bool Placement::holds_back(const Job& job, TimePoint now) const {
   const Round& round = *job.round;
   if (round.pending().empty() || !nodes_.has_free_slot()) {
     return false;
   }
   const std::vector<NodeView>& views = nodes_.views({}, {}, now);
   return std::any_of(views.begin(), views.end(), [&](const NodeView& view) {
-    return view.in_flight < view.slots && round.wants(view.id) && job_nodes_.serves(view.id, job);
+    return view.in_flight < view.slots && round.wants(view.id) &&
+           slots_.job_nodes().serves(view.id, job);
   });
+}
+
+bool Placement::waits_alone(const TaskKey& task) const {
+  const auto job = jobs_.running().find(task.job);
+  return job != jobs_.running().end() && job->second->round &&
+         job->second->round->has(task.shard) &&
+         job->second->round->task(task.shard).place == Round::Place::kPending &&
+         job->second->round->task(task.shard).is_suspect();
+}
+
+std::optional<NodeId> Placement::drained_for(const TaskKey& task) const {
+  const auto found =
+      std::find_if(nodes_.draining().begin(), nodes_.draining().end(), [&](NodeId node) {
+        return nodes_.at(node).drained == task && nodes_.at(node).in_flight == 0;
+      });
+  return found == nodes_.draining().end() ? std::nullopt : std::optional(*found);
+}
+
+void Placement::undrain_needless(TimePoint now) {
+  const std::set<NodeId> draining = nodes_.draining();
+  for (const NodeId node : draining) {
+    const TaskKey task = *nodes_.at(node).drained;
+    const bool is_needed =
+        waits_alone(task) && nodes_.usable(node, now) &&
+        !jobs_.running().at(task.job)->round->closed_to(task.shard).contains(node);
+    if (!is_needed) {
+      nodes_.undrain(node);
+    }
+  }
+}
+
+bool Placement::drain_for_suspects(TimePoint now) {
+  bool is_pending_again = false;
+  for (const auto& [number, job] : jobs_.running()) {
+    const auto has_one = [&, job = number](NodeId node) {
+      return nodes_.at(node).drained->job == job;
+    };
+    if (jobs_.running().size() < 2 || !job->round ||
+        std::any_of(nodes_.draining().begin(), nodes_.draining().end(), has_one)) {
+      continue;
+    }
+    for (const std::uint32_t shard : job->round->restricted()) {
+      const Round::Task& task = job->round->task(shard);
+      if (!task.is_suspect()) {
+        continue;
+      }
+      const std::vector<NodeView>& views =
+          nodes_.views(job->round->closed_to(shard), task.failed_on, now);
+      const auto least = std::min_element(
+          views.begin(), views.end(), [](const NodeView& one, const NodeView& two) {
+            return one.in_flight < two.in_flight;
+          });
+      if (least != views.end() && least->in_flight > 0) {
+        const NodeId node = least->id;
+        is_pending_again = is_pending_again || nodes_.at(node).queued > 0;
+        reclaim_queue(node);
+        nodes_.drain(node, {number, shard});
+        break;
+      }
+    }
+  }
+  return is_pending_again;
+}
+
+void Placement::reclaim_queue(NodeId node) {
+  for (const TaskKey& task : nodes_.take_queue(node)) {
+    jobs_.running().at(task.job)->round->unqueue(task.shard);
+  }
+}
+
+void Placement::take_back_queued(Job& job) {
+  nodes_.drop_queued(job.number);
+  for (std::uint32_t task = job.round->first(); task < job.round->size(); ++task) {
+    if (job.round->task(task).place == Round::Place::kQueued) {
+      job.round->unqueue(task);
+    }
+  }
+}
+
+void Placement::take_back_foreign() {
+  for (NodeId node = 0; node < nodes_.size(); ++node) {
+    const std::map<JobNumber, std::deque<std::uint32_t>> queues = nodes_.at(node).queues;
+    for (const auto& [number, queue] : queues) {
+      Job& job = *jobs_.running().at(number);
+      for (const std::uint32_t shard : queue) {
+        if (!slots_.job_nodes().is_open_to(job, shard, node)) {
+          nodes_.withdraw(node, {number, shard});
+          job.round->unqueue(shard);
+        }
+      }
+    }
+  }
+}
+
+void Placement::leave_alone(NodeId node, TimePoint now) {
+  nodes_.busy(node, now + backoff(nodes_.at(node).busy_in_a_row, jitter_));
+  reclaim_queue(node);
+}
+
+void Placement::check_invariants() const {
+  for (NodeId id = 0; id < nodes_.size(); ++id) {
+    const Node& node = nodes_.at(id);
+    GRADMILL_CHECK(node.reachable() || node.queued == 0);
+    GRADMILL_CHECK(!node.reserved || node.offers.size() <= 1);
+    GRADMILL_CHECK(!node.drained || node.queued == 0);
+    for (const auto& [number, queue] : node.queues) {
+      const auto job = jobs_.running().find(number);
+      GRADMILL_CHECK(!queue.empty() && job != jobs_.running().end() && job->second->round);
+      for (const std::uint32_t shard : queue) {
+        GRADMILL_CHECK(slots_.job_nodes().is_open_to(*job->second, shard, id));
+      }
+    }
+  }
 }
 
 }  // namespace gradmill::coordinator

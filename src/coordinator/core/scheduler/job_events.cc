@@ -1,0 +1,259 @@
+// What the scheduler does when jobs come, are told what to do, and get their data and records.
+#include <algorithm>
+#include <deque>
+#include <set>
+#include <utility>
+
+#include "base/check.h"
+#include "coordinator/core/job/job_note.h"
+#include "coordinator/core/planted.h"
+#include "coordinator/core/scheduler/scheduler.h"
+
+namespace gradmill::coordinator {
+namespace {
+
+std::set<std::string> with_taken_results(const std::vector<StoredJob>& jobs) {
+  std::set<std::string> ids;
+  for (const StoredJob& job : jobs) {
+    if (job.result_taken) {
+      ids.insert(job.job);
+    }
+  }
+  return ids;
+}
+
+/// A job as it was found, or as it was submitted.
+Job job_from(StoredJob stored) {
+  Job job;
+  job.id = std::move(stored.job);
+  job.priority = stored.priority;
+  job.specification = stored.specification;
+  job.digest = job_digest(*job.specification);
+  job.submitted_ms = stored.submitted_ms;
+  job.model = std::move(stored.model);
+  job.ended_ms = stored.ended_ms;
+  job.earlier_tallies = std::move(stored.tallies);
+  job.end = std::move(stored.end);
+  job.state = stored.state;
+  job.has_data = stored.has_data;
+  job.place = stored.place;
+  job.work = work_of(stored);
+  job.shard_rows = std::move(stored.shard_rows);
+  return job;
+}
+
+}  // namespace
+
+Actions Scheduler::restore(std::vector<StoredJob> jobs,
+                           const std::vector<StoredNode>& nodes,
+                           TimePoint now) {
+  Actions actions;
+  for (const StoredNode& node : nodes) {
+    if (!nodes_.find(node.address)) {
+      actions.emplace_back(WatchNode{nodes_.add(node.address, node.source, now), node.address});
+    }
+    const NodeId id = *nodes_.find(node.address);
+    if (node.taken_out) {
+      nodes_.remove(id, node.incarnation, now);
+    } else if (node.source == NodeSource::kAdded) {
+      nodes_.want(id, now);
+    }
+  }
+  const std::set<std::string> taken = with_taken_results(jobs);
+  for (StoredJob& stored : jobs) {
+    Job job = job_from(std::move(stored));
+    if (planted("restore-forgets-line")) {
+      job.place = jobs_.new_place();
+    }
+    if (planted("restore-forgets-pause") && job.state == JobState::kPaused) {
+      job.state = JobState::kPending;
+    }
+    jobs_.add(std::move(job));
+  }
+  jobs_.sort_ended();
+  for (const std::string& id : jobs_.ended()) {
+    if (Job& job = *jobs_.find(id); taken.contains(id) || !has_result(job)) {
+      jobs_.spend(job);
+    }
+  }
+  const std::deque<Job*> line = jobs_.line();
+  for (Job* const job : line) {
+    if (job->place > 0 || jobs_.running_of(job->priority.level) == options_.running_jobs_max) {
+      continue;  // It did not run, or fewer may than before.
+    }
+    life_.start(*job, JobState::kRecovering, now);
+    actions.emplace_back(
+        job_note(*job, "recovering", "goes on after " + job->work->done_in_words()));
+    life_.end_if_over(*job, now, actions);
+  }
+  dispatch(now, actions);
+  return actions;
+}
+
+Actions Scheduler::submit(JobSubmission submission, TimePoint now) {
+  const std::vector<std::uint64_t>& rows = submission.shard_rows;
+  GRADMILL_CHECK(!rows.empty() && rows.size() == submission.specification->shards.size());
+  GRADMILL_CHECK(std::find(rows.begin(), rows.end(), 0U) == rows.end());
+  Actions actions;
+  StoredJob begun;
+  begun.job = std::move(submission.id);
+  begun.specification = std::move(submission.specification);
+  begun.shard_rows = std::move(submission.shard_rows);
+  begun.submitted_ms = wall_ms(now);
+  begun.priority = submission.priority;
+  begun.model = std::move(submission.model);
+  begun.place = jobs_.new_place();
+  begun.checkpoint.weights = submission.weights;
+  begun.checkpoint.server = std::make_shared<const ml::ServerState>();
+  Job job = job_from(std::move(begun));
+  life_.save(JobAdded{job.id,
+                      job.specification,
+                      job.shard_rows,
+                      std::move(submission.weights),
+                      std::move(submission.blobs),
+                      job.submitted_ms,
+                      job.priority,
+                      job.model,
+                      job.place},
+             actions);
+  turns_.newcomer_came(job);
+  actions.emplace_back(job_note(job, "submitted", job.work->in_words()));
+  jobs_.add(std::move(job));
+  dispatch(now, actions);
+  return actions;
+}
+
+Actions Scheduler::end(const std::string& id, JobState state, const EndReason& why, TimePoint now) {
+  GRADMILL_CHECK(has_ended(state));
+  Actions actions;
+  Job* const job = jobs_.find(id);
+  if (job != nullptr && !has_ended(job->state)) {
+    life_.begin_move(*job, {state, why}, now, actions);
+  }
+  dispatch(now, actions);
+  return actions;
+}
+
+Actions Scheduler::control(const std::string& id, JobCommand command, TimePoint now) {
+  Actions actions;
+  Job* const job = jobs_.find(id);
+  if (job != nullptr && !has_ended(job->state)) {
+    job->cancel_asked |= command == JobCommand::kCancel;
+    if (!job->move) {
+      life_.obey(*job, command, now, actions);
+    } else if (!planted("command-lost")) {
+      job->next_command = job->cancel_asked ? JobCommand::kCancel : command;
+      ++job->version;
+    }
+  }
+  dispatch(now, actions);
+  return actions;
+}
+
+void Scheduler::data_left(const std::string& id) {
+  Job& job = *jobs_.find(id);
+  GRADMILL_CHECK(job.state == JobState::kPending);
+  job.has_data = false;
+}
+
+Actions Scheduler::data_came(const std::string& id, TimePoint now) {
+  Actions actions;
+  Job& job = *jobs_.find(id);
+  if (job.state == JobState::kPaused) {
+    turns_.newcomer_came(job);
+  }
+  job.has_data = true;
+  job.lacks_room = job.gets_next_room = false;
+  if (jobs_.running(id) != nullptr && !job.move) {
+    life_.end_if_over(job, now, actions);
+  }
+  dispatch(now, actions);
+  return actions;
+}
+
+Actions Scheduler::data_found_no_room(const std::string& id, TimePoint now) {
+  Actions actions;
+  if (Job* const job = jobs_.running(id); job != nullptr && !job->has_data) {
+    job->lacks_room = true;
+    job->gets_next_room = turns_.can_get_room(*job, now);
+    if (job->gets_next_room) {
+      life_.make_room_for(job->priority.level, now, actions);
+    }
+  }
+  dispatch(now, actions);
+  return actions;
+}
+
+Actions Scheduler::newcomer_found_no_room(const std::vector<BlobRef>& blobs,
+                                          std::int32_t priority,
+                                          TimePoint now) {
+  Actions actions;
+  if (turns_.expect_newcomer(blobs, priority, now)) {
+    life_.make_room_for(priority, now, actions);
+  }
+  dispatch(now, actions);
+  return actions;
+}
+
+Actions Scheduler::tell(const std::string& id, WorkNews news, TimePoint now) {
+  Actions actions;
+  if (Job* const job = jobs_.find(id)) {
+    job->work->take({*job, life_, now, actions}, std::move(news));
+  }
+  dispatch(now, actions);
+  return actions;
+}
+
+Actions Scheduler::remove(const std::string& id, TimePoint now) {
+  Actions actions;
+  const Job* const job = jobs_.find(id);
+  if (job != nullptr && has_ended(job->state) && is_forgettable(*job)) {
+    jobs_.remove(id);
+  }
+  dispatch(now, actions);
+  return actions;
+}
+
+bool Scheduler::result_taken(const std::string& id) {
+  Job* const job = jobs_.find(id);
+  const bool is_news = job != nullptr && has_ended(job->state) && !job->is_spent;
+  if (is_news) {
+    jobs_.spend(*job);
+  }
+  return is_news;
+}
+
+Actions Scheduler::version_made(const std::string& id, TimePoint now) {
+  Actions actions;
+  Job* const job = jobs_.find(id);
+  GRADMILL_CHECK(job != nullptr && job->move && !job->move->recorded);
+  life_.save_move(*job, now, actions);
+  dispatch(now, actions);
+  return actions;
+}
+
+Actions Scheduler::saved(std::span<const std::uint64_t> tickets, TimePoint now) {
+  Actions actions;
+  life_.saved(tickets, now, actions);
+  dispatch(now, actions);
+  return actions;
+}
+
+bool Scheduler::may_drop_unsaved(const std::string& id) const {
+  const Job* const job = jobs_.find(id);
+  // A move that is decided and not recorded waits for the version of the job's model.
+  return job != nullptr && job->cancel_asked && job->move && job->move->recorded &&
+         !job->move->durable;
+}
+
+Actions Scheduler::unsaved_dropped(const std::string& id,
+                                   std::span<const std::uint64_t> tickets,
+                                   TimePoint now) {
+  GRADMILL_CHECK(may_drop_unsaved(id));
+  Actions actions;
+  life_.unsaved_dropped(*jobs_.find(id), tickets, now, actions);
+  dispatch(now, actions);
+  return actions;
+}
+
+}  // namespace gradmill::coordinator

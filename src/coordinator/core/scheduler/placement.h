@@ -1,0 +1,112 @@
+// Which task goes to which node, and when.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <random>
+#include <set>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "coordinator/core/action.h"
+#include "coordinator/core/job/job_table.h"
+#include "coordinator/core/nodes/node_registry.h"
+#include "coordinator/core/policy/policy.h"
+#include "coordinator/core/scheduler/slot_shares.h"
+
+namespace gradmill::coordinator {
+
+/// Moves the tasks of running jobs from pending to the queue of a node, from there to an offer, and
+/// back from queues. It starts and ends no job, and no round.
+class Placement {
+ public:
+  /// `seed` is that of the jitter of pauses. The last three must outlive it.
+  Placement(std::unique_ptr<Policy> policy,
+            std::uint64_t seed,
+            NodeRegistry& nodes,
+            const JobTable& jobs,
+            SlotShares& slots)
+      : policy_(std::move(policy)), jitter_(seed), nodes_(nodes), jobs_(jobs), slots_(slots) {}
+
+  [[nodiscard]] std::string_view policy() const { return policy_->name(); }
+  /// For the tasks that have no node yet.
+  void set_policy(std::unique_ptr<Policy> policy) { policy_ = std::move(policy); }
+
+  /// Gives every task that can go somewhere to a node, and offers what has a slot.
+  void place_tasks(TimePoint now, Actions& actions);
+  /// Whether the policy keeps a task back although some node has a free slot for it.
+  [[nodiscard]] bool holds_back(const Job& job, TimePoint now) const;
+
+  /// What is queued at the node is pending again.
+  void reclaim_queue(NodeId node);
+  /// What is queued of the job, at any node, is pending again.
+  void take_back_queued(Job& job);
+  /// What waits at nodes that it may not go to any more is pending again.
+  void take_back_foreign();
+  /// The node had no room for a task: it loses its queue, and gets nothing for a moment.
+  void leave_alone(NodeId node, TimePoint now);
+
+  /// Aborts unless all that is queued may be where it is.
+  void check_invariants() const;
+
+ private:
+  struct Waiting;
+  void assign_pending(TimePoint now, Actions& actions);
+  /// As long as there is a choice; leaves those who have not been tried to their end.
+  void assign_by_turns(std::vector<Waiting>& waiting, TimePoint now, Actions& actions);
+  /// Assigns one more task of a job; false if none can go anywhere.
+  bool assign_next(Waiting& waiting, TimePoint now);
+  /// Queues the task at the node that the policy picks, if it picks one.
+  bool assign(Job& job, std::uint32_t shard, TimePoint now);
+  void offer_queued(TimePoint now, Actions& actions);
+  /// Whose task the node, which has some in its queue, is offered next.
+  [[nodiscard]] JobNumber turn_at(NodeId node) const;
+  /// Gives nodes that would stay idle what waits behind the late tasks of others.
+  void relieve_late_nodes(TimePoint now, Actions& actions);
+  /// Whether some other node may still be found for tasks like this one.
+  bool move_queued(const TaskKey& task,
+                   NodeId late,
+                   const std::set<NodeId>& but,
+                   TimePoint now,
+                   Actions& actions);
+  /// A suspect task has the node, which must be idle, for itself.
+  void queue_at(Job& job, std::uint32_t shard, NodeId node);
+  /// The node that the policy picks for the shard among those with a free slot, or, if the shard is
+  /// suspect, without any task; `but` not these.
+  std::optional<NodeId> pick_idle(const Job& job,
+                                  std::uint32_t shard,
+                                  const std::set<NodeId>& but,
+                                  TimePoint now);
+  void copy_stragglers(Job& job, TimePoint now, Actions& actions);
+  void note_straggler(const Job& job,
+                      std::uint32_t shard,
+                      const std::string& event,
+                      NodeId late,
+                      const std::string& what,
+                      Actions& actions) const;
+  void make_offer(Job& job,
+                  std::uint32_t shard,
+                  NodeId node,
+                  std::uint64_t number,
+                  TimePoint now,
+                  Actions& actions);
+
+  /// A suspect task must run alone, but other jobs may leave no node idle: one is kept free of new
+  /// tasks until it is. Whether what waited there is pending again.
+  bool drain_for_suspects(TimePoint now);
+  void undrain_needless(TimePoint now);
+  [[nodiscard]] bool waits_alone(const TaskKey& task) const;
+  /// The node that was drained for the task, once it is idle.
+  [[nodiscard]] std::optional<NodeId> drained_for(const TaskKey& task) const;
+
+  std::unique_ptr<Policy> policy_;
+  std::mt19937_64 jitter_;
+  NodeRegistry& nodes_;
+  const JobTable& jobs_;
+  SlotShares& slots_;
+};
+
+}  // namespace gradmill::coordinator

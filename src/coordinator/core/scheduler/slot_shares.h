@@ -1,0 +1,87 @@
+// How the running jobs share the slots of the nodes.
+#pragma once
+
+#include <cstdint>
+#include <set>
+#include <string>
+#include <unordered_map>
+
+#include "coordinator/core/job/job_table.h"
+#include "coordinator/core/nodes/node_registry.h"
+#include "coordinator/core/scheduler/job_nodes.h"
+#include "coordinator/core/shares/fair_share.h"
+#include "coordinator/core/task.h"
+
+namespace gradmill::coordinator {
+
+/// Charges each job for the time of its offers, learns what tasks cost, and tells from both whose
+/// turn it is, and at which nodes.
+class SlotShares {
+ public:
+  /// Whether the job of an offer pays for its time.
+  enum class SlotTime { kUsed, kWasted };
+
+  /// Both must outlive it.
+  SlotShares(SchedulingMode mode, NodeRegistry& nodes, const JobTable& jobs)
+      : nodes_(nodes), jobs_(jobs), job_nodes_(mode) {}
+
+  /// Whose turn it is of the jobs that run.
+  [[nodiscard]] const FairShare& shares() const { return shares_; }
+  /// The mode of scheduling, and what follows from it.
+  [[nodiscard]] const JobNodes& job_nodes() const { return job_nodes_; }
+  /// No job has nodes of its own until share_nodes_out().
+  void set_mode(SchedulingMode mode);
+  /// In local mode, gives jobs other nodes when it is time; whether it did.
+  [[nodiscard]] bool share_nodes_out(TimePoint now);
+
+  /// The job begins to run.
+  void add(const Job& job) { shares_.add(job.number, job.work->kind(), job.priority); }
+  /// The job does not run any more, if it did.
+  void remove(const Job& job);
+  /// The job's round had no task that waits, and has some now.
+  void tasks_came(const Job& job) { shares_.arrived(job.number); }
+
+  /// The offer takes a slot of the node, and its job is charged what that is likely to cost.
+  void begin_offer(NodeId node, const Job& job, const TaskId& task, TimePoint now);
+  /// The offer has been answered: its slot is free, and its charge is put right.
+  void end_offer(NodeId node, const TaskId& task, SlotTime slot_time, TimePoint now);
+  /// Learns from a task whose result counts.
+  void measure(Job& job, NodeId node, std::uint32_t shard, Duration taken, TimePoint now);
+
+  /// Whether the free slots are kept from the job for one that it awaits: a slot for each task of a
+  /// more urgent one, else one slot.
+  [[nodiscard]] bool stands_back(const Job& job, TimePoint now) const;
+  /// Whether the job waits for nothing but slots that other jobs hold: no lack of capacity.
+  [[nodiscard]] bool is_crowded_out(const Job& job, TimePoint now) const;
+
+  /// Aborts unless just the offers that are out are charged, and all running jobs have a share.
+  void check_invariants() const;
+
+ private:
+  /// An offer that is out, as its job was charged for it.
+  struct TaskCharge {
+    FairShare::Charge charge;
+    TimePoint offered_at{};
+  };
+  struct TaskHash {
+    std::size_t operator()(const TaskId& task) const {
+      return std::hash<std::string>()(task.job) + task.shard;  // A shard has few offers out.
+    }
+  };
+
+  [[nodiscard]] TaskCost expected_cost(const Job& job, std::uint32_t shard) const;
+  /// Whether `job` has long tasks, and `other` short ones whose turn it is, and more of them soon.
+  /// Else a long task would take the slot between any two rounds (Iyer and Druschel, Anticipatory
+  /// Scheduling, 2001).
+  [[nodiscard]] bool awaits(const Job& job, const Job& other, TimePoint now) const;
+
+  NodeRegistry& nodes_;
+  const JobTable& jobs_;
+  JobNodes job_nodes_;
+  FairShare shares_;                                          // between the jobs that run
+  std::unordered_map<TaskId, TaskCharge, TaskHash> charges_;  // of all offers that are out
+  double seconds_per_work_ = 0;  // moving average over all tasks; 0 while unknown
+  std::set<JobNumber> awaited_;  // all jobs whose awaited_until is to come, and some others
+};
+
+}  // namespace gradmill::coordinator

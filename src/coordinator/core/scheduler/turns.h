@@ -1,0 +1,71 @@
+// Which jobs may run, and which are to go back in line.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <vector>
+
+#include "coordinator/core/job/job_table.h"
+#include "coordinator/core/scheduler/scheduler_options.h"
+
+namespace gradmill::coordinator {
+
+/// Places among the running jobs, and room for their data in memory, go by priority and by turns.
+/// This tells whose turn it is, and changes no job.
+class Turns {
+ public:
+  /// Both must outlive it.
+  Turns(const SchedulerOptions& options, const JobTable& jobs) : options_(options), jobs_(jobs) {}
+
+  /// The job in line that may start now; null if there is none.
+  [[nodiscard]] Job* next_to_start(TimePoint now) const;
+  /// Jobs of a priority take turns while more of them wait than may run. Of those that have had
+  /// theirs, this is the one that has run for longest, as long as somebody waits for its place;
+  /// else null.
+  [[nodiscard]] Job* next_to_yield(TimePoint now) const;
+  [[nodiscard]] bool has_had_turn(const Job& job, TimePoint now) const;
+
+  /// The least urgent job that is to give its room to one of this priority, of several the one that
+  /// has run for longest; null if there is none, or one is leaving already.
+  [[nodiscard]] Job* next_to_give_room(std::int32_t priority, TimePoint now) const;
+  /// Whether the data of the job fit beside those that stay: of the running jobs of a higher
+  /// priority, and of those of its own that started before it and have not had their turn.
+  [[nodiscard]] bool can_get_room(const Job& job, TimePoint now) const;
+  /// The running job that is to have its data before `next` may start; null if there is none.
+  [[nodiscard]] const Job* first_to_get_room(const Job& next) const;
+
+  /// Somebody is about to submit a job with these blobs: no job that gives room to it starts
+  /// meanwhile. False, and nothing waits, if they would not fit in any case.
+  [[nodiscard]] bool expect_newcomer(const std::vector<BlobRef>& blobs,
+                                     std::int32_t priority,
+                                     TimePoint now);
+  /// A piece of the blob has come: newcomers that need it are still there.
+  void newcomer_goes_on(const BlobRef& blob, TimePoint now);
+  /// The job has its data: it waits for no newcomer but a more urgent one.
+  void newcomer_came(const Job& job);
+  /// Whether the job may not start yet, for the sake of one that is being submitted.
+  [[nodiscard]] bool is_behind_newcomer(const Job& job, TimePoint now) const;
+  /// When, after `now`, the next newcomer is given up.
+  [[nodiscard]] std::optional<TimePoint> next_expiry(TimePoint now) const;
+
+ private:
+  /// Somebody who is about to submit a job of this priority, for whom others make room.
+  struct Newcomer {
+    std::int32_t priority = 0;
+    std::vector<BlobRef> blobs;
+    TimePoint until{};  ///< Unless more is heard of it.
+  };
+
+  /// Whether the job is less urgent than `priority`, or as urgent and has had its turn.
+  [[nodiscard]] bool gives_room_to(const Job& job, std::int32_t priority, TimePoint now) const;
+  /// Whether `blobs` fit beside the data of those running jobs for which `keeps_room` is true.
+  [[nodiscard]] bool fit_beside(const std::vector<BlobRef>& blobs,
+                                const std::function<bool(const Job&)>& keeps_room) const;
+
+  const SchedulerOptions& options_;
+  const JobTable& jobs_;
+  std::vector<Newcomer> newcomers_;
+};
+
+}  // namespace gradmill::coordinator
