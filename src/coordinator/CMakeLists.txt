@@ -6,28 +6,29 @@ add_library(gradmill_core OBJECT
   core/policy/policy.cc core/policy/random_policy.cc core/policy/round_robin_policy.cc
   core/round/result_check.cc core/round/round.cc core/round/round_check.cc
   core/round/round_judgement.cc core/scheduler/job_events.cc core/scheduler/job_life.cc
-  core/scheduler/job_nodes.cc core/scheduler/node_events.cc core/scheduler/save_tickets.cc
-  core/scheduler/scheduler.cc core/scheduler/slot_shares.cc core/scheduler/task_events.cc
-  core/scheduler/placement.cc core/scheduler/turns.cc
-  core/shares/fair_share.cc core/shares/node_shares.cc core/task.cc)
+  core/scheduler/job_nodes.cc core/scheduler/node_events.cc core/scheduler/placement.cc
+  core/scheduler/save_tickets.cc core/scheduler/scheduler.cc core/scheduler/slot_shares.cc
+  core/scheduler/task_events.cc core/scheduler/turns.cc core/shares/fair_share.cc
+  core/shares/node_shares.cc core/task.cc)
 gradmill_compile_together(gradmill_core)
 target_link_libraries(gradmill_core PRIVATE gradmill_options gradmill_warnings)
 gradmill_sources(gradmill_coordinator SOURCES $<TARGET_OBJECTS:gradmill_core>)
 gradmill_sources(gradmill_coordinator
   SOURCES service/batch_rows.cc service/coordinator.cc service/coordinator_actions.cc
-          service/coordinator_calls.cc service/coordinator_garbage.cc service/coordinator_nodes.cc
-          service/coordinator_predictions.cc service/coordinator_statistics.cc
-          service/coordinator_results.cc service/coordinator_submissions.cc
-          service/event_quota.cc service/explanation_report.cc service/fault_relay.cc
-          service/job_intake.cc service/journal.cc service/model_building.cc service/model_keeper.cc
-          service/model_report.cc service/model_service.cc service/node_report.cc
-          service/node_session.cc service/prediction/node_choice.cc service/prediction/predictor.cc
-          service/prediction/predictor_answers.cc service/prediction/registered_models.cc
-          service/recent_calls.cc service/result_room.cc service/server_work.cc
-          service/sliced_work.cc service/statistics/duration_sketch.cc
-          service/statistics/job_recorders.cc service/statistics/model_recorders.cc
-          service/statistics/query_recorder.cc service/statistics/rate_window.cc
-          service/statistics_report.cc service/status_report.cc service/task_run.cc
+          service/coordinator_events.cc service/durable_calls.cc service/event_quota.cc
+          service/explanation_report.cc service/fault_relay.cc service/job_data.cc
+          service/job_intake.cc service/job_predictions.cc service/job_removal.cc
+          service/job_results.cc service/job_service.cc service/journal.cc service/membership.cc
+          service/model_building.cc service/model_keeper.cc service/model_report.cc
+          service/model_service.cc service/node_report.cc service/node_session.cc
+          service/node_sessions.cc service/note_log.cc service/prediction/node_choice.cc
+          service/prediction/predictor.cc service/prediction/predictor_answers.cc
+          service/prediction/registered_models.cc service/recent_calls.cc service/result_room.cc
+          service/server_work.cc service/shared_scheduler.cc service/sliced_work.cc
+          service/statistics/duration_sketch.cc service/statistics/job_recorders.cc
+          service/statistics/model_recorders.cc service/statistics/query_recorder.cc
+          service/statistics/rate_window.cc service/statistics_report.cc service/status_report.cc
+          service/submissions.cc service/task_run.cc
   LINK spdlog::spdlog)
 gradmill_sources(gradmill_coordinator
   SOURCES store/commit/cleanup.cc store/commit/commit_plan.cc store/commit/model_plan.cc

@@ -173,7 +173,7 @@ struct Services {
                     links.for_tasks,
                     *store,
                     std::move(state)),
-        relay([this] { return coordinator.members(); }, links.for_tasks, injector),
+        relay([this] { return coordinator.membership().members(); }, links.for_tasks, injector),
         predictor(request.predictions, links.for_predictions, models) {
     predictor.record_in(coordinator.models().recorders());
     coordinator.tell_of_nodes(predictor);

@@ -73,8 +73,8 @@ class CoordinatorHandler final : public wire::CoordinatorServiceIf {
         audit_(parts.audit),
         waits_(waits),
         caller_(std::move(caller)),
-        receiver_(parts.coordinator.blob_bytes_max(), &parts.coordinator.room()),
-        held_(parts.coordinator.held_blobs()) {}
+        receiver_(parts.coordinator.data().bytes_max(), &parts.coordinator.data()),
+        held_(parts.coordinator.data().held_blobs()) {}
 
   /// Throws InvalidRequest or NotAllowed unless the peer may make the call now.
   void check(const CallRule& rule) const {
@@ -92,8 +92,8 @@ class CoordinatorHandler final : public wire::CoordinatorServiceIf {
                  const wire::SubmitJobRequest& request) override {
     const std::vector<Digest> missing = wire::translate([&] {
       const JobSpecification specification = wire::specification_from(request.specification);
-      std::vector<Digest> digests =
-          coordinator_.submit(request.job_id, specification, wire::submit_options_from(request));
+      std::vector<Digest> digests = coordinator_.submissions().submit(
+          request.job_id, specification, wire::submit_options_from(request));
       if (digests.empty()) {
         held_.release();
         audit("submitJob", request);
@@ -118,17 +118,17 @@ class CoordinatorHandler final : public wire::CoordinatorServiceIf {
           wire::unsigned_from<std::uint32_t>(request.rounds_known, "the number of rounds");
       query.with_tasks = request.with_tasks;
       query.gather = std::chrono::milliseconds{std::max(request.gather_ms, 0)};
-      return coordinator_.follow(query, Wait(waits_, request.wait_ms).time());
+      return coordinator_.jobs().follow(query, Wait(waits_, request.wait_ms).time());
     });
   }
 
   void controlJob(wire::ControlJobResponse& response,
                   const wire::ControlJobRequest& request) override {
     response = wire::translate([&] {
-      return coordinator_.control(request.job_id,
-                                  wire::command_from(request.command),
-                                  Wait(waits_, request.wait_ms).time(),
-                                  wire::call_from(request.call_id));
+      return coordinator_.jobs().control(request.job_id,
+                                         wire::command_from(request.command),
+                                         Wait(waits_, request.wait_ms).time(),
+                                         wire::call_from(request.call_id));
     });
     audit("controlJob", request);
   }
@@ -136,19 +136,19 @@ class CoordinatorHandler final : public wire::CoordinatorServiceIf {
   void listJobs(wire::ListJobsResponse& response, const wire::ListJobsRequest& request) override {
     wire::translate([&] {
       const std::vector<wire::JobSummary> jobs =
-          coordinator_.jobs(wire::unsigned_from<std::uint32_t>(request.limit, "the limit"));
+          coordinator_.jobs().list(wire::unsigned_from<std::uint32_t>(request.limit, "the limit"));
       wire::AnswerRoom room;
       response.more = !wire::fill(response.jobs, room, jobs, skip_of(request));
     });
   }
 
   void getJob(wire::GetJobResponse& response, const wire::GetJobRequest& request) override {
-    response = wire::translate([&] { return coordinator_.job(request.job_id); });
+    response = wire::translate([&] { return coordinator_.jobs().details(request.job_id); });
   }
 
   void explainJob(wire::ExplainJobResponse& response,
                   const wire::ExplainJobRequest& request) override {
-    response = wire::translate([&] { return coordinator_.explain(request.job_id); });
+    response = wire::translate([&] { return coordinator_.jobs().explain(request.job_id); });
     wire::AnswerRoom room;
     wire::shorten(response.nodes, room);
   }
@@ -172,9 +172,9 @@ class CoordinatorHandler final : public wire::CoordinatorServiceIf {
     response = wire::translate([&] {
       const auto after = wire::unsigned_from<std::uint64_t>(request.after, "the last event");
       const auto last = wire::unsigned_from<std::uint32_t>(request.last, "'last'");
-      return coordinator_.logs(
+      return coordinator_.jobs().logs(
           request.job_id,
-          last == 0 ? after : coordinator_.before_last_events(request.job_id, after, last),
+          last == 0 ? after : coordinator_.jobs().before_last_events(request.job_id, after, last),
           Wait(waits_, request.wait_ms).time());
     });
   }
@@ -182,13 +182,13 @@ class CoordinatorHandler final : public wire::CoordinatorServiceIf {
   void jobPredictions(wire::JobPredictionsResponse& response,
                       const wire::JobPredictionsRequest& request) override {
     wire::translate([&] {
-      response = wire::to_wire(coordinator_.predictions(
+      response = wire::to_wire(coordinator_.jobs().predictions(
           request.job_id,
           wire::unsigned_from<std::uint64_t>(request.first_row, "the first row"),
           wire::rows_max_from(request.rows_max),
           Wait(waits_, request.wait_ms).time()));
       if (request.has_all && response.ended && may_own_results()) {
-        coordinator_.note_taken(request.job_id);
+        coordinator_.results().note_taken(request.job_id);
       }
     });
   }
@@ -196,7 +196,7 @@ class CoordinatorHandler final : public wire::CoordinatorServiceIf {
   void setBatchRows(wire::SetBatchRowsResponse& response,
                     const wire::SetBatchRowsRequest& request) override {
     wire::translate([&] {
-      coordinator_.set_batch_rows(
+      coordinator_.jobs().set_batch_rows(
           request.job_id,
           wire::unsigned_from<std::uint32_t>(request.batch_rows, "the rows of a batch"),
           wire::call_from(request.call_id));
@@ -207,12 +207,13 @@ class CoordinatorHandler final : public wire::CoordinatorServiceIf {
 
   void jobStatistics(wire::JobStatisticsResponse& response,
                      const wire::JobStatisticsRequest& request) override {
-    response = wire::translate([&] { return coordinator_.statistics(request.job_id); });
+    response = wire::translate([&] { return coordinator_.jobs().statistics(request.job_id); });
   }
 
   void deleteJob(wire::DeleteJobResponse& response,
                  const wire::DeleteJobRequest& request) override {
-    wire::translate([&] { coordinator_.remove(request.job_id, wire::call_from(request.call_id)); });
+    wire::translate(
+        [&] { coordinator_.removal().remove(request.job_id, wire::call_from(request.call_id)); });
     response.job_id = request.job_id;
     audit("deleteJob", request);
   }
@@ -220,7 +221,7 @@ class CoordinatorHandler final : public wire::CoordinatorServiceIf {
   void collectGarbage(wire::CollectGarbageResponse& response,
                       const wire::CollectGarbageRequest& request) override {
     response = wire::translate([&] {
-      return coordinator_.collect_garbage(request.dry_run, wire::retention_from(request));
+      return coordinator_.removal().collect_garbage(request.dry_run, wire::retention_from(request));
     });
     wire::AnswerRoom room;
     response.more_jobs = wire::shorten(response.jobs, room);
@@ -317,15 +318,16 @@ class CoordinatorHandler final : public wire::CoordinatorServiceIf {
 
   void join(wire::JoinResponse& response, const wire::JoinRequest& request) override {
     response = wire::translate([&] {
-      return wire::to_wire(coordinator_.join(wire::address_from(request.host, request.port),
-                                             wire::incarnation_from(request.incarnation)));
+      return wire::to_wire(
+          coordinator_.membership().join(wire::address_from(request.host, request.port),
+                                         wire::incarnation_from(request.incarnation)));
     });
   }
 
   void addNode(wire::AddNodeResponse& response, const wire::AddNodeRequest& request) override {
     response.node = wire::translate([&] {
-      return coordinator_.add_node(wire::address_from(request.host, request.port),
-                                   wire::call_from(request.call_id));
+      return coordinator_.membership().add_node(wire::address_from(request.host, request.port),
+                                                wire::call_from(request.call_id));
     });
     audit("addNode", request);
   }
@@ -333,9 +335,9 @@ class CoordinatorHandler final : public wire::CoordinatorServiceIf {
   void removeNode(wire::RemoveNodeResponse& response,
                   const wire::RemoveNodeRequest& request) override {
     response.node = wire::translate([&] {
-      return coordinator_.remove_node(wire::address_from(request.host, request.port),
-                                      Wait(waits_, request.wait_ms).time(),
-                                      wire::call_from(request.call_id));
+      return coordinator_.membership().remove_node(wire::address_from(request.host, request.port),
+                                                   Wait(waits_, request.wait_ms).time(),
+                                                   wire::call_from(request.call_id));
     });
     audit("removeNode", request);
   }
@@ -343,7 +345,7 @@ class CoordinatorHandler final : public wire::CoordinatorServiceIf {
   void listNodes(wire::ListNodesResponse& response,
                  const wire::ListNodesRequest& request) override {
     wire::translate([&] {
-      std::vector<wire::NodeStatus> nodes = coordinator_.nodes();
+      std::vector<wire::NodeStatus> nodes = coordinator_.membership().nodes();
       predictor_.tell_of_answers(nodes);
       wire::AnswerRoom room;
       response.more = !wire::fill(response.nodes, room, nodes, skip_of(request));
@@ -409,13 +411,13 @@ class CoordinatorHandler final : public wire::CoordinatorServiceIf {
       response.digest = request.blob.digest;
       try {
         if (const std::optional<Blob> blob = receiver_.add(ref, offset, request.data)) {
-          coordinator_.put_blob(*blob);
+          coordinator_.data().put_blob(*blob);
           held_.hold({&ref, 1});
           response.received = request.blob.bytes;
         } else {
           response.received = static_cast<std::int64_t>(receiver_.received());
         }
-        coordinator_.expect_blob(ref);
+        coordinator_.data().expect_blob(ref);
       } catch (const Error&) {
         held_.release();  // Two who wait for each other's room would both get nowhere.
         throw;
@@ -427,20 +429,20 @@ class CoordinatorHandler final : public wire::CoordinatorServiceIf {
     wire::translate([&] {
       const BlobRef ref = wire::blob_from(request.blob, "the blob");
       // Whoever may only look gets models and results of jobs, and no rows, even by their digest.
-      if (caller_.access != nullptr && !coordinator_.is_result(ref)) {
+      if (caller_.access != nullptr && !coordinator_.results().is_result(ref)) {
         allow(Right::kOperate);
       }
       // To ask for the end is a receipt: what was merely sent may not have been kept.
       if (std::cmp_equal(request.offset, ref.bytes)) {
         if (may_own_results()) {
-          coordinator_.note_taken(ref);
+          coordinator_.results().note_taken(ref);
         }
         response.digest = request.blob.digest;
         response.offset = request.offset;
         return;
       }
       if (!wanted_ || wanted_->ref != ref) {
-        wanted_ = coordinator_.get_blob(ref);
+        wanted_ = coordinator_.results().get_blob(ref);
       }
       wire::fill_piece(response, request, *wanted_);
       if (static_cast<std::uint64_t>(response.offset) + response.data.size() >= ref.bytes) {

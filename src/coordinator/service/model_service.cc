@@ -90,6 +90,11 @@ std::shared_ptr<const ModelVersion> ModelService::find(std::string_view referenc
   return nullptr;
 }
 
+std::string ModelService::registered(const Job& job) const {
+  const bool is_registered = job.state == JobState::kSucceeded && job.registers_model();
+  return is_registered ? models_.registered(job.model, job.id, job.ended_ms) : "";
+}
+
 std::uint32_t ModelService::champion_of(const std::string& model) const {
   return models_.registry()->champion_of(model);
 }

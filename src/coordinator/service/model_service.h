@@ -11,6 +11,7 @@
 #include <wire/coordinator_types.h>
 
 #include "base/blob_cache.h"
+#include "coordinator/core/job/job.h"
 #include "coordinator/core/models/model.h"
 #include "coordinator/core/record.h"
 #include "coordinator/ports/job_store.h"
@@ -20,7 +21,7 @@
 namespace gradmill::coordinator {
 
 /// Thread-safe. A `reference` is NAME, NAME@VERSION or NAME@ALIAS; what is wrong with one, or is
-/// not there, is an Error(kInvalidInput) or Error(kNotFound). A `call` is as in Coordinator.
+/// not there, is an Error(kInvalidInput) or Error(kNotFound). A `call` is as in DurableCalls.
 class ModelService {
  public:
   using Edit = std::function<std::vector<Record>(ModelRegistry& registry)>;
@@ -54,6 +55,8 @@ class ModelService {
                               const std::string& call = {});
   /// As resolve(); null if there is no such version.
   [[nodiscard]] std::shared_ptr<const ModelVersion> find(std::string_view reference) const;
+  /// What the registry has the job's result as, NAME@VERSION; empty if it has not.
+  [[nodiscard]] std::string registered(const Job& job) const;
   /// Its version; 0 if the model has none.
   [[nodiscard]] std::uint32_t champion_of(const std::string& model) const;
   /// See ModelRegistry.

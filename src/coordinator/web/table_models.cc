@@ -45,12 +45,12 @@ std::shared_ptr<const TableModel> TableModels::find(const std::string& reference
     return model;
   }
   const auto model = std::make_shared<TableModel>(spelled(served));
-  model->signature =
-      served->has_encoder
-          ? engine::Signature::of(
-                formats::decode_model(*coordinator_.get_blob(served->file).bytes, reference),
-                reference)
-          : engine::Signature::plain(*served);
+  model->signature = served->has_encoder
+                         ? engine::Signature::of(
+                               formats::decode_model(
+                                   *coordinator_.results().get_blob(served->file).bytes, reference),
+                               reference)
+                         : engine::Signature::plain(*served);
   model->inputs = exchange::graph_inputs(model->signature.encoder);
   const std::lock_guard lock(mutex_);
   known_.put(served.get(), model, served->file.bytes);

@@ -241,10 +241,10 @@ TEST_F(Roles, AViewerGetsModelsAndResultsAndNoData) {
   model.metadata["activation"] = "relu";
   const Blob file = make_blob(formats::encode_model_header(model) +
                               ml::initial_parameter_bytes(specification_.training().rule));
-  coordinator_->put_blob(file);
+  coordinator_->data().put_blob(file);
   const ModelVersion version = coordinator_->models().import_version("letters", file.ref);
   const Blob rows = shard(99);  // Of a prediction job.
-  coordinator_->put_blob(rows);
+  coordinator_->data().put_blob(rows);
   JobSpecification prediction;
   prediction.shards = {rows.ref};
   prediction.plan = PredictionPlan{
@@ -276,7 +276,7 @@ TEST_F(Roles, WhatAViewerReadsIsKeptForItsOwner) {
   submit("newer", specification_);
   const BlobRef weights = result_of(finish("newer"));
   const auto first_to_go = [&] {
-    return coordinator_->collect_garbage(true, Retention{.jobs = 1, .age = {}}).jobs;
+    return coordinator_->removal().collect_garbage(true, Retention{.jobs = 1, .age = {}}).jobs;
   };
   CallerConnection viewer = as("viewer");
   EXPECT_EQ(fetch(viewer, weights, weights.bytes), "");

@@ -64,15 +64,15 @@ TEST_F(Bounds, NoNodeJoinsBeyondTheLastOne) {
     nodes.push_back({"node", port});
   }
   start(nodes, store_.load());
-  ASSERT_THAT(coordinator_->nodes(), SizeIs(kAll));
+  ASSERT_THAT(coordinator_->membership().nodes(), SizeIs(kAll));
   try {
-    static_cast<void>(coordinator_->join({"late", 1}, "x"));
+    static_cast<void>(coordinator_->membership().join({"late", 1}, "x"));
     ADD_FAILURE() << "one more has joined";
   } catch (const Error& error) {
     EXPECT_EQ(error.code(), ErrorCode::kUnavailable);
     EXPECT_THAT(error.what(), HasSubstr("there are 4096 nodes already"));
   }
-  EXPECT_TRUE(coordinator_->join(nodes.back(), "x").accepted) << "it is one of them";
+  EXPECT_TRUE(coordinator_->membership().join(nodes.back(), "x").accepted) << "it is one of them";
 }
 
 TEST_F(Bounds, NoJobIsTakenWhoseModelHasNoRoom) {
@@ -86,8 +86,9 @@ TEST_F(Bounds, NoJobIsTakenWhoseModelHasNoRoom) {
   JobSpecification job = *ended_job("job").specification;
   job.training().rule = {.topology = {{2, 2, 2}}, .eta = 1, .epochs = 1};
   job.training().validation = job.shards;
-  EXPECT_THAT(coordinator_->submit("job", job, {.model = "m0"}), SizeIs(1)) << "its shard";
-  EXPECT_THAT([&] { return coordinator_->submit("job", job, {.model = "new"}); },
+  EXPECT_THAT(coordinator_->submissions().submit("job", job, {.model = "m0"}), SizeIs(1))
+      << "its shard";
+  EXPECT_THAT([&] { return coordinator_->submissions().submit("job", job, {.model = "new"}); },
               testing::ThrowsMessage<Error>(HasSubstr("there are 10000 models")));
 }
 
@@ -106,9 +107,9 @@ TEST_F(Bounds, NoJobIsTakenWhoseWeightsHaveNoRoomBesideThoseOfOthers) {
     job.checkpoint.weights = make_blob("weights");
   }
   start({}, std::move(state));
-  EXPECT_THAT([&] { return coordinator_->submit("c", large, {}); },
+  EXPECT_THAT([&] { return coordinator_->submissions().submit("c", large, {}); },
               testing::ThrowsMessage<Error>(HasSubstr("no room for the weights")));
-  EXPECT_THAT(coordinator_->submit("c", small, {}), SizeIs(1)) << "its shard";
+  EXPECT_THAT(coordinator_->submissions().submit("c", small, {}), SizeIs(1)) << "its shard";
 }
 
 TEST_F(Bounds, TheWeightsOfAJobAloneAlwaysHaveRoom) {
@@ -120,7 +121,7 @@ TEST_F(Bounds, TheWeightsOfAJobAloneAlwaysHaveRoom) {
   state.jobs.push_back(ended_job("ended"));
   state.jobs.back().specification = std::make_shared<JobSpecification>(large);
   start({}, std::move(state));
-  EXPECT_THAT(coordinator_->submit("job", large, {}), SizeIs(1)) << "its shard";
+  EXPECT_THAT(coordinator_->submissions().submit("job", large, {}), SizeIs(1)) << "its shard";
 }
 
 TEST_F(Bounds, AListOfJobsHasAllOrTheNewest) {
@@ -130,12 +131,12 @@ TEST_F(Bounds, AListOfJobsHasAllOrTheNewest) {
     state.jobs.push_back(ended_job(std::to_string(n)));
   }
   start({}, std::move(state));
-  const std::vector<wire::JobSummary> all = coordinator_->jobs(0);
+  const std::vector<wire::JobSummary> all = coordinator_->jobs().list(0);
   ASSERT_EQ(all.size(), 10'001U);
   EXPECT_EQ(all.front().job_id, "10000");
   EXPECT_EQ(all.back().job_id, "0");
-  EXPECT_EQ(coordinator_->jobs(20'000).size(), 10'001U);
-  EXPECT_EQ(coordinator_->jobs(2).back().job_id, "9999");
+  EXPECT_EQ(coordinator_->jobs().list(20'000).size(), 10'001U);
+  EXPECT_EQ(coordinator_->jobs().list(2).back().job_id, "9999");
 }
 
 TEST_F(Bounds, AJobsLogComesInThousands) {
@@ -149,13 +150,13 @@ TEST_F(Bounds, AJobsLogComesInThousands) {
   store_.commit(records);
   state.jobs.push_back(ended_job("job"));
   start({}, std::move(state));
-  const wire::JobLogsResponse first = coordinator_->logs("job", 0, milliseconds(0));
+  const wire::JobLogsResponse first = coordinator_->jobs().logs("job", 0, milliseconds(0));
   EXPECT_THAT(first.events, SizeIs(1'000));
   EXPECT_FALSE(first.ended);
-  const wire::JobLogsResponse second = coordinator_->logs("job", 1'000, milliseconds(0));
+  const wire::JobLogsResponse second = coordinator_->jobs().logs("job", 1'000, milliseconds(0));
   EXPECT_THAT(second.events, SizeIs(1'000));
   EXPECT_FALSE(second.ended) << "there might be more";
-  const wire::JobLogsResponse last = coordinator_->logs("job", 2'000, milliseconds(0));
+  const wire::JobLogsResponse last = coordinator_->jobs().logs("job", 2'000, milliseconds(0));
   EXPECT_THAT(last.events, SizeIs(0));
   EXPECT_TRUE(last.ended);
 }

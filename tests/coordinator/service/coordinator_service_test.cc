@@ -43,7 +43,7 @@ TEST_F(ServiceTest, TheSameWeightsWhateverTheNodesDo) {
       EXPECT_EQ(tasks, 21);
       expected = expected.value_or(result_of(status));
       EXPECT_EQ(result_of(status), *expected) << policy;
-      EXPECT_EQ(coordinator_->get_blob(result_of(status)).ref, result_of(status));
+      EXPECT_EQ(coordinator_->results().get_blob(result_of(status)).ref, result_of(status));
     }
   }
 }
@@ -54,13 +54,13 @@ TEST_F(ServiceTest, AJobAndTheListAgreeOnTheLastFinishedRound) {
   endless.training().rule.epochs = ml::kEpochsMax;
   endless.training().rule.min_loss_change = 0;
   submit("running", endless);
-  EXPECT_EQ(coordinator_->job("running").status.round, 0);
-  EXPECT_EQ(coordinator_->jobs(1)[0].round, 0);
-  static_cast<void>(coordinator_->control("running", JobCommand::kCancel, seconds(5)));
+  EXPECT_EQ(coordinator_->jobs().details("running").status.round, 0);
+  EXPECT_EQ(coordinator_->jobs().list(1)[0].round, 0);
+  static_cast<void>(coordinator_->jobs().control("running", JobCommand::kCancel, seconds(5)));
   submit("ended", specification_);
   ASSERT_EQ(finish("ended").state, wire::JobState::SUCCEEDED);
-  EXPECT_EQ(coordinator_->job("ended").status.round, 3);
-  EXPECT_EQ(coordinator_->jobs(1)[0].round, 3);
+  EXPECT_EQ(coordinator_->jobs().details("ended").status.round, 3);
+  EXPECT_EQ(coordinator_->jobs().list(1)[0].round, 3);
 }
 
 TEST_F(ServiceTest, TheLogTellsOfFewRoundsAndTheJobsLogOfAll) {
@@ -70,7 +70,7 @@ TEST_F(ServiceTest, TheLogTellsOfFewRoundsAndTheJobsLogOfAll) {
   specification_.training().rounds = 20;
   submit("job", specification_);
   ASSERT_EQ(finish("job").state, wire::JobState::SUCCEEDED);
-  EXPECT_TRUE(coordinator_->logs("job", 0, seconds(1)).ended);  // All events are durable.
+  EXPECT_TRUE(coordinator_->jobs().logs("job", 0, seconds(1)).ended);  // All events are durable.
   coordinator_.reset();
   const std::string log = testing::internal::GetCapturedStderr();
   std::size_t rounds = 0;
@@ -110,25 +110,25 @@ TEST_F(ServiceTest, WrongResultsAreCountedAndNeverUsedAndTheirNodeMayComeBack) {
     EXPECT_EQ(result_of(status), expected);
     const auto end = std::chrono::steady_clock::now() + seconds(60);
     // The other node may be through with a job before this one is known to be alive.
-    for (int more = 0;
-         coordinator_->nodes()[0].failed == 0 && std::chrono::steady_clock::now() < end;
+    for (int more = 0; coordinator_->membership().nodes()[0].failed == 0 &&
+                       std::chrono::steady_clock::now() < end;
          ++more) {
       const std::string job = "more-" + std::to_string(more);
       submit(job, specification_);
       EXPECT_EQ(result_of(finish(job)), expected);
     }
-    const wire::NodeStatus wrong = coordinator_->nodes()[0];
+    const wire::NodeStatus wrong = coordinator_->membership().nodes()[0];
     EXPECT_EQ(wrong.tasks, 0U);
     EXPECT_GT(wrong.failed, 0U);
     nodes_[0]->fault = Fault::kNone;
     for (int again = 0;
-         coordinator_->nodes()[0].tasks == 0 && std::chrono::steady_clock::now() < end;
+         coordinator_->membership().nodes()[0].tasks == 0 && std::chrono::steady_clock::now() < end;
          ++again) {
       const std::string job = "again-" + std::to_string(again);
       submit(job, specification_);
       EXPECT_EQ(result_of(finish(job)), expected);
     }
-    EXPECT_GT(coordinator_->nodes()[0].tasks, 0U);
+    EXPECT_GT(coordinator_->membership().nodes()[0].tasks, 0U);
   }
 }
 
@@ -196,7 +196,7 @@ TEST_F(ServiceTest, EarlyStopReturnsTheBestRound) {
   ASSERT_EQ(early.state, wire::JobState::SUCCEEDED) << early.message;
   EXPECT_EQ(early.finished.size(), last + 1);
   EXPECT_EQ(early.best_round, static_cast<std::int32_t>(best + 1));
-  EXPECT_EQ(coordinator_->get_blob(result_of(early)).ref, result_of(early));
+  EXPECT_EQ(coordinator_->results().get_blob(result_of(early)).ref, result_of(early));
   specification_.training().early_stop = 0;
   specification_.training().rounds = static_cast<std::uint32_t>(early.best_round);
   submit("best", specification_);
@@ -221,7 +221,7 @@ TEST_F(ServiceTest, ADivergingJobKeepsItsLastGoodWeights) {
     EXPECT_EQ(status.state, wire::JobState::FAILED);
     EXPECT_EQ(status.reason, "diverged") << status.message;
     EXPECT_NE(status.message.find("smaller eta"), std::string::npos) << status.message;
-    EXPECT_EQ(coordinator_->get_blob(result_of(status)).ref, result_of(status));
+    EXPECT_EQ(coordinator_->results().get_blob(result_of(status)).ref, result_of(status));
     for (const wire::NodeReport& node : status.nodes) {
       EXPECT_EQ(node.failed, 0);
     }
@@ -253,11 +253,11 @@ TEST_F(ServiceTest, JobsWaitAndAreCancelled) {
   endless.training().rule.min_loss_change = 0;
   submit("first", endless);
   submit("second", endless);
-  EXPECT_EQ(coordinator_->follow({.job = "second"}, milliseconds(0)).ahead, 1);
-  EXPECT_EQ(coordinator_->control("first", JobCommand::kCancel, seconds(5)).state,
+  EXPECT_EQ(coordinator_->jobs().follow({.job = "second"}, milliseconds(0)).ahead, 1);
+  EXPECT_EQ(coordinator_->jobs().control("first", JobCommand::kCancel, seconds(5)).state,
             wire::JobState::CANCELLED);
   EXPECT_EQ(finish("first").reason, "cancelled");
-  EXPECT_EQ(coordinator_->control("second", JobCommand::kCancel, seconds(5)).state,
+  EXPECT_EQ(coordinator_->jobs().control("second", JobCommand::kCancel, seconds(5)).state,
             wire::JobState::CANCELLED);
 }
 
@@ -271,20 +271,21 @@ TEST_F(ServiceTest, RefusesJobsBeyondItsLimits) {
   submit("first", endless);
   const auto code_of = [&](const JobSpecification& specification) {
     try {
-      static_cast<void>(coordinator_->submit("second", specification));
+      static_cast<void>(coordinator_->submissions().submit("second", specification));
     } catch (const Error& error) {
       return error.code();
     }
     return ErrorCode::kFailed;
   };
   EXPECT_EQ(code_of(specification_), ErrorCode::kUnavailable);
-  EXPECT_TRUE(coordinator_->submit("first", endless).empty()) << "it is there already";
+  EXPECT_TRUE(coordinator_->submissions().submit("first", endless).empty())
+      << "it is there already";
   JobSpecification large = specification_;
   large.shards.push_back({make_blob("large").ref.digest, 10'000});
   EXPECT_EQ(code_of(large), ErrorCode::kInvalidInput);
   large.shards.push_back({make_blob("huge").ref.digest, UINT64_MAX});
   EXPECT_EQ(code_of(large), ErrorCode::kInvalidInput);
-  static_cast<void>(coordinator_->control("first", JobCommand::kCancel, seconds(5)));
+  static_cast<void>(coordinator_->jobs().control("first", JobCommand::kCancel, seconds(5)));
   submit("second", specification_);
   EXPECT_EQ(finish("second").reason, "succeeded");
 }
@@ -297,17 +298,18 @@ TEST_F(ServiceTest, FollowersGatherNewsButHearOfTheEndAtOnce) {
   endless.training().rule.min_loss_change = 0;
   submit("job", endless);
   JobQuery query{.job = "job", .gather = seconds(60)};
-  query.version = static_cast<std::uint64_t>(coordinator_->follow(query, seconds(1)).revision);
+  query.version =
+      static_cast<std::uint64_t>(coordinator_->jobs().follow(query, seconds(1)).revision);
   query.gather = milliseconds(50);
   const Clock::time_point start = Clock::now();
-  static_cast<void>(coordinator_->follow(query, milliseconds(100)));
+  static_cast<void>(coordinator_->jobs().follow(query, milliseconds(100)));
   EXPECT_GE(Clock::now() - start, milliseconds(50));
   query.gather = seconds(60);
   std::thread canceller([&] {
     std::this_thread::sleep_for(milliseconds(20));
-    static_cast<void>(coordinator_->control("job", JobCommand::kCancel, seconds(5)));
+    static_cast<void>(coordinator_->jobs().control("job", JobCommand::kCancel, seconds(5)));
   });
-  EXPECT_TRUE(has_ended(coordinator_->follow(query, seconds(60)).state));
+  EXPECT_TRUE(has_ended(coordinator_->jobs().follow(query, seconds(60)).state));
   EXPECT_LT(Clock::now() - start, seconds(30));
   canceller.join();
 }
@@ -315,15 +317,16 @@ TEST_F(ServiceTest, FollowersGatherNewsButHearOfTheEndAtOnce) {
 TEST_F(ServiceTest, TheSameIdIsTheSameJobOrAnError) {
   start("random", {{0, Fault::kNone}});
   submit("job", specification_);
-  EXPECT_TRUE(coordinator_->submit("job", specification_).empty());
+  EXPECT_TRUE(coordinator_->submissions().submit("job", specification_).empty());
   JobSpecification other = specification_;
   other.training().rounds = 4;
-  EXPECT_THROW(static_cast<void>(coordinator_->submit("job", other)), Error);
-  EXPECT_THROW(static_cast<void>(coordinator_->submit("bad id", specification_)), Error);
+  EXPECT_THROW(static_cast<void>(coordinator_->submissions().submit("job", other)), Error);
+  EXPECT_THROW(static_cast<void>(coordinator_->submissions().submit("bad id", specification_)),
+               Error);
   const auto refuses = [&](const auto& spoil) {
     JobSpecification wrong = specification_;
     spoil(wrong);
-    EXPECT_THROW(static_cast<void>(coordinator_->submit("new", wrong)), Error);
+    EXPECT_THROW(static_cast<void>(coordinator_->submissions().submit("new", wrong)), Error);
   };
   const double nan = std::numeric_limits<double>::quiet_NaN();
   refuses([](JobSpecification& job) { job.training().rule.eta = -1; });
@@ -344,20 +347,22 @@ TEST_F(ServiceTest, TheSameIdIsTheSameJobOrAnError) {
   refuses([](JobSpecification& job) {
     job.training().server = {ml::ServerOptimizer::kMomentum, 1, 1};
   });
-  EXPECT_THROW(static_cast<void>(coordinator_->follow({.job = "nobody"}, milliseconds(0))), Error);
-  EXPECT_THROW(static_cast<void>(coordinator_->control("nobody", JobCommand::kCancel, seconds(1))),
+  EXPECT_THROW(static_cast<void>(coordinator_->jobs().follow({.job = "nobody"}, milliseconds(0))),
                Error);
+  EXPECT_THROW(
+      static_cast<void>(coordinator_->jobs().control("nobody", JobCommand::kCancel, seconds(1))),
+      Error);
 }
 
 TEST_F(ServiceTest, ShardsThatDoNotSuitAreRefusedByNumber) {
   start("random", {{0, Fault::kNone}});
   for (const Blob& blob : blobs_) {
-    coordinator_->put_blob(blob);
+    coordinator_->data().put_blob(blob);
   }
   JobSpecification wrong = specification_;
   wrong.training().rule.topology.units = {4, 4, 3};
   try {
-    static_cast<void>(coordinator_->submit("job", wrong));
+    static_cast<void>(coordinator_->submissions().submit("job", wrong));
     FAIL();
   } catch (const Error& error) {
     EXPECT_NE(std::string(error.what()).find("shard 1 has 3 features"), std::string::npos);

@@ -28,7 +28,7 @@ class DurabilityTest : public ServiceTest {
   void await_rounds(const std::string& id, std::size_t rounds) {
     JobQuery query{.job = id};
     for (;;) {
-      const wire::JobStatus status = coordinator_->follow(query, seconds(10));
+      const wire::JobStatus status = coordinator_->jobs().follow(query, seconds(10));
       ASSERT_FALSE(has_ended(status.state)) << status.message;
       if (status.finished.size() >= rounds) {
         return;
@@ -68,9 +68,9 @@ TEST_F(DurabilityTest, TheModeOfSchedulingOutlivesTheCoordinator) {
   EXPECT_EQ(coordinator_->scheduling(), SchedulingMode::kLocal);
   submit("job", specification_);
   EXPECT_EQ(finish("job").state, wire::JobState::SUCCEEDED);
-  EXPECT_THAT(coordinator_->explain("job").nodes, SizeIs(2));
-  EXPECT_EQ(coordinator_->explain("job").scheduling, wire::SchedulingMode::LOCAL);
-  EXPECT_THROW(static_cast<void>(coordinator_->explain("none")), Error);
+  EXPECT_THAT(coordinator_->jobs().explain("job").nodes, SizeIs(2));
+  EXPECT_EQ(coordinator_->jobs().explain("job").scheduling, wire::SchedulingMode::LOCAL);
+  EXPECT_THROW(static_cast<void>(coordinator_->jobs().explain("none")), Error);
 }
 
 TEST_F(DurabilityTest, AJobGoesOnAfterARestartWithTheSameBits) {
@@ -79,7 +79,7 @@ TEST_F(DurabilityTest, AJobGoesOnAfterARestartWithTheSameBits) {
   submit("job", many_rounds());
   await_rounds("job", 20);
   start_coordinator("load-balancing", both_);
-  wire::JobStatus status = coordinator_->follow({.job = "job"}, milliseconds(0));
+  wire::JobStatus status = coordinator_->jobs().follow({.job = "job"}, milliseconds(0));
   EXPECT_GE(status.finished.size(), 20U);
   status = finish("job");
   EXPECT_EQ(status.state, wire::JobState::SUCCEEDED) << status.message;
@@ -90,9 +90,9 @@ TEST_F(DurabilityTest, AJobGoesOnAfterARestartWithTheSameBits) {
     tasks += node.tasks;
   }
   EXPECT_EQ(tasks, 300 * 7) << "tallies go on where the last durable round left them";
-  EXPECT_EQ(coordinator_->get_blob(result_of(status)).ref, expected);
+  EXPECT_EQ(coordinator_->results().get_blob(result_of(status)).ref, expected);
   start_coordinator("load-balancing", both_);
-  EXPECT_EQ(coordinator_->get_blob(expected).ref, expected) << "from the store";
+  EXPECT_EQ(coordinator_->results().get_blob(expected).ref, expected) << "from the store";
   EXPECT_EQ(result_of(finish("job")), expected);
 }
 
@@ -105,7 +105,7 @@ TEST_F(DurabilityTest, WhatIsNotDurableIsNotFinished) {
   store_->full = true;
   wire::JobStatus status;
   do {
-    status = coordinator_->follow({.job = "job"}, milliseconds(10));
+    status = coordinator_->jobs().follow({.job = "job"}, milliseconds(10));
   } while (status.notice.empty());
   EXPECT_THAT(status.notice, HasSubstr("No space left"));
   const std::size_t rounds = status.finished.size();
@@ -123,13 +123,13 @@ TEST_F(DurabilityTest, APausedJobStaysPausedUntilItIsResumed) {
   submit("next", specification_);
   await_rounds("job", 3);
   const wire::ControlJobResponse paused =
-      coordinator_->control("job", JobCommand::kPause, seconds(5));
+      coordinator_->jobs().control("job", JobCommand::kPause, seconds(5));
   EXPECT_EQ(paused.state, wire::JobState::PAUSED);
   EXPECT_EQ(paused.asked, "");
   EXPECT_EQ(finish("next").state, wire::JobState::SUCCEEDED) << "others run meanwhile";
   start_coordinator("load-balancing", both_);
-  EXPECT_EQ(coordinator_->job("job").status.state, wire::JobState::PAUSED);
-  EXPECT_EQ(coordinator_->control("job", JobCommand::kResume, seconds(5)).asked, "");
+  EXPECT_EQ(coordinator_->jobs().details("job").status.state, wire::JobState::PAUSED);
+  EXPECT_EQ(coordinator_->jobs().control("job", JobCommand::kResume, seconds(5)).asked, "");
   const wire::JobStatus status = finish("job");
   EXPECT_EQ(status.state, wire::JobState::SUCCEEDED) << status.message;
   EXPECT_EQ(result_of(status), expected);
@@ -144,13 +144,15 @@ TEST_F(DurabilityTest, WhoRunsAndTheLineBehindAreTheSameAfterARestart) {
   for (const char* const job : {"runs", "resumed", "next"}) {
     submit(job, endless);
   }
-  static_cast<void>(coordinator_->control("resumed", JobCommand::kPause, seconds(5)));
-  static_cast<void>(coordinator_->control("resumed", JobCommand::kResume, seconds(5)));
-  EXPECT_TRUE(coordinator_->submit("urgent", endless, {.priority = {.level = 5}}).empty());
+  static_cast<void>(coordinator_->jobs().control("resumed", JobCommand::kPause, seconds(5)));
+  static_cast<void>(coordinator_->jobs().control("resumed", JobCommand::kResume, seconds(5)));
+  EXPECT_TRUE(
+      coordinator_->submissions().submit("urgent", endless, {.priority = {.level = 5}}).empty());
   for (int time = 0; time < 3; ++time) {
     for (const auto& [job, ahead] :
          {std::pair("runs", 0U), {"urgent", 0U}, {"next", 1U}, {"resumed", 2U}}) {
-      EXPECT_EQ(coordinator_->follow({.job = job}, milliseconds(0)).ahead, ahead) << job << time;
+      EXPECT_EQ(coordinator_->jobs().follow({.job = job}, milliseconds(0)).ahead, ahead)
+          << job << time;
     }
     start_coordinator("load-balancing", {{"node", 1}});
   }
@@ -167,7 +169,7 @@ TEST_F(DurabilityTest, MoreJobsThanMayBeThereByNowAreCounted) {
   options_.jobs_max = 1;
   start_coordinator("load-balancing", {{"node", 1}});
   try {
-    static_cast<void>(coordinator_->submit("four", endless));
+    static_cast<void>(coordinator_->submissions().submit("four", endless));
     FAIL();
   } catch (const Error& error) {
     EXPECT_STREQ(error.what(),
@@ -188,7 +190,7 @@ TEST_F(DurabilityTest, AJobWhoseDataIsGoneFailsAndSaysSo) {
 TEST_F(DurabilityTest, OneLostShardEndsItsJobAndNothingElse) {
   start("load-balancing", {{0, Fault::kNone}});
   submit("paused", many_rounds());
-  static_cast<void>(coordinator_->control("paused", JobCommand::kPause, seconds(5)));
+  static_cast<void>(coordinator_->jobs().control("paused", JobCommand::kPause, seconds(5)));
   JobSpecification other = many_rounds();
   other.shards.erase(other.shards.begin());
   other.training().validation = {other.shards.front()};
@@ -198,11 +200,11 @@ TEST_F(DurabilityTest, OneLostShardEndsItsJobAndNothingElse) {
   store_->lose_blob(specification_.shards.front().digest);
   start_coordinator("load-balancing", {{"node", 1}});
   EXPECT_EQ(finish("other").state, wire::JobState::SUCCEEDED);
-  EXPECT_EQ(coordinator_->job("paused").status.state, wire::JobState::PAUSED)
+  EXPECT_EQ(coordinator_->jobs().details("paused").status.state, wire::JobState::PAUSED)
       << "it needs none now";
   for (int time = 0; time < 2; ++time) {
     try {
-      static_cast<void>(coordinator_->control("paused", JobCommand::kResume, seconds(5)));
+      static_cast<void>(coordinator_->jobs().control("paused", JobCommand::kResume, seconds(5)));
       ADD_FAILURE() << "it goes on without its data";
     } catch (const Error& error) {
       EXPECT_EQ(error.code(), ErrorCode::kFailed) << "the user has done nothing wrong";
@@ -224,13 +226,13 @@ TEST_F(DurabilityTest, AJobWhoseWeightsSomebodyHasIsForgottenBeforeOthers) {
     EXPECT_EQ(finish(job).state, wire::JobState::SUCCEEDED);
   }
   const BlobRef weights = result_of(finish("second"));
-  coordinator_->note_taken(weights);
+  coordinator_->results().note_taken(weights);
   restart_long_after({"first", "second"});
   submit("third", specification_);
   static_cast<void>(finish("third"));
   await_forgetting(2, "third");
-  EXPECT_EQ(coordinator_->job("first").status.state, wire::JobState::SUCCEEDED);
-  EXPECT_THROW(static_cast<void>(coordinator_->job("second")), Error);
+  EXPECT_EQ(coordinator_->jobs().details("first").status.state, wire::JobState::SUCCEEDED);
+  EXPECT_THROW(static_cast<void>(coordinator_->jobs().details("second")), Error);
 }
 
 TEST_F(DurabilityTest, AnIdThatIsUsedAgainIsAnotherJob) {
@@ -243,7 +245,7 @@ TEST_F(DurabilityTest, AnIdThatIsUsedAgainIsAnotherJob) {
   const wire::JobStatus expected = finish("fresh");
   submit("id", first);
   static_cast<void>(finish("id"));
-  coordinator_->remove("id");
+  coordinator_->removal().remove("id");
   submit("id", second);
   const wire::JobStatus status = finish("id");
   EXPECT_EQ(result_of(status), result_of(expected));
@@ -254,19 +256,20 @@ TEST_F(DurabilityTest, AnIdThatIsUsedAgainIsAnotherJob) {
 
 TEST_F(DurabilityTest, ListsShowsLogsAndDeletesJobs) {
   start("round-robin", {{0, Fault::kNone}, {0, Fault::kReturnsNonsense}});
-  coordinator_->add_node({"node", 2});  // Alive once this returns, so that it gets a task.
+  coordinator_->membership().add_node(
+      {"node", 2});  // Alive once this returns, so that it gets a task.
   submit("first", specification_);
   static_cast<void>(finish("first"));
   submit("second", many_rounds());
-  const std::vector<wire::JobSummary> all = coordinator_->jobs(0);
+  const std::vector<wire::JobSummary> all = coordinator_->jobs().list(0);
   ASSERT_THAT(all, SizeIs(2));
   EXPECT_EQ(all[0].job_id, "second");
   EXPECT_EQ(all[1].round, 3);
   EXPECT_TRUE(all[1].__isset.validation_error);
   EXPECT_GE(all[1].ended, all[1].submitted);
-  EXPECT_THAT(coordinator_->jobs(1), SizeIs(1));
-  EXPECT_EQ(coordinator_->job("first").specification.training.rounds, 3);
-  const wire::JobLogsResponse log = coordinator_->logs("first", 0, seconds(1));
+  EXPECT_THAT(coordinator_->jobs().list(1), SizeIs(1));
+  EXPECT_EQ(coordinator_->jobs().details("first").specification.training.rounds, 3);
+  const wire::JobLogsResponse log = coordinator_->jobs().logs("first", 0, seconds(1));
   EXPECT_TRUE(log.ended);
   std::vector<std::string> events;
   for (const wire::JobEvent& event : log.events) {
@@ -283,10 +286,10 @@ TEST_F(DurabilityTest, ListsShowsLogsAndDeletesJobs) {
   EXPECT_EQ(events.back(), "succeeded");
   EXPECT_THAT(events, Contains("task_failed"));
   EXPECT_EQ(std::count(events.begin(), events.end(), "round_finished"), 3);
-  EXPECT_THROW(coordinator_->remove("second"), Error) << "it runs";
-  coordinator_->remove("first");
-  EXPECT_THROW(static_cast<void>(coordinator_->job("first")), Error);
-  EXPECT_THROW(coordinator_->remove("first"), Error);
+  EXPECT_THROW(coordinator_->removal().remove("second"), Error) << "it runs";
+  coordinator_->removal().remove("first");
+  EXPECT_THROW(static_cast<void>(coordinator_->jobs().details("first")), Error);
+  EXPECT_THROW(coordinator_->removal().remove("first"), Error);
 }
 
 TEST_F(DurabilityTest, AFullDiskHasAWayOut) {
@@ -299,11 +302,11 @@ TEST_F(DurabilityTest, AFullDiskHasAWayOut) {
   await_rounds("job", 1);
   store_->full = true;
   store_->without_reserve = true;
-  while (coordinator_->job("job").status.notice.empty()) {
-    static_cast<void>(coordinator_->follow({.job = "job"}, milliseconds(10)));
+  while (coordinator_->jobs().details("job").status.notice.empty()) {
+    static_cast<void>(coordinator_->jobs().follow({.job = "job"}, milliseconds(10)));
   }
-  EXPECT_THAT(coordinator_->jobs(1)[0].message, HasSubstr("No space left on device"));
-  EXPECT_EQ(coordinator_->job("a").status.notice, "") << "it has ended";
+  EXPECT_THAT(coordinator_->jobs().list(1)[0].message, HasSubstr("No space left on device"));
+  EXPECT_EQ(coordinator_->jobs().details("a").status.notice, "") << "it has ended";
   const auto failure = [](const auto& call) {
     try {
       call();
@@ -312,20 +315,24 @@ TEST_F(DurabilityTest, AFullDiskHasAWayOut) {
     }
     return std::string();
   };
-  EXPECT_THAT(failure([&] { coordinator_->remove("a"); }), HasSubstr("No space left"));
+  EXPECT_THAT(failure([&] { coordinator_->removal().remove("a"); }), HasSubstr("No space left"));
+  EXPECT_THAT(
+      failure([&] {
+        static_cast<void>(coordinator_->removal().collect_garbage(false, Retention{.jobs = 0}));
+      }),
+      HasSubstr("No space left"));
   EXPECT_THAT(failure([&] {
-                static_cast<void>(coordinator_->collect_garbage(false, Retention{.jobs = 0}));
+                static_cast<void>(coordinator_->submissions().submit("new", specification_));
               }),
               HasSubstr("No space left"));
-  EXPECT_THAT(failure([&] { static_cast<void>(coordinator_->submit("new", specification_)); }),
-              HasSubstr("No space left"));
-  EXPECT_THAT(coordinator_->jobs(0), SizeIs(3)) << "what is not durable has not gone";
+  EXPECT_THAT(coordinator_->jobs().list(0), SizeIs(3)) << "what is not durable has not gone";
   store_->without_reserve = false;
-  coordinator_->remove("a");
-  EXPECT_THAT(coordinator_->collect_garbage(false, Retention{.jobs = 0}).jobs, ElementsAre("b"));
-  EXPECT_THAT(coordinator_->jobs(0), SizeIs(1));
+  coordinator_->removal().remove("a");
+  EXPECT_THAT(coordinator_->removal().collect_garbage(false, Retention{.jobs = 0}).jobs,
+              ElementsAre("b"));
+  EXPECT_THAT(coordinator_->jobs().list(0), SizeIs(1));
   store_->full = false;
-  static_cast<void>(coordinator_->control("job", JobCommand::kCancel, seconds(5)));
+  static_cast<void>(coordinator_->jobs().control("job", JobCommand::kCancel, seconds(5)));
   EXPECT_EQ(finish("job").state, wire::JobState::CANCELLED);
 }
 
@@ -340,21 +347,22 @@ TEST_F(DurabilityTest, AJobThatFindsNoRoomWaitsAloneAndCanBeCancelled) {
     store_->set_crowded(is_large ? "" : id);
     store_->set_large(is_large ? id : "");
     store_->full_ahead = is_large;
-    while (coordinator_->job(id).status.notice.empty()) {
-      static_cast<void>(coordinator_->follow({.job = id}, milliseconds(10)));
+    while (coordinator_->jobs().details(id).status.notice.empty()) {
+      static_cast<void>(coordinator_->jobs().follow({.job = id}, milliseconds(10)));
     }
-    EXPECT_THAT(coordinator_->job(id).status.notice, HasSubstr("No space left"));
+    EXPECT_THAT(coordinator_->jobs().details(id).status.notice, HasSubstr("No space left"));
     submit("beside-" + id, specification_);
     EXPECT_EQ(finish("beside-" + id).state, wire::JobState::SUCCEEDED);
     const wire::ControlJobResponse cancelled =
-        coordinator_->control(id, JobCommand::kCancel, seconds(5));
+        coordinator_->jobs().control(id, JobCommand::kCancel, seconds(5));
     EXPECT_EQ(cancelled.state, wire::JobState::CANCELLED);
     const wire::JobStatus status = finish(id);
     EXPECT_EQ(status.finished.size(), store_->rounds(id, 0, 1000).size());
-    EXPECT_EQ(coordinator_->get_blob(result_of(status)).ref, store_->weights(id)->ref);
-    coordinator_->remove(id);
+    EXPECT_EQ(coordinator_->results().get_blob(result_of(status)).ref, store_->weights(id)->ref);
+    coordinator_->removal().remove(id);
   }
-  EXPECT_THAT(coordinator_->collect_garbage(false, Retention{.jobs = 2}).jobs, ElementsAre("old"));
+  EXPECT_THAT(coordinator_->removal().collect_garbage(false, Retention{.jobs = 2}).jobs,
+              ElementsAre("old"));
 }
 
 TEST_F(DurabilityTest, RoundsOfAnEndedJobComeFromTheStoreAfterARestart) {
@@ -362,21 +370,23 @@ TEST_F(DurabilityTest, RoundsOfAnEndedJobComeFromTheStoreAfterARestart) {
   submit("job", specification_);
   const wire::JobStatus before = finish("job");
   start_coordinator("load-balancing", {{"node", 1}});
-  EXPECT_EQ(coordinator_->jobs(1)[0].validation_error, before.finished.back().validation_error);
+  EXPECT_EQ(coordinator_->jobs().list(1)[0].validation_error,
+            before.finished.back().validation_error);
   const wire::JobStatus after = finish("job");
   ASSERT_EQ(after.finished.size(), before.finished.size());
   EXPECT_THAT(after.finished[0].tasks, SizeIs(0));
   EXPECT_EQ(after.finished[1].validation_error, before.finished[1].validation_error);
-  EXPECT_THAT(
-      coordinator_->follow({.job = "job", .rounds_known = 1, .with_tasks = true}, milliseconds(0))
-          .finished,
-      SizeIs(before.finished.size() - 1));
+  EXPECT_THAT(coordinator_->jobs()
+                  .follow({.job = "job", .rounds_known = 1, .with_tasks = true}, milliseconds(0))
+                  .finished,
+              SizeIs(before.finished.size() - 1));
 }
 
 TEST_F(DurabilityTest, RoundsAreDurableWhileGarbageIsRead) {
   start("load-balancing", {{0, Fault::kNone}});
   store_->reading = true;
-  std::thread collector([&] { static_cast<void>(coordinator_->collect_garbage(true, {})); });
+  std::thread collector(
+      [&] { static_cast<void>(coordinator_->removal().collect_garbage(true, {})); });
   submit("job", specification_);
   EXPECT_EQ(finish("job").state, wire::JobState::SUCCEEDED);
   store_->reading = false;
@@ -391,16 +401,17 @@ TEST_F(DurabilityTest, GarbageIsWhatTheRuleLetsGo) {
     static_cast<void>(finish(id));
   }
   const wire::CollectGarbageResponse dry =
-      coordinator_->collect_garbage(true, Retention{.jobs = 1});
+      coordinator_->removal().collect_garbage(true, Retention{.jobs = 1});
   EXPECT_TRUE(dry.dry_run);
   EXPECT_THAT(dry.jobs, ElementsAre("a", "b"));
   EXPECT_FALSE(dry.files.empty());
-  EXPECT_THAT(coordinator_->jobs(0), SizeIs(3));
-  EXPECT_TRUE(coordinator_->collect_garbage(false, Retention{.jobs = 0, .age = seconds(3600)})
+  EXPECT_THAT(coordinator_->jobs().list(0), SizeIs(3));
+  EXPECT_TRUE(coordinator_->removal()
+                  .collect_garbage(false, Retention{.jobs = 0, .age = seconds(3600)})
                   .jobs.empty());
-  EXPECT_THAT(coordinator_->collect_garbage(false, Retention{.jobs = 1}).jobs,
+  EXPECT_THAT(coordinator_->removal().collect_garbage(false, Retention{.jobs = 1}).jobs,
               ElementsAre("a", "b"));
-  EXPECT_THAT(coordinator_->jobs(0), SizeIs(1));
+  EXPECT_THAT(coordinator_->jobs().list(0), SizeIs(1));
 }
 
 }  // namespace

@@ -28,7 +28,7 @@ class MembershipTest : public ServiceTest {
   }
 
   wire::NodeStatus status_of(const Address& address) {
-    for (const wire::NodeStatus& node : coordinator_->nodes()) {
+    for (const wire::NodeStatus& node : coordinator_->membership().nodes()) {
       if (node.node == address.text()) {
         return node;
       }
@@ -39,7 +39,7 @@ class MembershipTest : public ServiceTest {
 
   void await_change() {
     static_cast<void>(
-        coordinator_->follow({.job = "job", .version = ~0ULL >> 1U}, milliseconds(10)));
+        coordinator_->jobs().follow({.job = "job", .version = ~0ULL >> 1U}, milliseconds(10)));
   }
 
   /// Waits until the node has this state; the job's followers are woken by nothing, so it asks.
@@ -65,13 +65,14 @@ TEST_F(MembershipTest, ANodeThatAnnouncesItselfGetsTasksAndIsStillThereAfterARes
   start("load-balancing", {});
   submit("job", endless());
   const Address address = add_process();
-  EXPECT_TRUE(coordinator_->join(address, "x").accepted);
-  EXPECT_TRUE(coordinator_->join(address, "x").accepted) << "it may not have heard the first time";
+  EXPECT_TRUE(coordinator_->membership().join(address, "x").accepted);
+  EXPECT_TRUE(coordinator_->membership().join(address, "x").accepted)
+      << "it may not have heard the first time";
   await(address, wire::NodeState::ALIVE);
   EXPECT_EQ(status_of(address).source, wire::NodeSource::JOINED);
   start_coordinator("load-balancing", {});
   await(address, wire::NodeState::ALIVE);
-  EXPECT_THAT(coordinator_->nodes(), SizeIs(1));
+  EXPECT_THAT(coordinator_->membership().nodes(), SizeIs(1));
 }
 
 TEST_F(MembershipTest, ANodeThatIsTakenOutStaysOutUntilItComesBackAnew) {
@@ -79,29 +80,31 @@ TEST_F(MembershipTest, ANodeThatIsTakenOutStaysOutUntilItComesBackAnew) {
   submit("job", endless());
   const Address address{"node", 1};
   await(address, wire::NodeState::ALIVE);
-  coordinator_->control("job", JobCommand::kPause, seconds(5));
-  const wire::NodeStatus left = coordinator_->remove_node(address, seconds(5));
+  coordinator_->jobs().control("job", JobCommand::kPause, seconds(5));
+  const wire::NodeStatus left = coordinator_->membership().remove_node(address, seconds(5));
   EXPECT_EQ(left.state, wire::NodeState::LEFT);
   EXPECT_EQ(left.running, 0U);
   const std::string incarnation = nodes_[0]->worker.hello().incarnation;
-  const JoinAnswer answer = coordinator_->join(address, incarnation);
+  const JoinAnswer answer = coordinator_->membership().join(address, incarnation);
   EXPECT_FALSE(answer.accepted);
   EXPECT_THAT(answer.message, HasSubstr("client node join node:1"));
   start_coordinator("load-balancing", {address});
-  EXPECT_FALSE(coordinator_->join(address, incarnation).accepted) << "also after a restart";
+  EXPECT_FALSE(coordinator_->membership().join(address, incarnation).accepted)
+      << "also after a restart";
   EXPECT_EQ(status_of(address).state, wire::NodeState::LEFT);
-  const JoinAnswer stranger = coordinator_->join(address, "another");
+  const JoinAnswer stranger = coordinator_->membership().join(address, "another");
   EXPECT_FALSE(stranger.accepted) << "it is not the one that answers there";
   EXPECT_THAT(stranger.message, HasSubstr("--advertise"));
   coordinator_.reset();
   nodes_[0] = std::make_unique<InProcessNode>(0, Fault::kNone, address.text());
   start_coordinator("load-balancing", {address});
-  EXPECT_TRUE(coordinator_->join(address, nodes_[0]->worker.hello().incarnation).accepted);
+  EXPECT_TRUE(
+      coordinator_->membership().join(address, nodes_[0]->worker.hello().incarnation).accepted);
   await(address, wire::NodeState::ALIVE);
-  coordinator_->remove_node(address, seconds(5));
-  EXPECT_NE(coordinator_->add_node(address).state, wire::NodeState::LEFT);
+  coordinator_->membership().remove_node(address, seconds(5));
+  EXPECT_NE(coordinator_->membership().add_node(address).state, wire::NodeState::LEFT);
   await(address, wire::NodeState::ALIVE);
-  EXPECT_THROW(coordinator_->remove_node({"nobody", 1}, seconds(1)), Error);
+  EXPECT_THROW(coordinator_->membership().remove_node({"nobody", 1}, seconds(1)), Error);
 }
 
 TEST_F(MembershipTest, ANodeWithTwoNamesIsTakenOutByEither) {
@@ -119,7 +122,7 @@ TEST_F(MembershipTest, ANodeWithTwoNamesIsTakenOutByEither) {
     await_change();
   }
   ASSERT_TRUE(is_known());
-  EXPECT_EQ(coordinator_->remove_node(second, seconds(10)).running, 0U);
+  EXPECT_EQ(coordinator_->membership().remove_node(second, seconds(10)).running, 0U);
   EXPECT_EQ(status_of(first).state, wire::NodeState::LEFT);
   EXPECT_EQ(status_of(first).running, 0U) << "nor by its other name";
   start_coordinator("load-balancing", {first, second});
@@ -130,7 +133,7 @@ TEST_F(MembershipTest, OnlyANodeThatAnswersIsAddedByHand) {
   start("load-balancing", {});
   const auto refusal = [&](const Address& address) -> std::string {
     try {
-      static_cast<void>(coordinator_->add_node(address));
+      static_cast<void>(coordinator_->membership().add_node(address));
     } catch (const Error& error) {
       EXPECT_EQ(error.code(), ErrorCode::kInvalidInput);
       return error.what();
@@ -142,12 +145,15 @@ TEST_F(MembershipTest, OnlyANodeThatAnswersIsAddedByHand) {
   EXPECT_EQ(refusal(address), "node:1: connection refused; start the node first");
   nodes_[0]->fault = Fault::kDead;
   EXPECT_EQ(refusal(address), "node:1: broke; give HOST:PORT of a compute node that runs");
-  EXPECT_THAT(coordinator_->nodes(), SizeIs(0));
+  EXPECT_THAT(coordinator_->membership().nodes(), SizeIs(0));
   nodes_[0]->fault = Fault::kNone;
-  EXPECT_EQ(coordinator_->add_node(address).state, wire::NodeState::ALIVE) << "known to answer";
+  EXPECT_EQ(coordinator_->membership().add_node(address).state, wire::NodeState::ALIVE)
+      << "known to answer";
   nodes_[0]->fault = Fault::kGone;
-  EXPECT_NO_THROW(coordinator_->add_node(address)) << "the answer may have been lost; it is added";
-  EXPECT_TRUE(coordinator_->join({"node", 1}, "x").accepted) << "a node knows that it is one";
+  EXPECT_NO_THROW(coordinator_->membership().add_node(address))
+      << "the answer may have been lost; it is added";
+  EXPECT_TRUE(coordinator_->membership().join({"node", 1}, "x").accepted)
+      << "a node knows that it is one";
 }
 
 TEST_F(MembershipTest, ASilentNodeIsSuspectThenFailedAndComesBack) {

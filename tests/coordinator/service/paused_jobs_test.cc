@@ -42,16 +42,16 @@ class PausedJobs : public ServiceTest {
   bool is_accepted(const std::string& id,
                    const JobSpecification& specification,
                    const JobPriority& priority = {}) {
-    HeldBlobs held = coordinator_->held_blobs();  // As for a client that uploads them.
+    HeldBlobs held = coordinator_->data().held_blobs();  // As for a client that uploads them.
     const std::vector<BlobRef> refs = specification.blobs();
     try {
       for (const Blob& blob : blobs_) {
         if (std::find(refs.begin(), refs.end(), blob.ref) != refs.end()) {
-          coordinator_->put_blob(blob);
+          coordinator_->data().put_blob(blob);
           held.hold({&blob.ref, 1});
         }
       }
-      return coordinator_->submit(id, specification, {.priority = priority}).empty();
+      return coordinator_->submissions().submit(id, specification, {.priority = priority}).empty();
     } catch (const Error&) {
       return false;
     }
@@ -63,7 +63,7 @@ class PausedJobs : public ServiceTest {
                           const JobSpecification& specification,
                           const JobPriority& priority) {
     const auto end = std::chrono::steady_clock::now() + patience;
-    while (!coordinator_->submit(id, specification, {.priority = priority}).empty() &&
+    while (!coordinator_->submissions().submit(id, specification, {.priority = priority}).empty() &&
            !is_accepted(id, specification, priority)) {
       if (std::chrono::steady_clock::now() > end) {
         return false;
@@ -74,7 +74,7 @@ class PausedJobs : public ServiceTest {
   }
 
   wire::ControlJobResponse control(const std::string& id, JobCommand command) {
-    return coordinator_->control(id, command, seconds(5));
+    return coordinator_->jobs().control(id, command, seconds(5));
   }
 
   JobSpecification other_;
@@ -96,7 +96,7 @@ TEST_F(PausedJobs, LeaveTheRoomOfTheirDataToOthers) {
     EXPECT_EQ(error.code(), ErrorCode::kUnavailable);
     EXPECT_THAT(error.what(), testing::HasSubstr("(--cache-bytes), jobs use"));
   }
-  EXPECT_EQ(coordinator_->job("paused").status.state, wire::JobState::PAUSED);
+  EXPECT_EQ(coordinator_->jobs().details("paused").status.state, wire::JobState::PAUSED);
   EXPECT_EQ(finish("other").state, wire::JobState::SUCCEEDED);
   EXPECT_NE(control("paused", JobCommand::kResume).state, wire::JobState::PAUSED);
   const wire::JobStatus status = finish("paused");
@@ -122,9 +122,9 @@ TEST_F(PausedJobs, LeaveNothingBehindWhoeverElseCommandsThem) {
     clients.emplace_back([&, client] {
       for (int n = 0; n < 50; ++n) {
         const bool pauses = (n + client) % 3 == 0;
-        coordinator_->control("job",
-                              pauses ? JobCommand::kPause : JobCommand::kResume,
-                              std::chrono::milliseconds(client));
+        coordinator_->jobs().control("job",
+                                     pauses ? JobCommand::kPause : JobCommand::kResume,
+                                     std::chrono::milliseconds(client));
       }
     });
   }
@@ -152,31 +152,32 @@ TEST_F(LessRoom, IsForTheJobOfTheHigherPriority) {
     return std::all_of(jobs.begin(), jobs.end(), [](const auto& job) { return job.place == 0; });
   };
   while (!have_run()) {
-    static_cast<void>(coordinator_->follow({.job = "low"}, std::chrono::milliseconds(10)));
+    static_cast<void>(coordinator_->jobs().follow({.job = "low"}, std::chrono::milliseconds(10)));
   }
   options_.blob_bytes_max = for_one;
   start_coordinator("load-balancing", {{"node", 1}});
   const std::string no_room = "waits for room for its data";
   const auto end = std::chrono::steady_clock::now() + seconds(20);
-  while (!coordinator_->job("low").status.notice.starts_with(no_room) &&
+  while (!coordinator_->jobs().details("low").status.notice.starts_with(no_room) &&
          std::chrono::steady_clock::now() < end) {
-    static_cast<void>(coordinator_->follow({.job = "low", .version = ~0ULL >> 1U},
-                                           std::chrono::milliseconds(10)));
+    static_cast<void>(coordinator_->jobs().follow({.job = "low", .version = ~0ULL >> 1U},
+                                                  std::chrono::milliseconds(10)));
   }
-  EXPECT_THAT(coordinator_->job("low").status.notice, testing::StartsWith(no_room));
-  EXPECT_THAT(coordinator_->job("high").status.notice, testing::Not(testing::StartsWith(no_room)));
+  EXPECT_THAT(coordinator_->jobs().details("low").status.notice, testing::StartsWith(no_room));
+  EXPECT_THAT(coordinator_->jobs().details("high").status.notice,
+              testing::Not(testing::StartsWith(no_room)));
 }
 
 TEST_F(LessRoom, IsMadeForAMoreUrgentJobBeforeItIsInTheLine) {
   start("load-balancing", {{0, Fault::kNone}});
   submit("runs", endless_);
   EXPECT_FALSE(is_accepted_within(std::chrono::milliseconds(300), "equal", other_, {}));
-  EXPECT_EQ(coordinator_->job("runs").status.state, wire::JobState::RUNNING);
+  EXPECT_EQ(coordinator_->jobs().details("runs").status.state, wire::JobState::RUNNING);
   ASSERT_TRUE(is_accepted_within(seconds(20), "urgent", other_, {.level = 5}));
   EXPECT_EQ(finish("urgent").state, wire::JobState::SUCCEEDED);
   const auto end = std::chrono::steady_clock::now() + seconds(20);
   const auto runs = [&] {
-    const wire::JobStatus status = coordinator_->job("runs").status;
+    const wire::JobStatus status = coordinator_->jobs().details("runs").status;
     return status.state == wire::JobState::RUNNING && status.notice.empty();
   };
   while (!runs() && std::chrono::steady_clock::now() < end) {
@@ -206,8 +207,8 @@ TEST_F(LessRoom, IsMadeForAMoreUrgentJobThatIsResumed) {
 TEST_F(LessRoom, IsFilledWhileTheCoordinatorServesAlready) {
   start("load-balancing", {{0, Fault::kNone}});
   submit("runs", specification_);
-  while (coordinator_->job("runs").status.round == 0) {
-    static_cast<void>(coordinator_->follow({.job = "runs"}, std::chrono::milliseconds(10)));
+  while (coordinator_->jobs().details("runs").status.round == 0) {
+    static_cast<void>(coordinator_->jobs().follow({.job = "runs"}, std::chrono::milliseconds(10)));
   }
   store_->held_blobs = true;
   auto started = std::async(std::launch::async, [&] {
@@ -216,7 +217,7 @@ TEST_F(LessRoom, IsFilledWhileTheCoordinatorServesAlready) {
   const bool has_started = started.wait_for(seconds(10)) == std::future_status::ready;
   EXPECT_TRUE(has_started) << "it reads the data of the job first";
   if (has_started) {
-    EXPECT_EQ(coordinator_->job("runs").status.notice,
+    EXPECT_EQ(coordinator_->jobs().details("runs").status.notice,
               "waits until its data have been read from the state folder");
   }
   store_->release_blobs();
@@ -268,12 +269,14 @@ TEST_F(WaitingJobs, HoldUpNoValidationWhileTheirDataIsRead) {
   endless_rounds.training().rule.epochs = 1;
   endless_rounds.training().rounds = 1'000'000;
   options_.scheduler.running_jobs_max = 2;
-  const auto finished = [&](const std::string& job) { return coordinator_->job(job).status.round; };
+  const auto finished = [&](const std::string& job) {
+    return coordinator_->jobs().details(job).status.round;
+  };
   const auto eventually = [&](const auto& is_so) {
     const auto end = std::chrono::steady_clock::now() + seconds(20);
     while (!is_so() && std::chrono::steady_clock::now() < end) {
-      static_cast<void>(coordinator_->follow({.job = "runs", .version = ~0ULL >> 1U},
-                                             std::chrono::milliseconds(10)));
+      static_cast<void>(coordinator_->jobs().follow({.job = "runs", .version = ~0ULL >> 1U},
+                                                    std::chrono::milliseconds(10)));
     }
     return is_so();
   };
@@ -287,8 +290,9 @@ TEST_F(WaitingJobs, HoldUpNoValidationWhileTheirDataIsRead) {
   EXPECT_TRUE(eventually([&] { return finished("runs") > before; }));  // Who waits has no data.
   store_->held_blobs = true;
   control("ends", JobCommand::kCancel);
-  EXPECT_TRUE(eventually(
-      [&] { return coordinator_->job("waits").status.state == wire::JobState::RUNNING; }));
+  EXPECT_TRUE(eventually([&] {
+    return coordinator_->jobs().details("waits").status.state == wire::JobState::RUNNING;
+  }));
   const int round = finished("runs");
   EXPECT_TRUE(eventually([&] { return finished("runs") > round + 50; }));
   store_->release_blobs();
@@ -306,7 +310,8 @@ TEST_F(WaitingJobs, SayThatTheyHaveNoRoomOnceTheyHaveAPlace) {
   const auto with_no_room = [&] {
     std::vector<std::string> jobs;
     for (const char* const job : {"waits", "behind"}) {
-      if (coordinator_->job(job).status.notice.starts_with("waits for room for its data")) {
+      if (coordinator_->jobs().details(job).status.notice.starts_with(
+              "waits for room for its data")) {
         jobs.emplace_back(job);
       }
     }
@@ -315,8 +320,8 @@ TEST_F(WaitingJobs, SayThatTheyHaveNoRoomOnceTheyHaveAPlace) {
   const auto await = [&](std::size_t count) {
     const auto end = std::chrono::steady_clock::now() + seconds(60);
     while (with_no_room().size() != count && std::chrono::steady_clock::now() < end) {
-      static_cast<void>(coordinator_->follow({.job = "runs", .version = ~0ULL >> 1U},
-                                             std::chrono::milliseconds(10)));
+      static_cast<void>(coordinator_->jobs().follow({.job = "runs", .version = ~0ULL >> 1U},
+                                                    std::chrono::milliseconds(10)));
     }
     return with_no_room();
   };

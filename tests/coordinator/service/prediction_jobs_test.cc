@@ -34,7 +34,7 @@ class PredictionJobs : public ServiceTest {
 
   /// Registers the model, and submits a job by it.
   void predict(const std::string& id) {
-    coordinator_->put_blob(file_);
+    coordinator_->data().put_blob(file_);
     const ModelVersion version = coordinator_->models().import_version("letters", file_.ref);
     job_.prediction()->model.model = version.model;
     job_.prediction()->model.version = version.version;
@@ -48,7 +48,7 @@ class PredictionJobs : public ServiceTest {
     std::uint64_t rows = 0;
     for (;;) {
       const JobPredictions next =
-          coordinator_->predictions(id, rows, rows_max, std::chrono::seconds(10));
+          coordinator_->jobs().predictions(id, rows, rows_max, std::chrono::seconds(10));
       EXPECT_EQ(next.first_row, rows);
       EXPECT_LE(next.rows, rows_max);
       all.classes += next.predictions.classes;
@@ -110,7 +110,7 @@ TEST_F(PredictionJobs, HaveStatisticsOfEachBatchThatOutliveTheCoordinator) {
   start("load-balancing", {{0, Fault::kNone}, {0.3, Fault::kBreaksEveryThirdCall}});
   predict("p");
   EXPECT_EQ(finish("p").state, wire::JobState::SUCCEEDED);
-  const wire::JobStatisticsResponse found = coordinator_->statistics("p");
+  const wire::JobStatisticsResponse found = coordinator_->jobs().statistics("p");
   EXPECT_EQ(found.state, wire::JobState::SUCCEEDED);
   EXPECT_EQ(found.kind, "prediction");
   ASSERT_TRUE(found.__isset.tasks);
@@ -122,28 +122,28 @@ TEST_F(PredictionJobs, HaveStatisticsOfEachBatchThatOutliveTheCoordinator) {
   const wire::ModelStatisticsResponse of_model = coordinator_->models().statistics("letters");
   EXPECT_EQ(of_model.batches.queries, found.tasks.queries);
   EXPECT_EQ(of_model.requests.queries, 0U);
-  EXPECT_EQ(coordinator_->jobs(0).front().tasks, found.tasks.queries);
-  EXPECT_THROW(static_cast<void>(coordinator_->statistics("q")), Error);
+  EXPECT_EQ(coordinator_->jobs().list(0).front().tasks, found.tasks.queries);
+  EXPECT_THROW(static_cast<void>(coordinator_->jobs().statistics("q")), Error);
   EXPECT_THROW(static_cast<void>(coordinator_->models().statistics("letters@9")), Error);
 
   start_coordinator("load-balancing", {{"node", 1}});
-  EXPECT_EQ(coordinator_->statistics("p").tasks, found.tasks);
-  coordinator_->remove("p");
-  EXPECT_THROW(static_cast<void>(coordinator_->statistics("p")), Error);
+  EXPECT_EQ(coordinator_->jobs().statistics("p").tasks, found.tasks);
+  coordinator_->removal().remove("p");
+  EXPECT_THROW(static_cast<void>(coordinator_->jobs().statistics("p")), Error);
 }
 
 TEST_F(PredictionJobs, ShowWhatNodesAreAt) {
   start("load-balancing", {{0, Fault::kDead}});
   predict("p");
-  EXPECT_TRUE(coordinator_->statistics("p").__isset.tasks);
-  EXPECT_EQ(coordinator_->statistics("p").tasks.queries, 0) << "none so far";
-  wire::NodeStatus node = coordinator_->nodes().front();
+  EXPECT_TRUE(coordinator_->jobs().statistics("p").__isset.tasks);
+  EXPECT_EQ(coordinator_->jobs().statistics("p").tasks.queries, 0) << "none so far";
+  wire::NodeStatus node = coordinator_->membership().nodes().front();
   EXPECT_TRUE(node.doing.empty());
   EXPECT_FALSE(node.__isset.last_query_seconds_ago);
   EXPECT_GT(node.member_since, 0);
   nodes_.front()->fault = Fault::kNone;
   EXPECT_EQ(finish("p").state, wire::JobState::SUCCEEDED);
-  node = coordinator_->nodes().front();
+  node = coordinator_->membership().nodes().front();
   EXPECT_TRUE(node.doing.empty());
   EXPECT_TRUE(node.__isset.last_query_seconds_ago);
 }
@@ -151,19 +151,19 @@ TEST_F(PredictionJobs, ShowWhatNodesAreAt) {
 TEST_F(PredictionJobs, ACommandIsAskedForAgainIfTheCoordinatorEndedBeforeItWasDurable) {
   start("random", {{1, Fault::kNone}});  // It takes a while for each batch.
   predict("p");
-  while (coordinator_->nodes().front().tasks < 5) {
-    static_cast<void>(coordinator_->follow({.job = "p"}, std::chrono::milliseconds(1)));
+  while (coordinator_->membership().nodes().front().tasks < 5) {
+    static_cast<void>(coordinator_->jobs().follow({.job = "p"}, std::chrono::milliseconds(1)));
   }
   store_->ends_at_moves = true;
-  static_cast<void>(
-      coordinator_->control("p", JobCommand::kCancel, std::chrono::milliseconds(100), "call"));
+  static_cast<void>(coordinator_->jobs().control(
+      "p", JobCommand::kCancel, std::chrono::milliseconds(100), "call"));
   store_->full = true;  // Nothing more is durable of this start.
   coordinator_.reset();
   store_->full = false;
   store_->ends_at_moves = false;
   start_coordinator("random", {{"node", 1}});
-  static_cast<void>(
-      coordinator_->control("p", JobCommand::kCancel, std::chrono::milliseconds(100), "call"));
+  static_cast<void>(coordinator_->jobs().control(
+      "p", JobCommand::kCancel, std::chrono::milliseconds(100), "call"));
   EXPECT_EQ(finish("p").state, wire::JobState::CANCELLED);
 }
 
@@ -182,10 +182,11 @@ TEST_F(PredictionJobs, DoNotMindNodesThatFail) {
 TEST_F(PredictionJobs, GoOnAfterARestartAndAPause) {
   start("load-balancing", {{0, Fault::kNone}});
   predict("p");
-  static_cast<void>(coordinator_->control("p", JobCommand::kPause, std::chrono::seconds(5)));
+  static_cast<void>(coordinator_->jobs().control("p", JobCommand::kPause, std::chrono::seconds(5)));
   start_coordinator("load-balancing", {{"node", 1}});
-  if (!has_ended(coordinator_->job("p").status.state)) {
-    static_cast<void>(coordinator_->control("p", JobCommand::kResume, std::chrono::seconds(5)));
+  if (!has_ended(coordinator_->jobs().details("p").status.state)) {
+    static_cast<void>(
+        coordinator_->jobs().control("p", JobCommand::kResume, std::chrono::seconds(5)));
   }
   EXPECT_EQ(finish("p").state, wire::JobState::SUCCEEDED);
   expect_all("p");
@@ -198,7 +199,7 @@ TEST_F(PredictionJobs, ThatSomebodyHasFetchedAreForgottenBeforeOthers) {
     predict(job);
     EXPECT_EQ(finish(job).state, wire::JobState::SUCCEEDED);
   }
-  coordinator_->note_taken("second");
+  coordinator_->results().note_taken("second");
   restart_long_after({"first", "second"});
   predict("third");
   static_cast<void>(finish("third"));
@@ -209,10 +210,10 @@ TEST_F(PredictionJobs, ThatSomebodyHasFetchedAreForgottenBeforeOthers) {
 TEST_F(PredictionJobs, TakeAnotherBatchSizeWhileTheyRun) {
   start("load-balancing", {{0, Fault::kDead}});
   predict("p");
-  coordinator_->set_batch_rows("p", 100);
-  EXPECT_EQ(coordinator_->job("p").status.prediction.batch_size, 100);
+  coordinator_->jobs().set_batch_rows("p", 100);
+  EXPECT_EQ(coordinator_->jobs().details("p").status.prediction.batch_size, 100);
   start_coordinator("load-balancing", {{"node", 1}});
-  EXPECT_EQ(coordinator_->job("p").status.prediction.batch_size, 100) << "it is durable";
+  EXPECT_EQ(coordinator_->jobs().details("p").status.prediction.batch_size, 100) << "it is durable";
   nodes_.front()->fault = Fault::kNone;
   const wire::JobStatus status = finish("p");
   EXPECT_EQ(status.state, wire::JobState::SUCCEEDED);
@@ -256,12 +257,13 @@ TEST_F(PredictionJobs, RefuseWhatDoesNotFit) {
   wrong = job_;
   wrong.prediction()->model.file = blobs_.front().ref;
   EXPECT_NE(refused(wrong).find("letters@1"), std::string::npos);
-  EXPECT_THROW(coordinator_->set_batch_rows("p", 10), Error) << "it has ended";
-  EXPECT_NO_THROW(coordinator_->set_batch_rows("p", 7)) << "what it had before that";
-  EXPECT_THROW(static_cast<void>(coordinator_->submit("q", job_, {.model = "m", .priority = {}})),
+  EXPECT_THROW(coordinator_->jobs().set_batch_rows("p", 10), Error) << "it has ended";
+  EXPECT_NO_THROW(coordinator_->jobs().set_batch_rows("p", 7)) << "what it had before that";
+  EXPECT_THROW(static_cast<void>(
+                   coordinator_->submissions().submit("q", job_, {.model = "m", .priority = {}})),
                Error);
-  EXPECT_THROW(coordinator_->set_batch_rows("none", 10), Error);
-  EXPECT_THROW(static_cast<void>(coordinator_->predictions("p", 1000, 1, {})), Error);
+  EXPECT_THROW(coordinator_->jobs().set_batch_rows("none", 10), Error);
+  EXPECT_THROW(static_cast<void>(coordinator_->jobs().predictions("p", 1000, 1, {})), Error);
 }
 
 }  // namespace

@@ -22,9 +22,9 @@ class RepeatedCalls : public ServiceTest {
   void train(const std::string& id, const std::string& model, std::uint64_t seed = 1) {
     specification_.training().rule.seed = seed;
     for (const Blob& blob : blobs_) {
-      coordinator_->put_blob(blob);
+      coordinator_->data().put_blob(blob);
     }
-    ASSERT_TRUE(coordinator_->submit(id, specification_, {.model = model}).empty());
+    ASSERT_TRUE(coordinator_->submissions().submit(id, specification_, {.model = model}).empty());
     ASSERT_EQ(finish(id).state, wire::JobState::SUCCEEDED);
   }
   /// Calls are told apart by the millisecond, and these take less.
@@ -35,31 +35,32 @@ class RepeatedCalls : public ServiceTest {
 
 TEST_F(RepeatedCalls, DeleteNoJobThatHasTheIdByNow) {
   train("nightly", "");
-  coordinator_->remove("nightly", "call");
-  EXPECT_NO_THROW(coordinator_->remove("nightly", "call")) << "it is done";
-  EXPECT_THROW(coordinator_->remove("nightly", "another"), Error);
+  coordinator_->removal().remove("nightly", "call");
+  EXPECT_NO_THROW(coordinator_->removal().remove("nightly", "call")) << "it is done";
+  EXPECT_THROW(coordinator_->removal().remove("nightly", "another"), Error);
   train("nightly", "");
-  coordinator_->remove("nightly", "call");
-  EXPECT_NO_THROW(static_cast<void>(coordinator_->job("nightly")));
+  coordinator_->removal().remove("nightly", "call");
+  EXPECT_NO_THROW(static_cast<void>(coordinator_->jobs().details("nightly")));
   restart();
-  coordinator_->remove("nightly", "call");
-  EXPECT_NO_THROW(static_cast<void>(coordinator_->job("nightly")));
-  coordinator_->remove("nightly");
-  EXPECT_THROW(static_cast<void>(coordinator_->job("nightly")), Error);
+  coordinator_->removal().remove("nightly", "call");
+  EXPECT_NO_THROW(static_cast<void>(coordinator_->jobs().details("nightly")));
+  coordinator_->removal().remove("nightly");
+  EXPECT_THROW(static_cast<void>(coordinator_->jobs().details("nightly")), Error);
 }
 
 TEST_F(RepeatedCalls, SubmitTheSameJobOnlyIfAllThatIsAskedForIsTheSame) {
   train("nightly", "m");
-  EXPECT_NO_THROW(
-      static_cast<void>(coordinator_->submit("nightly", specification_, {.model = "m"})));
-  EXPECT_THROW(static_cast<void>(coordinator_->submit("nightly", specification_, {.model = "n"})),
+  EXPECT_NO_THROW(static_cast<void>(
+      coordinator_->submissions().submit("nightly", specification_, {.model = "m"})));
+  EXPECT_THROW(static_cast<void>(
+                   coordinator_->submissions().submit("nightly", specification_, {.model = "n"})),
                Error);
-  EXPECT_THROW(static_cast<void>(coordinator_->submit(
+  EXPECT_THROW(static_cast<void>(coordinator_->submissions().submit(
                    "nightly", specification_, {.model = "m", .priority = {.level = 1}})),
                Error);
   restart();
-  EXPECT_NO_THROW(
-      static_cast<void>(coordinator_->submit("nightly", specification_, {.model = "m"})));
+  EXPECT_NO_THROW(static_cast<void>(
+      coordinator_->submissions().submit("nightly", specification_, {.model = "m"})));
 }
 
 TEST_F(RepeatedCalls, DeleteNoModelThatHasTheNameByNow) {
@@ -106,27 +107,28 @@ TEST_F(RepeatedCalls, LeaveSettingsThatOthersHaveChangedSince) {
   coordinator_->set_scheduling(SchedulingMode::kLocal, "local");
   EXPECT_EQ(coordinator_->scheduling(), SchedulingMode::kGlobal);
   const Address node{"node", 1};
-  coordinator_->remove_node(node, seconds(5), "out");
-  coordinator_->add_node(node);
-  coordinator_->remove_node(node, milliseconds(0), "out");
-  EXPECT_NE(coordinator_->nodes().at(0).state, wire::NodeState::LEFT);
+  coordinator_->membership().remove_node(node, seconds(5), "out");
+  coordinator_->membership().add_node(node);
+  coordinator_->membership().remove_node(node, milliseconds(0), "out");
+  EXPECT_NE(coordinator_->membership().nodes().at(0).state, wire::NodeState::LEFT);
 }
 
 TEST_F(RepeatedCalls, LeaveAJobThatOthersHaveResumedSince) {
   specification_.training().rounds = 100'000;
   submit("job", specification_);
-  coordinator_->control("job", JobCommand::kPause, seconds(5), "pause");
-  ASSERT_EQ(coordinator_->job("job").status.state, wire::JobState::PAUSED);
-  coordinator_->control("job", JobCommand::kResume, seconds(5), "resume");
-  EXPECT_NE(coordinator_->control("job", JobCommand::kPause, milliseconds(0), "pause").state,
+  coordinator_->jobs().control("job", JobCommand::kPause, seconds(5), "pause");
+  ASSERT_EQ(coordinator_->jobs().details("job").status.state, wire::JobState::PAUSED);
+  coordinator_->jobs().control("job", JobCommand::kResume, seconds(5), "resume");
+  EXPECT_NE(coordinator_->jobs().control("job", JobCommand::kPause, milliseconds(0), "pause").state,
             wire::JobState::PAUSED);
-  coordinator_->control("job", JobCommand::kCancel, seconds(5), "cancel");
+  coordinator_->jobs().control("job", JobCommand::kCancel, seconds(5), "cancel");
   ASSERT_EQ(finish("job").state, wire::JobState::CANCELLED);
-  coordinator_->remove("job");
+  coordinator_->removal().remove("job");
   let_time_pass();
   submit("job", specification_);
-  EXPECT_THROW(coordinator_->control("job", JobCommand::kCancel, milliseconds(0), "cancel"), Error);
-  EXPECT_FALSE(has_ended(coordinator_->job("job").status.state));
+  EXPECT_THROW(coordinator_->jobs().control("job", JobCommand::kCancel, milliseconds(0), "cancel"),
+               Error);
+  EXPECT_FALSE(has_ended(coordinator_->jobs().details("job").status.state));
 }
 
 }  // namespace

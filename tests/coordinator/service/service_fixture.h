@@ -230,21 +230,22 @@ class ServiceTest : public testing::Test {
   }
 
   void submit(const std::string& id, const JobSpecification& specification) {
-    for (const Digest& digest : coordinator_->submit(id, specification)) {
+    for (const Digest& digest : coordinator_->submissions().submit(id, specification)) {
       for (const Blob& blob : blobs_) {
         if (blob.ref.digest == digest) {
-          coordinator_->put_blob(blob);
+          coordinator_->data().put_blob(blob);
         }
       }
     }
-    ASSERT_TRUE(coordinator_->submit(id, specification).empty());
+    ASSERT_TRUE(coordinator_->submissions().submit(id, specification).empty());
   }
 
   wire::JobStatus finish(const std::string& id) {
     JobQuery query{.job = id};
     const auto end = std::chrono::steady_clock::now() + std::chrono::seconds(60);
     while (std::chrono::steady_clock::now() < end) {
-      const wire::JobStatus status = coordinator_->follow(query, std::chrono::milliseconds(100));
+      const wire::JobStatus status =
+          coordinator_->jobs().follow(query, std::chrono::milliseconds(100));
       if (has_ended(status.state)) {
         return status;
       }
@@ -267,11 +268,11 @@ class ServiceTest : public testing::Test {
   /// Waits until the coordinator has forgotten all jobs but `count`, one of which is `kept`.
   void await_forgetting(std::size_t count, const std::string& kept) {
     const auto end = std::chrono::steady_clock::now() + std::chrono::seconds(60);
-    while (coordinator_->jobs(0).size() > count && std::chrono::steady_clock::now() < end) {
-      static_cast<void>(coordinator_->follow({.job = kept, .version = ~0ULL >> 1U},
-                                             std::chrono::milliseconds(100)));
+    while (coordinator_->jobs().list(0).size() > count && std::chrono::steady_clock::now() < end) {
+      static_cast<void>(coordinator_->jobs().follow({.job = kept, .version = ~0ULL >> 1U},
+                                                    std::chrono::milliseconds(100)));
     }
-    EXPECT_EQ(coordinator_->jobs(0).size(), count);
+    EXPECT_EQ(coordinator_->jobs().list(0).size(), count);
   }
 
   CoordinatorOptions options_;  // but for its times

@@ -44,7 +44,7 @@ class SharesTest : public ServiceTest {
   }
 
   [[nodiscard]] wire::JobStatus now(const std::string& id) {
-    return coordinator_->follow({.job = id}, milliseconds(0));
+    return coordinator_->jobs().follow({.job = id}, milliseconds(0));
   }
 
   /// Waits until the job, which does not end before, is as `is_so` says.
@@ -52,7 +52,7 @@ class SharesTest : public ServiceTest {
   void await(const std::string& id, const Condition& is_so) {
     for (wire::JobStatus status = now(id); !is_so(status);) {
       ASSERT_FALSE(has_ended(status.state)) << status.message;
-      status = coordinator_->follow(
+      status = coordinator_->jobs().follow(
           {.job = id, .version = static_cast<std::uint64_t>(status.revision)}, seconds(1));
     }
   }
@@ -61,7 +61,7 @@ class SharesTest : public ServiceTest {
   }
 
   void cancel(const std::string& id) {
-    static_cast<void>(coordinator_->control(id, JobCommand::kCancel, seconds(10)));
+    static_cast<void>(coordinator_->jobs().control(id, JobCommand::kCancel, seconds(10)));
     EXPECT_EQ(finish(id).state, wire::JobState::CANCELLED);
   }
 };
@@ -76,14 +76,14 @@ TEST_F(SharesTest, ASmallJobFinishesWhileALargeOneValidatesItsFirstRound) {
   cancel("large");
   // What was not validated yet is nobody's work any more, which takes a moment to be noticed.
   const auto end = std::chrono::steady_clock::now() + seconds(10);
-  while (coordinator_->jobs(0).size() == 2 && std::chrono::steady_clock::now() < end) {
+  while (coordinator_->jobs().list(0).size() == 2 && std::chrono::steady_clock::now() < end) {
     try {
-      coordinator_->remove("large");
+      coordinator_->removal().remove("large");
     } catch (const Error&) {
       std::this_thread::yield();
     }
   }
-  EXPECT_THAT(coordinator_->jobs(0), SizeIs(1));
+  EXPECT_THAT(coordinator_->jobs().list(0), SizeIs(1));
 }
 
 TEST_F(SharesTest, ChangesAreDurableWhileTheVersionOfALargeModelIsMade) {
@@ -91,9 +91,11 @@ TEST_F(SharesTest, ChangesAreDurableWhileTheVersionOfALargeModelIsMade) {
   JobSpecification large = validating(100'000);
   large.training().rounds = 1;
   for (const Blob& blob : blobs_) {
-    coordinator_->put_blob(blob);
+    coordinator_->data().put_blob(blob);
   }
-  ASSERT_THAT(coordinator_->submit("large", large, {.model = "large", .priority = {}}), IsEmpty());
+  ASSERT_THAT(
+      coordinator_->submissions().submit("large", large, {.model = "large", .priority = {}}),
+      IsEmpty());
   await("large", [](const wire::JobStatus& status) { return !status.finished.empty(); });
   coordinator_->set_scheduling(SchedulingMode::kLocal);
   EXPECT_EQ(now("large").state, wire::JobState::RUNNING);
@@ -113,13 +115,13 @@ TEST_F(SharesTest, ChangesAreDurableWhileManyJobsAreDeleted) {
   store_->slowness = milliseconds(20);
   store_->leftovers = 3;
   std::future<wire::CollectGarbageResponse> garbage = std::async(std::launch::async, [&] {
-    return coordinator_->collect_garbage(false, Retention{.jobs = 0});
+    return coordinator_->removal().collect_garbage(false, Retention{.jobs = 0});
   });
-  while (coordinator_->jobs(0).size() == kJobs) {
+  while (coordinator_->jobs().list(0).size() == kJobs) {
     std::this_thread::yield();
   }
   coordinator_->set_scheduling(SchedulingMode::kLocal);
-  EXPECT_GT(coordinator_->jobs(0).size(), kJobs / 3);
+  EXPECT_GT(coordinator_->jobs().list(0).size(), kJobs / 3);
   const wire::CollectGarbageResponse removed = garbage.get();
   EXPECT_THAT(removed.jobs, SizeIs(kJobs)) << "one answer for all";
   EXPECT_THAT(removed.files, SizeIs(3));
@@ -132,12 +134,12 @@ TEST_F(SharesTest, GarbageThatIsGoneIsToldThoughTheRestCannotGo) {
   store_->full = true;
   store_->without_reserve = true;
   const Retention none{.jobs = 0};
-  EXPECT_THROW(static_cast<void>(coordinator_->collect_garbage(false, none)), Error);
+  EXPECT_THROW(static_cast<void>(coordinator_->removal().collect_garbage(false, none)), Error);
   store_->leftovers = 1;
-  const wire::CollectGarbageResponse removed = coordinator_->collect_garbage(false, none);
+  const wire::CollectGarbageResponse removed = coordinator_->removal().collect_garbage(false, none);
   EXPECT_THAT(removed.files, SizeIs(1));
   EXPECT_THAT(removed.jobs, IsEmpty());
-  EXPECT_THAT(coordinator_->jobs(0), SizeIs(1));
+  EXPECT_THAT(coordinator_->jobs().list(0), SizeIs(1));
 }
 
 TEST_F(SharesTest, TheLogOfAnEndedJobCanBeReadWhileNothingBecomesDurable) {
@@ -145,39 +147,42 @@ TEST_F(SharesTest, TheLogOfAnEndedJobCanBeReadWhileNothingBecomesDurable) {
   submit("job", specification_);
   static_cast<void>(finish("job"));
   store_->held = true;  // Its last event, which is not urgent, waits to be written.
-  const wire::JobLogsResponse log = coordinator_->logs("job", 0, milliseconds(0));
+  const wire::JobLogsResponse log = coordinator_->jobs().logs("job", 0, milliseconds(0));
   EXPECT_FALSE(log.ended);
   store_->release();
-  EXPECT_TRUE(coordinator_->logs("job", 0, seconds(10)).ended);
+  EXPECT_TRUE(coordinator_->jobs().logs("job", 0, seconds(10)).ended);
 }
 
 TEST_F(SharesTest, ASubmissionThatIsSlowToBeDurableIsAskedForAgainAndIsOneJob) {
   start("load-balancing", {{0, Fault::kNone}});
-  ASSERT_THAT(coordinator_->submit("job", specification_), testing::Not(IsEmpty()));
+  ASSERT_THAT(coordinator_->submissions().submit("job", specification_), testing::Not(IsEmpty()));
   for (const Blob& blob : blobs_) {
-    coordinator_->put_blob(blob);
+    coordinator_->data().put_blob(blob);
   }
   store_->held = true;
-  EXPECT_THROW(static_cast<void>(coordinator_->submit("job", specification_)), NotDurableYet);
+  EXPECT_THROW(static_cast<void>(coordinator_->submissions().submit("job", specification_)),
+               NotDurableYet);
   EXPECT_THAT(now("job").finished, IsEmpty());
   store_->release();
-  EXPECT_THAT(coordinator_->submit("job", specification_), IsEmpty());
+  EXPECT_THAT(coordinator_->submissions().submit("job", specification_), IsEmpty());
   EXPECT_EQ(finish("job").state, wire::JobState::SUCCEEDED);
-  EXPECT_THAT(coordinator_->jobs(0), SizeIs(1));
+  EXPECT_THAT(coordinator_->jobs().list(0), SizeIs(1));
 }
 
 TEST_F(SharesTest, ASubmissionThatTheLastCommitMakesDurableIsAccepted) {
   start("load-balancing", {{0, Fault::kNone}});
   for (const Blob& blob : blobs_) {
-    coordinator_->put_blob(blob);
+    coordinator_->data().put_blob(blob);
   }
   store_->held = true;
-  EXPECT_THROW(static_cast<void>(coordinator_->submit("job", specification_)), NotDurableYet);
+  EXPECT_THROW(static_cast<void>(coordinator_->submissions().submit("job", specification_)),
+               NotDurableYet);
   auto stop = std::async(std::launch::async, [&] { coordinator_->stop(); });
   EXPECT_THROW(
       for (;; std::this_thread::yield()) { coordinator_->check_serving(); }, Error);
-  auto again =
-      std::async(std::launch::async, [&] { return coordinator_->submit("job", specification_); });
+  auto again = std::async(std::launch::async, [&] {
+    return coordinator_->submissions().submit("job", specification_);
+  });
   store_->release();
   EXPECT_THAT(again.get(), IsEmpty());
 }
@@ -201,14 +206,15 @@ TEST_F(SharesTest, WhatTheStoreRefusesHasNotHappenedAndNeverWill) {
     return false;
   };
   EXPECT_TRUE(is_refused([&] { coordinator_->set_scheduling(SchedulingMode::kLocal); }));
-  EXPECT_TRUE(is_refused([&] { static_cast<void>(coordinator_->submit("new", specification_)); }));
-  EXPECT_TRUE(is_refused([&] { coordinator_->remove_node({"node", 1}, seconds(1)); }));
+  EXPECT_TRUE(is_refused(
+      [&] { static_cast<void>(coordinator_->submissions().submit("new", specification_)); }));
+  EXPECT_TRUE(is_refused([&] { coordinator_->membership().remove_node({"node", 1}, seconds(1)); }));
   store_->full = false;
   cancel("job");
   start_coordinator("load-balancing", {{"node", 1}});
   EXPECT_EQ(coordinator_->scheduling(), SchedulingMode::kGlobal);
-  EXPECT_THAT(coordinator_->jobs(0), SizeIs(1));
-  EXPECT_FALSE(coordinator_->nodes().at(0).state == wire::NodeState::LEFT);
+  EXPECT_THAT(coordinator_->jobs().list(0), SizeIs(1));
+  EXPECT_FALSE(coordinator_->membership().nodes().at(0).state == wire::NodeState::LEFT);
 }
 
 }  // namespace

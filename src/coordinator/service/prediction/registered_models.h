@@ -18,7 +18,9 @@ class RegisteredModels final : public ModelSource {
   explicit RegisteredModels(Coordinator& coordinator) : coordinator_(coordinator) {}
 
   [[nodiscard]] std::shared_ptr<const ServedModel> resolve(const std::string& reference) override;
-  [[nodiscard]] Blob file(const BlobRef& ref) override { return coordinator_.get_blob(ref); }
+  [[nodiscard]] Blob file(const BlobRef& ref) override {
+    return coordinator_.results().get_blob(ref);
+  }
 
  private:
   Coordinator& coordinator_;

@@ -118,7 +118,7 @@ void EventFeed::watch() {
 }
 
 void EventFeed::compare() try {
-  publish_changes("nodes", nodes_, by(&wire::NodeStatus::node, coordinator_.nodes()));
+  publish_changes("nodes", nodes_, by(&wire::NodeStatus::node, coordinator_.membership().nodes()));
   publish_changes(
       "models", models_, by(&wire::ModelSummary::model, coordinator_.models().champions()));
   compare_jobs();
@@ -128,7 +128,7 @@ void EventFeed::compare() try {
 
 void EventFeed::compare_jobs() {
   const auto ended_before = ended_jobs_;
-  auto jobs = by(&wire::JobSummary::job_id, coordinator_.jobs_beyond(ended_jobs_));
+  auto jobs = by(&wire::JobSummary::job_id, coordinator_.jobs().list_beyond(ended_jobs_));
   for (const auto& job : ended_before) {
     if (!std::binary_search(ended_jobs_.begin(), ended_jobs_.end(), job)) {
       publish("jobs", job.second, nullptr);

@@ -248,7 +248,7 @@ std::string ClusterMetrics::make_text(Coordinator& coordinator) {
     all.add("jobs", "Jobs that the coordinator knows.", {{"state", state}}, count);
   }
   std::set<std::string> nodes;
-  for (const wire::NodeStatus& node : watched_nodes(coordinator.nodes())) {
+  for (const wire::NodeStatus& node : watched_nodes(coordinator.membership().nodes())) {
     nodes.insert(node.node);
     all.add("node_up",
             "Whether the node is alive.",

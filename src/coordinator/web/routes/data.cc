@@ -104,7 +104,7 @@ void put_data(Coordinator& coordinator,
   }
   try {
     for (const Blob& blob : blobs) {
-      coordinator.put_blob(blob);
+      coordinator.data().put_blob(blob);
       held.hold({&blob.ref, 1});
     }
   } catch (const Error& error) {
@@ -124,10 +124,10 @@ std::string submit(Call& call, const Request& request, const Job& job, const std
   check_job_id(id);
   const SubmitOptions options = {
       model, {request.priority, wire::unsigned_from<std::uint32_t>(request.weight, "'weight'")}};
-  HeldBlobs held = coordinator.held_blobs();
+  HeldBlobs held = coordinator.data().held_blobs();
   for (const auto deadline = std::chrono::steady_clock::now() + kRoomWait;;) {
     try {
-      if (coordinator.submit(id, job.specification, options).empty()) {
+      if (coordinator.submissions().submit(id, job.specification, options).empty()) {
         return id;
       }
       put_data(coordinator, job.blobs, held, deadline);
@@ -143,7 +143,7 @@ std::string submit(Call& call, const Request& request, const Job& job, const std
 wire::JobAccepted train_data(Call& call, const wire::TrainDataRequest& request) {
   Uploads& uploads = call.backend.uploads;
   engine::TrainingWishes wishes = wishes_in(request);
-  wishes.feature_bytes_max = call.backend.coordinator.blob_bytes_max();
+  wishes.feature_bytes_max = call.backend.coordinator.data().bytes_max();
   OpenTable file = uploads.open(request.data_id);
   OpenTable validation =
       request.validation_id.empty() ? OpenTable() : uploads.open(request.validation_id);
@@ -173,7 +173,7 @@ wire::JobAccepted train_data(Call& call, const wire::TrainDataRequest& request) 
 /// A request that is made again means the version that its alias stood for the first time,
 /// whichever has the alias by now.
 std::string reference_for(const Call& call, const wire::PredictDataRequest& request) try {
-  const wire::GetJobResponse first = call.backend.coordinator.job(request.job_id);
+  const wire::GetJobResponse first = call.backend.coordinator.jobs().details(request.job_id);
   const wire::PredictionStatus& used = first.status.prediction;
   return used.version > 0 && first.model == request.model
              ? version_reference(used.model, static_cast<std::uint32_t>(used.version))
@@ -191,7 +191,7 @@ wire::JobAccepted predict_data(Call& call, const wire::PredictDataRequest& reque
   const std::string name = file.about.name;
   table::Table table =
       call.backend.uploads.read(std::move(file), model->signature.encoder.header().names);
-  model->signature.check_room(table.rows(), call.backend.coordinator.blob_bytes_max());
+  model->signature.check_room(table.rows(), call.backend.coordinator.data().bytes_max());
   engine::Rows incomplete;
   model->signature.adopt(table, name, &incomplete);
   const engine::PredictionJob job = engine::make_prediction_job(

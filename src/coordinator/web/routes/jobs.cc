@@ -18,7 +18,7 @@ wire::JobPage list_jobs(Call& call, const wire::PageRequest& request) {
   }
   const auto limit = static_cast<std::uint32_t>(limit_of(request.limit));
   wire::JobPage page;
-  page.jobs = call.backend.coordinator.jobs(limit + 1, after);
+  page.jobs = call.backend.coordinator.jobs().list(limit + 1, after);
   if (page.jobs.size() > limit) {
     page.jobs.pop_back();
     page.__set_next_cursor(std::to_string(page.jobs.back().submitted) + '.' +
@@ -29,7 +29,7 @@ wire::JobPage list_jobs(Call& call, const wire::PageRequest& request) {
 
 template <JobCommand kCommand>
 wire::ControlJobResponse control(Call& call, const wire::JobChangeRequest& request) {
-  return call.backend.coordinator.control(
+  return call.backend.coordinator.jobs().control(
       request.job_id, kCommand, std::chrono::seconds(1), wire::call_from(request.call_id));
 }
 
@@ -41,7 +41,7 @@ wire::Timeline timeline(Call& call, const wire::TimelineRequest& request) {
 wire::Residuals residuals(Call& call, const wire::GetJobRequest& request) {
   constexpr std::uint64_t kDots = 1000;
   Coordinator& coordinator = call.backend.coordinator;
-  const wire::GetJobResponse job = coordinator.job(request.job_id);
+  const wire::GetJobResponse job = coordinator.jobs().details(request.job_id);
   const wire::JobStatus& status = job.status;
   if (status.state != wire::JobState::SUCCEEDED ||
       job.specification.training.rule.objective != wire::Objective::SQUARED_ERROR) {
@@ -60,14 +60,14 @@ wire::Residuals residuals(Call& call, const wire::GetJobRequest& request) {
   turn.end_if_small();
   BlobCache blobs(INT64_MAX);
   for (const BlobRef& shard : shards) {
-    blobs.put(coordinator.get_blob(shard));
+    blobs.put(coordinator.results().get_blob(shard));
   }
   const BlobRef weights = {wire::digest_from(status.parameters_sha256, "the weights"),
                            static_cast<std::uint64_t>(status.parameters_bytes)};
   evaluation::Measurement measurement(specification,
                                       blobs,
                                       static_cast<std::uint32_t>(status.round),
-                                      coordinator.get_blob(weights),
+                                      coordinator.results().get_blob(weights),
                                       kDots);
   while (measurement.advance()) {
   }

@@ -71,7 +71,7 @@ http::Response model_file(Call& call, const wire::ModelFileRequest& request) {
   const std::shared_ptr<const ModelVersion> version =
       call.backend.coordinator.models().resolve(request.model);
   call.exchange.take_room(4 * version->file.bytes);
-  std::string bytes = *call.backend.coordinator.get_blob(version->file).bytes;
+  std::string bytes = *call.backend.coordinator.results().get_blob(version->file).bytes;
   if (format != Format::SAFETENSORS) {
     const formats::ModelFile model = formats::decode_model(bytes, request.model);
     bytes = format == Format::ONNX ? exchange::encode_onnx(model) : formats::encode_npz(model);
@@ -100,8 +100,8 @@ http::Response import_model(Call& call) {
   const Blob file = make_blob(call.read_change(kFileBytesMax));
   check_signature(file);
   request.file = wire::to_wire(file.ref);
-  HeldBlobs held = call.backend.coordinator.held_blobs();
-  call.backend.coordinator.put_blob(file);
+  HeldBlobs held = call.backend.coordinator.data().held_blobs();
+  call.backend.coordinator.data().put_blob(file);
   held.hold({&file.ref, 1});
   return json_response(wire::to_json(call.ask(&Service::importModel, request)));
 }

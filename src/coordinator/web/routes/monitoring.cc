@@ -62,7 +62,7 @@ class Subscription {
       topics_.emplace(topic);
     }
     if (!job_.empty()) {
-      static_cast<void>(backend_.coordinator.summary(job_));
+      static_cast<void>(backend_.coordinator.jobs().summary(job_));
     }
     if (place_ == nullptr) {
       throw Error(
@@ -95,7 +95,7 @@ class Subscription {
   /// Asks for the job itself, since events may be of an earlier one with its id. Whether it goes
   /// on.
   bool tell_of_job(http::EventStream& stream) try {
-    const wire::JobSummary job = backend_.coordinator.summary(job_);
+    const wire::JobSummary job = backend_.coordinator.jobs().summary(job_);
     if (std::exchange(told_, job) != job) {
       stream.send(seq_, EventFeed::of_job(seq_, job).text);
     }

@@ -13,18 +13,18 @@ Address address_in(const std::string& node) {
 }
 
 wire::NodePage list_nodes(Call& call, const wire::PageRequest& request) {
-  std::vector<wire::NodeStatus> nodes = call.backend.coordinator.nodes();
+  std::vector<wire::NodeStatus> nodes = call.backend.coordinator.membership().nodes();
   call.backend.predictor.tell_of_answers(nodes);
   return page_of(&wire::NodePage::nodes, nodes, request, &wire::NodeStatus::node);
 }
 
 wire::NodeStatus add_node(Call& call, const wire::NodeRequest& request) {
-  return call.backend.coordinator.add_node(address_in(request.node),
-                                           wire::call_from(request.call_id));
+  return call.backend.coordinator.membership().add_node(address_in(request.node),
+                                                        wire::call_from(request.call_id));
 }
 
 wire::NodeStatus remove_node(Call& call, const wire::NodeRequest& request) {
-  return call.backend.coordinator.remove_node(
+  return call.backend.coordinator.membership().remove_node(
       address_in(request.node), std::chrono::seconds(1), wire::call_from(request.call_id));
 }
 

@@ -183,8 +183,8 @@ JobPredictions known_predictions(const Call& call,
   JobPredictions all;
   all.first_row = first_row;
   for (bool has_more = true; has_more && all.rows < rows;) {
-    const JobPredictions part =
-        call.backend.coordinator.predictions(job.job_id, first_row + all.rows, rows - all.rows, {});
+    const JobPredictions part = call.backend.coordinator.jobs().predictions(
+        job.job_id, first_row + all.rows, rows - all.rows, {});
     if (part.submitted_ms != job.submitted) {
       throw Error(ErrorCode::kNotFound,
                   "job '" + job.job_id + "' is gone; another one has its id now");
@@ -199,7 +199,7 @@ JobPredictions known_predictions(const Call& call,
 }
 
 http::Response job_output(Call& call, const wire::JobOutputRequest& request) {
-  const wire::GetJobResponse job = call.backend.coordinator.job(request.job_id);
+  const wire::GetJobResponse job = call.backend.coordinator.jobs().details(request.job_id);
   if (!job.specification.__isset.prediction) {
     throw invalid_input("job '" + request.job_id + "' is no prediction job");
   }
@@ -214,7 +214,7 @@ http::Response job_output(Call& call, const wire::JobOutputRequest& request) {
                         wire::unsigned_from<std::uint64_t>(request.first_row, "the first row"),
                         rows);
   if (request.has_all && known.ended && call.principal.role >= Role::OPERATOR) {
-    call.backend.coordinator.note_taken(request.job_id);
+    call.backend.coordinator.results().note_taken(request.job_id);
   }
   http::Response response = predictions_response(model, known.predictions);
   response.body.insert(

@@ -1,11 +1,11 @@
-// How a job gets in: its checks, and room for its data and weights.
+#include "coordinator/service/submissions.h"
+
 #include <algorithm>
 #include <set>
 #include <tuple>
 #include <utility>
 
 #include "base/error.h"
-#include "coordinator/service/coordinator.h"
 #include "coordinator/service/job_intake.h"
 #include "ml/server_optimizer.h"
 #include "ml/topology.h"
@@ -52,7 +52,7 @@ std::uint64_t bytes_of_rounds(const JobSpecification& job, std::uint64_t generat
 
 }  // namespace
 
-std::vector<Digest> Coordinator::submit(const std::string& id,
+std::vector<Digest> Submissions::submit(const std::string& id,
                                         const JobSpecification& specification,
                                         const SubmitOptions& options) {
   check_specification(specification);
@@ -64,7 +64,7 @@ std::vector<Digest> Coordinator::submit(const std::string& id,
     return specification.prediction() != nullptr || job.model == options.model;
   };
   const auto submitted = [&] {
-    const Job* const job = scheduler_.find(id);
+    const Job* const job = scheduler_->find(id);
     if (job != nullptr && job->digest != job_digest(*shared)) {
       throw invalid_input("job '" + id + "' exists with another specification; use another --id");
     }
@@ -75,54 +75,53 @@ std::vector<Digest> Coordinator::submit(const std::string& id,
     return job != nullptr;
   };
   {
-    std::unique_lock lock(mutex_);
+    std::unique_lock lock = scheduler_.lock();
     if (submitted()) {
-      await_durable(lock, id);
+      calls_.await_durable(lock, id);
       return {};
     }
   }
-  check_size(blobs);
+  data_.check_size(blobs);
   {
-    const std::lock_guard lock(mutex_);
+    const std::unique_lock lock = scheduler_.lock();
     check_room_for_a_job(specification);
   }
   if (!options.model.empty() && !specification.prediction()) {
     model_keeper_.check_room(options.model);
   }
-  check_store();
+  calls_.check_store();
   store_.check_room(blobs, bytes_of_rounds(specification, 2));
-  std::vector<Digest> missing = blobs_.pin(blobs);
+  std::vector<Digest> missing = data_.blobs().pin(blobs);
   if (!missing.empty()) {
-    prepare_room(blobs, options.priority);
+    data_.prepare_room(blobs, options.priority);
     return missing;
   }
-  std::unique_lock<std::mutex> lock(mutex_, std::defer_lock);
+  SharedScheduler::Lock lock;
   try {
     JobSubmission submission = admit(id, shared);
     submission.model = options.model;
     submission.priority = options.priority;
     store_.put_ahead(submission.blobs);
-    lock.lock();
-    check_running();
+    lock = scheduler_.lock_running();
     if (submitted()) {
-      blobs_.unpin(blobs);
+      data_.blobs().unpin(blobs);
     } else {
       check_room_for_a_job(specification);
-      pinned_.insert(id);
-      ask({}, [&](TimePoint now) { return scheduler_.submit(std::move(submission), now); });
+      data_.adopt(id);
+      calls_.ask({}, [&](TimePoint now) { return scheduler_->submit(std::move(submission), now); });
     }
   } catch (const std::exception&) {
-    blobs_.unpin(blobs);
+    data_.blobs().unpin(blobs);
     throw;
   }
-  await_durable(lock, id);
+  calls_.await_durable(lock, id);
   return {};
 }
 
-JobSubmission Coordinator::admit(const std::string& id,
+JobSubmission Submissions::admit(const std::string& id,
                                  const std::shared_ptr<const JobSpecification>& specification) {
   if (!specification->prediction()) {
-    return admit_job(id, specification, blobs_);
+    return admit_job(id, specification, data_.blobs());
   }
   const BlobRef& ref = specification->prediction()->model.file;
   const std::optional<Blob> file = model_keeper_.file(ref);
@@ -132,47 +131,16 @@ JobSubmission Coordinator::admit(const std::string& id,
                     std::to_string(specification->prediction()->model.version) +
                     ", is not (or no longer) here");
   }
-  return admit_prediction(id, specification, *file, blobs_);
+  return admit_prediction(id, specification, *file, data_.blobs());
 }
 
-void Coordinator::prepare_room(const std::vector<BlobRef>& blobs, const JobPriority& priority) {
-  HeldBlobs held(blobs_);  // Else those that are here would make the room.
-  std::uint64_t bytes = 0;
-  for (const BlobRef& blob : blobs) {
-    bytes += held.hold({&blob, 1}) ? 0 : blob.bytes;
-  }
-  try {
-    take_room(bytes);
-    give_room_back(bytes);
-  } catch (const Error& error) {
-    if (error.code() != ErrorCode::kUnavailable) {
-      throw;
-    }
-    handle([&](TimePoint now) {
-      return scheduler_.newcomer_found_no_room(blobs, priority.level, now);
-    });
-  }
-}
-
-void Coordinator::check_size(const std::vector<BlobRef>& blobs) const {
-  std::uint64_t bytes = 0;
-  for (const BlobRef& blob : blobs) {
-    bytes += std::min(blob.bytes, UINT64_MAX - bytes);
-  }
-  if (bytes > options_.blob_bytes_max) {
-    throw invalid_input("the shards and initial weights of the job have " + std::to_string(bytes) +
-                        " bytes; the coordinator keeps at most " +
-                        std::to_string(options_.blob_bytes_max) + " (its --cache-bytes)");
-  }
-}
-
-void Coordinator::check_room_for_a_job(const JobSpecification& specification) const {
+void Submissions::check_room_for_a_job(const JobSpecification& specification) const {
   // There may be more than that: it may have been lowered at the last start.
-  if (const std::size_t jobs = scheduler_.jobs().all().size() - scheduler_.jobs().ended().size();
-      jobs >= options_.jobs_max) {
+  if (const std::size_t jobs = scheduler_->jobs().all().size() - scheduler_->jobs().ended().size();
+      jobs >= jobs_max_) {
     throw Error(ErrorCode::kUnavailable,
                 "the coordinator takes no more jobs: " + std::to_string(jobs) +
-                    " have not ended, and its --max-jobs is " + std::to_string(options_.jobs_max));
+                    " have not ended, and its --max-jobs is " + std::to_string(jobs_max_));
   }
   std::set<BlobRef> models;  // Prediction jobs share them.
   const auto more_bytes = [&](const JobSpecification& job) -> std::uint64_t {
@@ -182,11 +150,11 @@ void Coordinator::check_room_for_a_job(const JobSpecification& specification) co
     return bytes_of_rounds(job, 1);
   };
   std::uint64_t held = 0;
-  for (const std::string& id : scheduler_.jobs().all()) {
-    const Job& job = job_at(id);
+  for (const std::string& id : scheduler_->jobs().all()) {
+    const Job& job = scheduler_.job_at(id);
     held += has_ended(job.state) ? 0 : more_bytes(*job.specification);
   }
-  const std::uint64_t room = std::max(options_.blob_bytes_max, kRoomForWeightsMin);
+  const std::uint64_t room = std::max(data_.bytes_max(), kRoomForWeightsMin);
   // A job alone is taken whatever its size, since no waiting would help it.
   if (const std::uint64_t more = more_bytes(specification);
       held > 0 && more > room - std::min(held, room)) {

@@ -1,14 +1,13 @@
-// How old jobs and files that nothing needs leave the state folder.
+#include "coordinator/service/job_removal.h"
+
 #include <algorithm>
 #include <chrono>
 #include <iterator>
 #include <memory>
-#include <span>
 #include <utility>
 
 #include "base/error.h"
 #include "base/event_log.h"
-#include "coordinator/service/coordinator.h"
 #include "coordinator/service/status_report.h"
 
 namespace gradmill::coordinator {
@@ -29,14 +28,47 @@ void add(Garbage found, wire::CollectGarbageResponse& to) {
 
 }  // namespace
 
-std::vector<std::string> Coordinator::remove_stored(std::span<const std::string> ids,
-                                                    const CallMade& call) {
+void JobRemoval::remove(const std::string& id, const std::string& call) {
+  CallMade made_now{call};
+  {
+    const std::unique_lock lock = scheduler_.lock_running();
+    if (calls_.made(call)) {
+      return;
+    }
+    made_now.made_ms = scheduler_->wall_ms(Clock::now());
+    if (!has_ended(scheduler_.job_at(id).state)) {
+      throw invalid_input("job '" + id + "' is " +
+                          std::string(name_of(scheduler_.job_at(id).state)) + "; cancel it first");
+    }
+    if (!scheduler_->is_forgettable(scheduler_.job_at(id))) {
+      throw Error(ErrorCode::kUnavailable, "a node has yet to let go of job '" + id + "'");
+    }
+  }
+  calls_.journal().run([&] {
+    std::unique_lock lock = scheduler_.lock();
+    if (!calls_.made(call)) {
+      lock.unlock();
+      static_cast<void>(remove_stored({&id, 1}, made_now));
+    }
+  });
+  try {
+    // Somebody may wait for the room that its data takes.
+    for (bool has_more = calls_.journal().has_trouble(); has_more;) {
+      calls_.journal().run([&] { has_more = !store_.collect({}, false).files.empty(); });
+    }
+  } catch (const Error&) {
+    return;  // It is gone, and client gc finds what is left.
+  }
+}
+
+std::vector<std::string> JobRemoval::remove_stored(std::span<const std::string> ids,
+                                                   const CallMade& call) {
   std::vector<std::string> removed;
   {
-    const std::lock_guard lock(mutex_);
+    const std::unique_lock lock = scheduler_.lock();
     std::copy_if(ids.begin(), ids.end(), std::back_inserter(removed), [&](const std::string& id) {
-      const Job* const job = scheduler_.find(id);
-      return job != nullptr && has_ended(job->state) && scheduler_.is_forgettable(*job);
+      const Job* const job = scheduler_->find(id);
+      return job != nullptr && has_ended(job->state) && scheduler_->is_forgettable(*job);
     });
   }
   if (removed.empty()) {
@@ -51,31 +83,31 @@ std::vector<std::string> Coordinator::remove_stored(std::span<const std::string>
     records.emplace_back(call);
   }
   store_.commit(records);
-  const std::lock_guard lock(mutex_);
-  recent_calls_.add(call);
-  if (!stopping_) {
+  const std::unique_lock lock = scheduler_.lock();
+  calls_.add(call);
+  if (!scheduler_.is_stopping()) {
     for (const std::string& id : removed) {
-      decide([&](TimePoint now) { return scheduler_.remove(id, now); });
+      scheduler_.decide([&](TimePoint now) { return scheduler_->remove(id, now); });
       job_recorders_.forget(id);
     }
-    tell_of_change();
+    scheduler_.tell_of_change();
   }
   return removed;
 }
 
-wire::CollectGarbageResponse Coordinator::collect_garbage(bool dry_run,
-                                                          const std::optional<Retention>& rule) {
+wire::CollectGarbageResponse JobRemoval::collect_garbage(bool dry_run,
+                                                         const std::optional<Retention>& rule) {
   std::vector<std::string> old;
   {
-    const std::unique_lock lock = lock_running();
-    old = expired_jobs(scheduler_, rule.value_or(options_.scheduler.retention), Clock::now());
+    const std::unique_lock lock = scheduler_.lock_running();
+    old = expired_jobs(*scheduler_, rule.value_or(retention_), Clock::now());
   }
   store_.identify_garbage();
   wire::CollectGarbageResponse garbage;
   garbage.dry_run = dry_run;
   garbage.folder_bytes = static_cast<std::int64_t>(store_.bytes());
   if (dry_run) {
-    journal_.run([&] { add(store_.collect(old, true), garbage); });
+    calls_.journal().run([&] { add(store_.collect(old, true), garbage); });
     garbage.jobs = std::move(old);
     return garbage;
   }
@@ -93,17 +125,17 @@ wire::CollectGarbageResponse Coordinator::collect_garbage(bool dry_run,
   return garbage;
 }
 
-void Coordinator::collect(std::span<const std::string> old, wire::CollectGarbageResponse& garbage) {
-  const std::shared_ptr<void> untidy = journal_.leave_untidy();
+void JobRemoval::collect(std::span<const std::string> old, wire::CollectGarbageResponse& garbage) {
+  const std::shared_ptr<void> untidy = calls_.journal().leave_untidy();
   const Clock::time_point end = Clock::now() + kCollectionMax;
   const auto remove_files = [&] {
     const std::size_t before = garbage.files.size();
-    journal_.run([&] { add(store_.collect({}, false), garbage); });
+    calls_.journal().run([&] { add(store_.collect({}, false), garbage); });
     return garbage.files.size() > before;
   };
   remove_files();  // What needs no room of its own makes some.
   while (!old.empty() && Clock::now() < end) {
-    journal_.run([&] {
+    calls_.journal().run([&] {
       const Clock::time_point turn_end = Clock::now() + kRemovalTurn;
       while (!old.empty() && Clock::now() < turn_end) {
         const std::size_t count = std::min(old.size(), kRemovedAtOnce);

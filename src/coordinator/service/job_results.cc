@@ -1,14 +1,14 @@
-// Blobs that clients fetch, and the results of jobs that they have taken.
+#include "coordinator/service/job_results.h"
+
 #include <algorithm>
 #include <utility>
 
 #include "base/error.h"
 #include "coordinator/core/kinds/training.h"
-#include "coordinator/service/coordinator.h"
 
 namespace gradmill::coordinator {
 
-Blob Coordinator::get_blob(const BlobRef& ref) {
+Blob JobResults::get_blob(const BlobRef& ref) {
   if (const std::optional<Blob> blob = blobs_.find(ref.digest); blob && blob->ref == ref) {
     return *blob;
   }
@@ -24,15 +24,15 @@ Blob Coordinator::get_blob(const BlobRef& ref) {
   return *weights;
 }
 
-bool Coordinator::is_result(const BlobRef& ref) {
+bool JobResults::is_result(const BlobRef& ref) {
   return model_keeper_.has_file(ref) || !job_with_result(ref).empty();
 }
 
-void Coordinator::note_taken(const BlobRef& ref) {
-  const std::lock_guard lock(mutex_);
+void JobResults::note_taken(const BlobRef& ref) {
+  const std::unique_lock lock = scheduler_.lock();
   std::vector<std::string> owners;
-  for (const std::string& id : scheduler_.jobs().all()) {
-    const Job& job = job_at(id);
+  for (const std::string& id : scheduler_->jobs().all()) {
+    const Job& job = scheduler_.job_at(id);
     const TrainingWork* const training = training_of(job);
     if (training != nullptr && has_ended(job.state) && training->durable().result().ref == ref) {
       owners.push_back(id);
@@ -43,22 +43,22 @@ void Coordinator::note_taken(const BlobRef& ref) {
   }
 }
 
-void Coordinator::note_taken(const std::string& job) {
-  const std::lock_guard lock(mutex_);
+void JobResults::note_taken(const std::string& job) {
+  const std::unique_lock lock = scheduler_.lock();
   spend(job);
 }
 
-void Coordinator::spend(const std::string& job) {
-  if (scheduler_.result_taken(job)) {
+void JobResults::spend(const std::string& job) {
+  if (scheduler_->result_taken(job)) {
     journal_.add(0, ResultTaken{job});
   }
 }
 
-std::string Coordinator::job_with_result(const BlobRef& ref) {
-  const std::lock_guard lock(mutex_);
-  const std::vector<std::string>& all = scheduler_.jobs().all();
+std::string JobResults::job_with_result(const BlobRef& ref) {
+  const std::unique_lock lock = scheduler_.lock();
+  const std::vector<std::string>& all = scheduler_->jobs().all();
   const auto found = std::find_if(all.rbegin(), all.rend(), [&](const std::string& id) {
-    const TrainingWork* const training = training_of(job_at(id));
+    const TrainingWork* const training = training_of(scheduler_.job_at(id));
     return training != nullptr && training->durable().result().ref == ref;
   });
   return found == all.rend() ? "" : *found;

@@ -4,8 +4,8 @@
 
 #include "base/error.h"
 #include "coordinator/core/kinds/prediction.h"
-#include "coordinator/service/coordinator.h"
 #include "coordinator/service/job_intake.h"
+#include "coordinator/service/job_service.h"
 
 namespace gradmill::coordinator {
 namespace {
@@ -22,8 +22,8 @@ const PredictedRange& range_with_row(const PredictionProgress& progress, std::ui
 
 }  // namespace
 
-const PredictionProgress& Coordinator::prediction_at(const std::string& id) const {
-  const Job& job = job_at(id);
+const PredictionProgress& JobService::prediction_at(const std::string& id) const {
+  const Job& job = scheduler_.job_at(id);
   const PredictionProgress* const progress = prediction_of(job);
   if (progress == nullptr) {
     throw invalid_input("job '" + id + "' trains a model; it has no predictions");
@@ -31,34 +31,35 @@ const PredictionProgress& Coordinator::prediction_at(const std::string& id) cons
   return *progress;
 }
 
-JobPredictions Coordinator::predictions(const std::string& id,
-                                        std::uint64_t first_row,
-                                        std::uint32_t rows_max,
-                                        std::chrono::milliseconds wait) {
+JobPredictions JobService::predictions(const std::string& id,
+                                       std::uint64_t first_row,
+                                       std::uint32_t rows_max,
+                                       std::chrono::milliseconds wait) {
   JobPredictions found;
   found.first_row = first_row;
   PredictedRange range;
   PredictionLayout layout;
   {
-    std::unique_lock lock(mutex_);
+    std::unique_lock lock = scheduler_.lock();
     const std::uint64_t rows = prediction_at(id).rows;
     if (first_row > rows) {
       throw invalid_input("job '" + id + "' has " + std::to_string(rows) + " rows");
     }
-    changed_.wait_for(lock, wait, [&] {
-      return stopping_ || has_ended(job_at(id).state) || prediction_at(id).rows_durable > first_row;
+    scheduler_.changed().wait_for(lock, wait, [&] {
+      return scheduler_.is_stopping() || has_ended(scheduler_.job_at(id).state) ||
+             prediction_at(id).rows_durable > first_row;
     });
-    check_running();
+    scheduler_.check_running();
     const PredictionProgress& progress = prediction_at(id);
-    found.submitted_ms = job_at(id).submitted_ms;
+    found.submitted_ms = scheduler_.job_at(id).submitted_ms;
     if (progress.rows_durable <= first_row) {
-      found.ended = has_ended(job_at(id).state);
+      found.ended = has_ended(scheduler_.job_at(id).state);
       return found;
     }
     range = range_with_row(progress, first_row);
     layout = progress.layout;
-    found.ended =
-        has_ended(job_at(id).state) && range.first_row + range.rows == progress.rows_durable;
+    found.ended = has_ended(scheduler_.job_at(id).state) &&
+                  range.first_row + range.rows == progress.rows_durable;
   }
   const std::optional<Blob> blob = store_.predictions(id, range.first_row);
   if (!blob || blob->ref != range.predictions.ref) {
@@ -76,16 +77,17 @@ JobPredictions Coordinator::predictions(const std::string& id,
   return found;
 }
 
-void Coordinator::set_batch_rows(const std::string& id,
-                                 std::uint32_t batch_rows,
-                                 const std::string& call) {
-  std::unique_lock lock = lock_running();
-  if (recent_calls_.find(call) || prediction_at(id).batch_rows == batch_rows) {
-    await_durable(lock, id);  // Of an earlier call, perhaps, since when the job may have ended.
+void JobService::set_batch_rows(const std::string& id,
+                                std::uint32_t batch_rows,
+                                const std::string& call) {
+  std::unique_lock lock = scheduler_.lock_running();
+  if (calls_.made(call) || prediction_at(id).batch_rows == batch_rows) {
+    calls_.await_durable(lock,
+                         id);  // Of an earlier call, perhaps, since when the job may have ended.
     return;
   }
-  check_store();
-  const Job& job = job_at(id);
+  calls_.check_store();
+  const Job& job = scheduler_.job_at(id);
   if (has_ended(job.state) || job.move) {
     throw invalid_input("job '" + id + "' has ended or is about to change its state");
   }
@@ -99,8 +101,9 @@ void Coordinator::set_batch_rows(const std::string& id,
                       std::max(job.specification->shards[n].bytes / job.shard_rows[n],
                                prediction_at(id).layout.output_bytes()));
   }
-  ask(call, [&](TimePoint now) { return scheduler_.tell(id, BatchRowsSet{batch_rows}, now); });
-  await_durable(lock, id);
+  calls_.ask(call,
+             [&](TimePoint now) { return scheduler_->tell(id, BatchRowsSet{batch_rows}, now); });
+  calls_.await_durable(lock, id);
 }
 
 }  // namespace gradmill::coordinator

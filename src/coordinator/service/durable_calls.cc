@@ -1,0 +1,65 @@
+#include "coordinator/service/durable_calls.h"
+
+#include <utility>
+
+#include "base/error.h"
+#include "protocol/not_durable.h"
+
+namespace gradmill::coordinator {
+namespace {
+
+// Whoever asked makes the call again.
+constexpr std::chrono::seconds kDurableWait{2};
+
+}  // namespace
+
+void DurableCalls::check_store() {
+  if (const std::string trouble = journal_.trouble(); !trouble.empty()) {
+    throw Error(ErrorCode::kFailed, trouble);
+  }
+}
+
+std::uint64_t DurableCalls::ticket_of(const std::string& job) const {
+  const auto asked = asked_.find(job);
+  return asked == asked_.end() ? 0 : asked->second;
+}
+
+bool DurableCalls::is_durable(const std::string& job) const {
+  return scheduler_->tickets().is_settled(ticket_of(job));
+}
+
+void DurableCalls::await_durable(std::unique_lock<std::mutex>& lock, const std::string& job) {
+  const std::uint64_t ticket = ticket_of(job);
+  const auto is_settled = [&] { return scheduler_->tickets().is_settled(ticket); };
+  const auto is_decided = [&] { return is_journal_closed_ || is_settled(); };
+  if (!scheduler_.changed().wait_for(lock, kDurableWait, is_decided) && scheduler_.is_stopping()) {
+    scheduler_.changed().wait(
+        lock, is_decided);  // Nobody could ask again; the journal's last commit decides.
+  }
+  if (is_settled()) {
+    return;
+  }
+  scheduler_.check_running();
+  const std::string trouble = journal_.trouble_of(job);
+  throw NotDurableYet("accepted, but not durable yet: " +
+                      (trouble.empty() ? "the state folder is slow" : trouble));
+}
+
+void DurableCalls::save(Save action) {
+  if (asking_) {
+    asked_[job_of(action.record)] = action.ticket;
+  }
+  const bool is_asked_for =
+      asked_about_.empty() || (std::holds_alternative<StateChanged>(action.record) &&
+                               job_of(action.record) == asked_about_);
+  journal_.add(action.ticket,
+               std::move(action.record),
+               is_asked_for ? std::exchange(asked_by_, {}) : CallMade{});
+}
+
+void DurableCalls::close() {
+  is_journal_closed_ = true;
+  scheduler_.changed().notify_all();
+}
+
+}  // namespace gradmill::coordinator

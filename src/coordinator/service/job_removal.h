@@ -1,0 +1,56 @@
+// How old jobs and files that nothing needs leave the state folder.
+#pragma once
+
+#include <optional>
+#include <span>
+#include <string>
+#include <vector>
+
+#include <wire/coordinator_types.h>
+
+#include "coordinator/ports/job_store.h"
+#include "coordinator/service/durable_calls.h"
+#include "coordinator/service/shared_scheduler.h"
+#include "coordinator/service/statistics/job_recorders.h"
+#include "protocol/retention.h"
+
+namespace gradmill::coordinator {
+
+/// Thread-safe. A `call` is as in DurableCalls.
+class JobRemoval {
+ public:
+  /// All but `retention` must outlive it. `recorders` are changed under the scheduler's lock.
+  JobRemoval(SharedScheduler& scheduler,
+             DurableCalls& calls,
+             JobStore& store,
+             JobRecorders& recorders,
+             const Retention& retention)
+      : scheduler_(scheduler),
+        calls_(calls),
+        store_(store),
+        job_recorders_(recorders),
+        retention_(retention) {}
+
+  /// Forgets an ended job once that is durable. Throws Error(kNotFound), Error(kInvalidInput) if it
+  /// has not ended, Error(kFailed) if the store cannot: then it is still there.
+  void remove(const std::string& job, const std::string& call = {});
+  /// Applies a retention rule, the coordinator's own unless another is given, for some 20 s at
+  /// most. Returns what is gone, also if the rest could not be removed; throws only if nothing was.
+  [[nodiscard]] wire::CollectGarbageResponse collect_garbage(bool dry_run,
+                                                             const std::optional<Retention>& rule);
+
+ private:
+  /// Makes the removal of ended jobs durable and then forgets them; returns those that may go. In
+  /// the journal's thread, without the lock.
+  std::vector<std::string> remove_stored(std::span<const std::string> ids, const CallMade& call);
+  /// Removes jobs and files by turns, for some time, and adds them to `garbage` as they go.
+  void collect(std::span<const std::string> old, wire::CollectGarbageResponse& garbage);
+
+  SharedScheduler& scheduler_;
+  DurableCalls& calls_;
+  JobStore& store_;
+  JobRecorders& job_recorders_;
+  const Retention retention_;
+};
+
+}  // namespace gradmill::coordinator

@@ -1,0 +1,104 @@
+#include "coordinator/service/node_sessions.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/event_log.h"
+
+namespace gradmill::coordinator {
+namespace {
+
+constexpr std::chrono::seconds kWatchRetry{1};
+
+}  // namespace
+
+NodeSessions::NodeSessions(SharedScheduler& scheduler,
+                           NodeEvents& events,
+                           NodeLinkFactory make_link,
+                           std::chrono::milliseconds heartbeat_interval)
+    : scheduler_(scheduler),
+      events_(events),
+      make_link_(std::move(make_link)),
+      heartbeat_interval_(heartbeat_interval) {}
+
+void NodeSessions::watch(const WatchNode& action) {
+  sessions_.resize(std::max<std::size_t>(sessions_.size(), action.node + 1));
+  try {
+    auto session = std::make_unique<NodeSession>(
+        action.node, action.address, heartbeat_interval_, make_link_, events_);
+    session->start();
+    sessions_[action.node] = std::move(session);
+  } catch (const std::exception& error) {  // No thread or descriptor left, which may pass.
+    log_event({.level = LogLevel::kWarning,
+               .event = "node_unwatched",
+               .fields = {{"node", action.address.text()}},
+               .message = "cannot be asked how it is, trying again: " + std::string(error.what())});
+    unwatched_.push_back(action);
+    watch_again_ = TimePoint::clock::now() + kWatchRetry;
+  }
+}
+
+void NodeSessions::watch_again(TimePoint now) {
+  if (now >= watch_again_) {
+    for (const WatchNode& node : std::exchange(unwatched_, {})) {
+      watch(node);
+    }
+  }
+}
+
+void NodeSessions::unwatch(const UnwatchNode& action) {
+  std::erase_if(unwatched_, [&](const WatchNode& one) { return one.node == action.node; });
+  if (sessions_[action.node] != nullptr) {
+    retired_.push_back(std::move(sessions_[action.node]));
+    scheduler_.wake_clock();
+  }
+}
+
+void NodeSessions::stop_retired(std::unique_lock<std::mutex>& lock) {
+  while (!retired_.empty()) {
+    const std::unique_ptr<NodeSession> session = std::move(retired_.back());
+    retired_.pop_back();
+    lock.unlock();
+    session->stop();
+    lock.lock();
+  }
+}
+
+void NodeSessions::stop() {
+  // Nobody adds to them any more: whoever could has seen that we stop.
+  for (const auto& session : sessions_) {
+    if (session != nullptr) {
+      session->stop();
+    }
+  }
+  for (const auto& session : retired_) {
+    session->stop();
+  }
+}
+
+void NodeSessions::tell_of_node(NodeId id) {
+  if (listener_ == nullptr) {
+    return;
+  }
+  const Node& node = scheduler_->nodes().at(id);
+  told_.resize(scheduler_->nodes().size(), NodeState::kFailed);
+  told_[id] = node.state;
+  if (node.state == NodeState::kAlive) {
+    listener_->node_serves(id, node.address, node.hello.incarnation);
+  } else if (node.state == NodeState::kSuspect) {
+    listener_->node_silent(id);
+  } else {
+    listener_->node_gone(id);
+  }
+}
+
+void NodeSessions::tell_of_changed_nodes() {
+  told_.resize(scheduler_->nodes().size(), NodeState::kFailed);
+  for (NodeId id = 0; id < told_.size(); ++id) {
+    if (scheduler_->nodes().at(id).state != told_[id]) {
+      tell_of_node(id);
+    }
+  }
+}
+
+}  // namespace gradmill::coordinator

@@ -1,0 +1,58 @@
+// How a job gets in: its checks, and room for its data and weights.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "coordinator/service/durable_calls.h"
+#include "coordinator/service/job_data.h"
+#include "coordinator/service/model_keeper.h"
+#include "coordinator/service/shared_scheduler.h"
+#include "protocol/job_specification.h"
+#include "protocol/submit_options.h"
+
+namespace gradmill::coordinator {
+
+/// Thread-safe. A job is durable on return, or else as in DurableCalls.
+class Submissions {
+ public:
+  /// `jobs_max` may be there that have not ended. The others must outlive it.
+  Submissions(SharedScheduler& scheduler,
+              DurableCalls& calls,
+              JobData& data,
+              JobStore& store,
+              ModelKeeper& models,
+              std::uint32_t jobs_max)
+      : scheduler_(scheduler),
+        calls_(calls),
+        data_(data),
+        store_(store),
+        model_keeper_(models),
+        jobs_max_(jobs_max) {}
+
+  /// Queues the job and returns nothing, or returns the blobs that must be put first. The same id
+  /// with the same specification is the same job, already submitted. Throws Error(kInvalidInput)
+  /// that names what is wrong, Error(kUnavailable) when stopping or when there are too many jobs,
+  /// Error(kFailed) when the store cannot take it.
+  [[nodiscard]] std::vector<Digest> submit(const std::string& id,
+                                           const JobSpecification& specification,
+                                           const SubmitOptions& options = {});
+
+ private:
+  /// See job_intake.h. Throws Error(kNotFound) if the model of a prediction job is not here.
+  [[nodiscard]] JobSubmission admit(const std::string& id,
+                                    const std::shared_ptr<const JobSpecification>& specification);
+  /// Throws Error(kUnavailable) if there are too many jobs for one more, or too many weights.
+  void check_room_for_a_job(const JobSpecification& specification) const;
+
+  SharedScheduler& scheduler_;
+  DurableCalls& calls_;
+  JobData& data_;
+  JobStore& store_;
+  ModelKeeper& model_keeper_;
+  const std::uint32_t jobs_max_;
+};
+
+}  // namespace gradmill::coordinator
