@@ -9,6 +9,7 @@
 
 #include "base/error.h"
 #include "base/number_text.h"
+#include "base/secret_hash.h"
 #include "formats/model_tensors.h"
 #include "formats/text.h"
 #include "table/cell_text.h"
@@ -174,7 +175,7 @@ void spell_numbers_among_dates(table::Column& column, const table::EncodedColumn
 std::vector<std::uint16_t> classes_of(const table::Column& column,
                                       std::span<const std::uint32_t> rows,
                                       const std::vector<std::string>& labels) {
-  std::unordered_map<std::string, std::uint16_t> places;
+  std::unordered_map<std::string, std::uint16_t, SecretHash> places;
   for (std::size_t n = 0; n < labels.size(); ++n) {
     places[labels[n]] = static_cast<std::uint16_t>(n);
     places.emplace(as_read(labels[n]),

@@ -155,12 +155,12 @@ void append_rows(Table& table, std::span<FileTable> files) {
 
 /// A delimiter at the end of each line makes a column of nothing, which would become the label.
 void drop_trailing_columns(Table& table, std::span<const std::string> wanted) {
+  const std::set<std::string_view> names(wanted.begin(), wanted.end());
   // Of a few rows without names that are to be predicted, the last fields may just be gaps.
   while (table.columns.size() > 1 && (table.has_names || wanted.empty()) &&
          (table.has_names || table.rows() > 1)) {
     const Column& last = table.columns.back();
-    if (last.name != std::to_string(table.columns.size()) ||
-        std::count(wanted.begin(), wanted.end(), last.name) > 0 ||
+    if (last.name != std::to_string(table.columns.size()) || names.contains(last.name) ||
         !std::all_of(
             last.cells.begin(), last.cells.end(), [](Cell cell) { return cell.is_gap(); })) {
       return;

@@ -10,6 +10,7 @@
 
 #include "base/error.h"
 #include "base/plain_text.h"
+#include "base/secret_hash.h"
 #include "formats/text.h"
 
 namespace gradmill::table {
@@ -59,7 +60,7 @@ bool tells_label(const Column& column, const ValueOutline& outline, const Column
   if (outline.values < 2 || outline.values * kRowsOfAValue > rows) {
     return false;
   }
-  std::unordered_map<std::uint64_t, Cell> labels;
+  std::unordered_map<std::uint64_t, Cell, SecretHash> labels;
   for (std::size_t row = 0; row < rows; ++row) {
     if (label.cells[row].is_gap()) {
       continue;

@@ -6,6 +6,7 @@
 
 #include "base/checksum.h"
 #include "base/number_text.h"
+#include "base/secret_hash.h"
 
 namespace gradmill::table {
 namespace {
@@ -31,7 +32,7 @@ void TextPool::grow_slots() {
   slots_.assign(std::max<std::size_t>(2 * slots_.size(), 4), 0);
   const std::size_t mask = slots_.size() - 1;
   for (std::uint32_t place = 0; place < size(); ++place) {
-    std::size_t at = key(place) & mask;
+    std::size_t at = hashes_[place] & mask;
     while (slots_[at] != 0) {
       at = (at + 1) & mask;
     }
@@ -60,12 +61,12 @@ std::uint32_t TextPool::place_of(std::string_view text) {
   if (2 * size() >= slots_.size()) {
     grow_slots();
   }
-  const std::uint64_t wanted = checksum(text);
+  const auto wanted = static_cast<std::uint32_t>(SecretHash()(text));
   const std::size_t mask = slots_.size() - 1;
   std::size_t at = wanted & mask;
   for (; slots_[at] != 0; at = (at + 1) & mask) {
     const std::uint32_t place = slots_[at] - 1;
-    if (key(place) == wanted &&
+    if (hashes_[place] == wanted &&
         (entries_[place].is_spilled != 0 ? (*this)[place] == text : held(place) == text)) {
       return place;
     }
@@ -74,7 +75,8 @@ std::uint32_t TextPool::place_of(std::string_view text) {
   if (!is_spilled) {
     bytes_ += text;
   }
-  entries_.push_back({wanted, bytes_.size() & INT64_MAX, is_spilled});
+  hashes_.push_back(wanted);
+  entries_.push_back({checksum(text), bytes_.size() & INT64_MAX, is_spilled});
   slots_[at] = static_cast<std::uint32_t>(size());
   return slots_[at] - 1;
 }

@@ -53,7 +53,8 @@ class TextPool {
 
   std::string bytes_;
   std::vector<Entry> entries_;
-  std::vector<std::uint32_t> slots_;  // a hash table with linear probing, of places from 1
+  std::vector<std::uint32_t> hashes_;  // of each entry, for its slot: anybody can choose keys
+  std::vector<std::uint32_t> slots_;   // a hash table with linear probing, of places from 1
   std::shared_ptr<SpillFile> file_;
 };
 

@@ -6,6 +6,8 @@
 #include <numeric>
 #include <optional>
 
+#include "base/secret_hash.h"
+
 namespace gradmill::table {
 namespace {
 
@@ -55,16 +57,15 @@ std::vector<ValueCount> count_by_sorting(const Cells& cells) {
 
 /// Nothing if the different numbers fill more than half of `slots_max`, a power of two.
 std::optional<std::vector<ValueCount>> count_by_hashing(const Cells& cells, std::size_t slots_max) {
-  constexpr std::uint64_t kGoldenRatio = 0x9E37'79B9'7F4A'7C15;
+  const SecretHash hash;
   std::vector<ValueCount> slots(std::bit_ceil(std::min(2 * cells.size() + 2, slots_max)));
   const std::size_t mask = slots.size() - 1;
-  const int shift = std::countl_zero(mask);
   std::size_t used = 0;
   for (const Cell cell : cells) {
     if (!cell.is_number()) {
       continue;
     }
-    std::size_t at = std::bit_cast<std::uint64_t>(cell) * kGoldenRatio >> shift;
+    std::size_t at = hash(std::bit_cast<std::uint64_t>(cell)) & mask;
     while (slots[at].value != cell && slots[at].rows > 0) {
       at = (at + 1) & mask;
     }
@@ -76,7 +77,7 @@ std::optional<std::vector<ValueCount>> count_by_hashing(const Cells& cells, std:
   std::erase_if(slots, [](const ValueCount& slot) { return slot.rows == 0; });
   slots.shrink_to_fit();
   std::sort(slots.begin(), slots.end(), [](const ValueCount& a, const ValueCount& b) {
-    return a.value.number() < b.value.number();
+    return sort_key_of(a.value) < sort_key_of(b.value);
   });
   return slots;
 }
