@@ -93,6 +93,14 @@ bool ByteBudget::is_wanted(const std::string& caller) const {
   });
 }
 
+bool ByteBudget::is_wanted_by_others(const std::string& caller) const {
+  const std::lock_guard lock(mutex_);
+  return std::any_of(line_.begin(), line_.end(), [&](const Waiter& waiter) {
+    return !waiter.is_served && waiter.request.caller != caller &&
+           !is_beyond_threshold(waiter.request);
+  });
+}
+
 bool ByteShare::take(std::uint64_t bytes, Deadline deadline) {
   return bytes_ == 0 ? ask({.bytes = bytes}, deadline) : take_first(bytes, deadline);
 }

@@ -41,9 +41,10 @@ class ByteBudget {
   /// Ends all waits, also those to come.
   void close() noexcept;
   [[nodiscard]] std::uint64_t taken() const;
-  /// Whether somebody waits for what `caller` holds: he himself, or another one within his
-  /// threshold.
+  /// Whether somebody waits for what `caller` holds: he himself, or others.
   [[nodiscard]] bool is_wanted(const std::string& caller = "") const;
+  /// Whether another one than `caller` waits, who is within his threshold.
+  [[nodiscard]] bool is_wanted_by_others(const std::string& caller) const;
 
  private:
   struct Waiter {
@@ -100,6 +101,9 @@ class ByteShare {
   /// Whether somebody waits for what this one, among others, holds.
   [[nodiscard]] bool is_wanted() const {
     return bytes_ > 0 && budget_ && budget_->is_wanted(caller_);
+  }
+  [[nodiscard]] bool is_wanted_by_others() const {
+    return bytes_ > 0 && budget_ && budget_->is_wanted_by_others(caller_);
   }
 
  private:

@@ -9,7 +9,6 @@ OutgoingBody::OutgoingBody(std::string bytes, RequestRoom& room, std::chrono::mi
     : bytes_(std::move(bytes)),
       size_(bytes_.size()),
       room_(room),
-      disk_(room.disk()),
       is_counted_(room.cover(size_)),
       deadline_(Clock::now() + patience) {}
 
@@ -17,10 +16,10 @@ bool OutgoingBody::make_way() {
   if (file_ || (is_counted_ && !room_.is_wanted())) {
     return true;
   }
-  if (!disk_.try_take(size_) || !file_.emplace().append(bytes_)) {
-    disk_.give_back();
+  if (!room_.disk().try_take(size_) || !file_.emplace().append(bytes_)) {
+    room_.disk().give_back();
     file_.reset();
-    return Clock::now() <= deadline_;
+    return Clock::now() <= deadline_ || (is_counted_ && !room_.is_wanted_by_other_callers());
   }
   std::string().swap(bytes_);
   room_.give_back();

@@ -15,12 +15,16 @@ namespace gradmill::http {
 /// client holds up no other. For one thread.
 class OutgoingBody {
  public:
-  /// Gives `room` back in the end, which must outlive it. Without room on the disk either, others
-  /// are kept waiting for `patience` at most.
+  /// Gives `room` back in the end, which must outlive it. Without room on the disk either, other
+  /// callers are kept waiting for `patience` at most; its own caller's next requests wait for its
+  /// end.
   OutgoingBody(std::string bytes, RequestRoom& room, std::chrono::milliseconds patience);
   OutgoingBody(const OutgoingBody&) = delete;
   OutgoingBody& operator=(const OutgoingBody&) = delete;
-  ~OutgoingBody() { room_.give_back(); }
+  ~OutgoingBody() {
+    room_.give_back();
+    room_.disk().give_back();
+  }
 
   /// To be called several times a second. False if it is in the way, and has been for too long.
   [[nodiscard]] bool make_way();
@@ -34,7 +38,6 @@ class OutgoingBody {
   const std::size_t size_;
   std::optional<SpillFile> file_;
   RequestRoom& room_;
-  ByteShare disk_;
   const bool is_counted_;  // by the room
   const Clock::time_point deadline_;
 };

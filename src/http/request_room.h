@@ -27,7 +27,10 @@ class RequestRoom {
       : large_(std::move(budget)), modest_(reserves.modest), disk_(reserves.disk) {}
 
   /// Whose threshold the request counts against.
-  void set_caller(std::string caller) { large_.set_caller(std::move(caller)); }
+  void set_caller(std::string caller) {
+    disk_.set_caller(caller);
+    large_.set_caller(std::move(caller));
+  }
 
   /// So many bytes more; false if they do not come within `patience`, and then it may have none.
   [[nodiscard]] bool take(std::uint64_t bytes, std::chrono::milliseconds patience);
@@ -38,14 +41,16 @@ class RequestRoom {
   /// Gives back what it has beyond so many bytes, and returns how many it lacks of them.
   [[nodiscard]] std::uint64_t shrink_to(std::uint64_t bytes) noexcept;
   void give_back() noexcept;
-  [[nodiscard]] const std::shared_ptr<ByteBudget>& disk() const { return disk_; }
-  /// Whether others wait for what this holds.
+  /// For its answer; give_back() leaves it alone.
+  [[nodiscard]] ByteShare& disk() { return disk_; }
+  /// Whether other requests wait for the memory that this holds.
   [[nodiscard]] bool is_wanted() const { return large_.is_wanted(); }
+  [[nodiscard]] bool is_wanted_by_other_callers() const { return large_.is_wanted_by_others(); }
 
  private:
   ByteShare large_;
   ByteShare modest_;
-  std::shared_ptr<ByteBudget> disk_;
+  ByteShare disk_;
   std::uint64_t wanted_ = 0;
 };
 
