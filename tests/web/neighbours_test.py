@@ -111,6 +111,22 @@ class Submissions(Case):
         self.start()
         self.assertEqual(self.train(data_id=self.upload(b"weight,y\n" + b"1,a\n1,b\n2,a\n2,b\n" * 50))["champion"], 0)
         self.assertIn("no champion", self.ok("POST predictions", {"model": "fruit", "rows": [ROW]})["notes"][0])
+        self.assertIn("no champion", self.ok("POST jobs:predict", {"model": "fruit", "data_id": self.upload()})["notes"][0])
+        tensors = {"inputs": [{"name": "features", "shape": [1, 1], "datatype": "FP32", "data": [1]}]}
+        self.assertIn("no champion", self.ok("POST /v2/models/fruit/infer", tensors)["parameters"]["note"])
+        self.assertNotIn("parameters", self.ok("POST /v2/models/fruit/versions/1/infer", tensors))
+
+    def test_the_statistics_of_all_models_are_there_while_some_are_deleted(self):
+        self.start()
+        self.train()
+        file, names = self.ok("GET models/fruit/file"), [f"m{n}" for n in range(150, 0, -1)]
+        for name in names:
+            self.ok(f"POST models?model={name}", file, {"Content-Type": "application/octet-stream"})
+        with concurrent.futures.ThreadPoolExecutor(1) as pool:
+            deleted = pool.submit(lambda: [self.ok(f"DELETE models/{name}") for name in names])
+            while not deleted.done():
+                self.ok("GET /v2/models/stats")
+            deleted.result()
 
     def test_no_label_brings_controls_into_a_table_of_answers(self):
         self.start()

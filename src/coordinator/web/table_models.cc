@@ -1,5 +1,6 @@
 #include "coordinator/web/table_models.h"
 
+#include "coordinator/service/prediction/registered_models.h"
 #include "coordinator/web/json_body.h"
 #include "formats/model_file.h"
 
@@ -35,26 +36,40 @@ std::shared_ptr<const TableModel> TableModels::known(const ServedModel* served) 
   return known_.find(served);
 }
 
-std::shared_ptr<const TableModel> TableModels::find(const std::string& reference) {
+std::shared_ptr<const TableModel> TableModels::find(const std::string& reference,
+                                                    const std::string& caller) {
   const std::shared_ptr<const ServedModel> served = predictor_.served(reference);
   if (auto model = known(served.get())) {
     return model;
   }
-  const auto turn = reading_.await_turn(served->model);
+  const auto turn = served->has_encoder ? reading_.await_turn(caller) : nullptr;
   if (auto model = known(served.get())) {
     return model;
   }
   const auto model = std::make_shared<TableModel>(spelled(served));
-  model->signature = served->has_encoder
-                         ? engine::Signature::of(
-                               formats::decode_model(
-                                   *coordinator_.results().get_blob(served->file).bytes, reference),
-                               reference)
-                         : engine::Signature::plain(*served);
+  // Measured of a column with its name and its input; and the labels are there three times.
+  constexpr std::uint64_t kOfFeature = 256;
+  std::uint64_t bytes = kOfFeature * served->features + 3 * label_bytes(*served);
+  if (served->has_encoder) {
+    const Blob blob = coordinator_.results().get_blob(served->file);
+    const formats::ModelFile file = formats::decode_model(*blob.bytes, reference);
+    model->signature = engine::Signature::of(file, reference);
+    bytes += file.metadata.contains("encoder") ? file.said("encoder").size() : 0;
+  } else {
+    model->signature = engine::Signature::plain(*served);
+  }
   model->inputs = exchange::graph_inputs(model->signature.encoder);
   const std::lock_guard lock(mutex_);
-  known_.put(served.get(), model, served->file.bytes);
+  known_.put(served.get(), model, served->file.bytes, bytes);
   return model;
+}
+
+std::vector<std::string> TableModels::notes_on(const std::string& reference,
+                                               const TableModel& model) const {
+  if (reference != model.served->model || coordinator_.models().champion_of(reference) > 0) {
+    return {};
+  }
+  return {reference + " has no champion, and stands for its newest version"};
 }
 
 Predictions TableModels::predict(const TableModel& model,

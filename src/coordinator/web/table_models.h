@@ -47,7 +47,11 @@ class TableModels {
       : coordinator_(coordinator), predictor_(predictor) {}
 
   /// Reads the model's file the first time.
-  [[nodiscard]] std::shared_ptr<const TableModel> find(const std::string& reference);
+  [[nodiscard]] std::shared_ptr<const TableModel> find(const std::string& reference,
+                                                       const std::string& caller);
+  /// What whoever asked for the model by this reference is to be told with its answers.
+  [[nodiscard]] std::vector<std::string> notes_on(const std::string& reference,
+                                                  const TableModel& model) const;
   /// In as many calls as it takes. That may be minutes, in which the request keeps room for its
   /// body and its cells alone: what parsing took must be gone. Then it takes room for the answer.
   /// Throws http::Refusal(413) if that would be too large.
@@ -64,7 +68,7 @@ class TableModels {
 
   Coordinator& coordinator_;
   Predictor& predictor_;
-  FairLine reading_;  // By model. A crowd that asks for a new version reads its file once.
+  FairLine reading_;  // By caller. A crowd that asks for a new version reads its file once.
   std::mutex mutex_;
   CostlyCache<const ServedModel*, TableModel> known_{256};  // guarded by mutex_
 };

@@ -19,13 +19,21 @@ ServedModel served_of(const ModelVersion& version) {
 
 }  // namespace
 
+std::uint64_t label_bytes(const ServedModel& model) {
+  std::uint64_t bytes = 0;
+  for (const std::string& label : model.labels) {
+    bytes += sizeof(std::string) + label.size();
+  }
+  return bytes;
+}
+
 std::shared_ptr<const ServedModel> RegisteredModels::resolve(const std::string& reference) {
   std::shared_ptr<const ModelVersion> version = coordinator_.models().resolve(reference);
   const std::lock_guard lock(mutex_);
   std::shared_ptr<const ServedModel> served = served_.find(version);
   if (served == nullptr) {
     served = std::make_shared<const ServedModel>(served_of(*version));
-    served_.put(std::move(version), served, served->file.bytes);
+    served_.put(std::move(version), served, served->file.bytes, 2 * label_bytes(*served));
   }
   return served;
 }

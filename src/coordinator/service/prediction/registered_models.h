@@ -30,4 +30,7 @@ class RegisteredModels final : public ModelSource {
   CostlyCache<std::shared_ptr<const ModelVersion>, ServedModel> served_{256};
 };
 
+/// The memory that its labels take.
+[[nodiscard]] std::uint64_t label_bytes(const ServedModel& model);
+
 }  // namespace gradmill::coordinator

@@ -184,8 +184,9 @@ std::string reference_for(const Call& call, const wire::PredictDataRequest& requ
 
 wire::JobAccepted predict_data(Call& call, const wire::PredictDataRequest& request) {
   OpenTable file = call.backend.uploads.open(request.data_id);
+  const std::string reference = reference_for(call, request);
   const std::shared_ptr<const TableModel> model =
-      call.backend.models.find(reference_for(call, request));
+      call.backend.models.find(reference, call.caller());
   Uploads::Turn turn(
       call.backend.uploads, call.caller(), Uploads::Purpose::kJob, bytes_for_turn(file));
   const std::string name = file.about.name;
@@ -199,6 +200,7 @@ wire::JobAccepted predict_data(Call& call, const wire::PredictDataRequest& reque
   turn.end_if_small();
   wire::JobAccepted accepted;
   accepted.job_id = submit(call, request, job, request.model);
+  accepted.notes = call.backend.models.notes_on(reference, *model);
   accepted.warnings = job.notes;
   return accepted;
 }

@@ -40,7 +40,8 @@ std::string typical_of(const table::NumberInput& input) {
 }
 
 wire::ModelColumns model_columns(Call& call, const wire::ServedModelRequest& request) {
-  const std::shared_ptr<const TableModel> model = call.backend.models.find(request.model);
+  const std::shared_ptr<const TableModel> model =
+      call.backend.models.find(request.model, call.caller());
   wire::ModelColumns all;
   all.model = model->served->model;
   all.version = model->served->version;

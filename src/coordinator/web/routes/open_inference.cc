@@ -15,10 +15,13 @@ namespace gradmill::coordinator::web {
 namespace {
 
 /// Both paths of a model have its name, and one its version or an alias.
-std::shared_ptr<const TableModel> model_in(const Call& call) {
+std::string reference_in(const Call& call) {
   const http::Fields& values = call.path_values;
-  return call.backend.models.find(values.size() == 1 ? values[0].second
-                                                     : values[0].second + '@' + values[1].second);
+  return values.size() == 1 ? values[0].second : values[0].second + '@' + values[1].second;
+}
+
+std::shared_ptr<const TableModel> model_in(const Call& call) {
+  return call.backend.models.find(reference_in(call), call.caller());
 }
 
 wire::TensorMetadata tensor_called(std::string_view name,
@@ -144,6 +147,7 @@ std::string binary_data(const OutputTensor& output,
 }
 
 http::Response inference_response(const std::optional<std::string>& id,
+                                  std::span<const std::string> notes,
                                   std::span<const OutputTensor> outputs,
                                   const TableModel& model,
                                   const PredictionsView& said) {
@@ -154,6 +158,9 @@ http::Response inference_response(const std::optional<std::string>& id,
   text.append(std::to_string(model.served->version)) += '"';
   if (id) {
     text += R"(,"id":)" + json_line(*id);
+  }
+  if (!notes.empty()) {
+    text += R"(,"parameters":{"note":)" + json_line(notes.front()) + '}';
   }
   std::string behind;
   for (const OutputTensor& output : outputs) {
@@ -201,7 +208,11 @@ http::Response infer(Call& call) {
       rows_in_tensors(std::move(request.inputs), binary, model->signature.encoder, model->inputs);
   const Predictions said =
       call.backend.models.predict(*model, rows, {call.caller(), call.exchange, body.size()});
-  return inference_response(request.id, outputs, *model, said.view(model->served->layout));
+  return inference_response(request.id,
+                            call.backend.models.notes_on(reference_in(call), *model),
+                            outputs,
+                            *model,
+                            said.view(model->served->layout));
 }
 
 wire::InferenceServer server_metadata(Call& /*call*/, const wire::Nothing& /*request*/) {
@@ -246,15 +257,17 @@ wire::InferenceHealth server_ready(Call& call, const wire::Nothing& request) {
 
 template <class Path>
 wire::InferenceHealth model_ready(Call& call, const Path& /*path*/) {
-  const std::string name = model_in(call)->served->model;
+  const std::string name = call.backend.predictor.served(reference_in(call))->model;
   wire::InferenceHealth health = server_ready(call, {});
   health.name = name;
   return health;
 }
 
 wire::InferenceCounts counts_of(const Call& call, const std::string& model, std::uint32_t version) {
-  const wire::QueryStatistics requests =
-      call.backend.coordinator.models().statistics(version_reference(model, version)).requests;
+  const wire::QueryStatistics requests = call.backend.coordinator.models()
+                                             .recorders()
+                                             .statistics(model, version, TimePoint::clock::now())
+                                             .requests;
   wire::InferenceCounts counts;
   counts.name = model;
   counts.version = std::to_string(version);
@@ -272,7 +285,8 @@ wire::InferenceCounts counts_of(const Call& call, const std::string& model, std:
 
 template <class Path>
 wire::InferenceStatistics model_statistics(Call& call, const Path& /*path*/) {
-  const std::shared_ptr<const ServedModel> model = model_in(call)->served;
+  const std::shared_ptr<const ServedModel> model =
+      call.backend.predictor.served(reference_in(call));
   wire::InferenceStatistics all;
   all.model_stats = {counts_of(call, model->model, model->version)};
   return all;

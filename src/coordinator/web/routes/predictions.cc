@@ -161,13 +161,10 @@ http::Response predict_rows(Call& call) {
     throw invalid_input(
         "'model' is missing, in the body or the query: NAME, NAME@VERSION or NAME@ALIAS");
   }
-  const std::shared_ptr<const TableModel> model = call.backend.models.find(reference);
+  const std::shared_ptr<const TableModel> model =
+      call.backend.models.find(reference, call.caller());
   call.asked_model = model->served;
-  std::vector<std::string> notes;
-  if (reference == model->served->model &&
-      call.backend.coordinator.models().champion_of(reference) == 0) {
-    notes.push_back(reference + " has no champion, and stands for its newest version");
-  }
+  std::vector<std::string> notes = call.backend.models.notes_on(reference, *model);
   if (type == kCsv) {
     return predict_table(call, *model, body, std::move(notes));
   }
