@@ -165,10 +165,10 @@ void Coordinator::keep_time() {
 void Coordinator::saved(const std::vector<std::uint64_t>& tickets) {
   model_keeper_.publish();
   const std::unique_lock lock = scheduler_.lock();
-  if (scheduler_
-          .is_stopping()) {  // Nothing is begun any more, but those who wait learn what is durable.
+  if (scheduler_.is_stopping()) {
+    // Nothing is begun any more, but those who wait learn what is durable.
     static_cast<void>(scheduler_->saved(tickets, scheduler_.time_now()));
-    scheduler_.changed().notify_all();
+    scheduler_.tell_of_change();
   } else {
     scheduler_.handle_locked([&](TimePoint now) { return scheduler_->saved(tickets, now); });
   }

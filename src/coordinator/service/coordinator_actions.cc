@@ -74,7 +74,6 @@ void Coordinator::enact(const JobPaused& action) {
 }
 
 void Coordinator::enact(const ReleaseJob& action) {
-  scheduler_.ended().notify_all();
   notes_.forget(action.job);
   work_.forget(action.number);
   calls_.forget(action.job);

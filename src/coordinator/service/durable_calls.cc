@@ -32,9 +32,10 @@ void DurableCalls::await_durable(std::unique_lock<std::mutex>& lock, const std::
   const std::uint64_t ticket = ticket_of(job);
   const auto is_settled = [&] { return scheduler_->tickets().is_settled(ticket); };
   const auto is_decided = [&] { return is_journal_closed_ || is_settled(); };
-  if (!scheduler_.changed().wait_for(lock, kDurableWait, is_decided) && scheduler_.is_stopping()) {
-    scheduler_.changed().wait(
-        lock, is_decided);  // Nobody could ask again; the journal's last commit decides.
+  if (!scheduler_.await_through_stop(lock, TimePoint::clock::now() + kDurableWait, is_decided) &&
+      scheduler_.is_stopping()) {
+    // Nobody could ask again; the journal's last commit decides.
+    scheduler_.await_through_stop(lock, TimePoint::max(), is_decided);
   }
   if (is_settled()) {
     return;
@@ -59,7 +60,7 @@ void DurableCalls::save(Save action) {
 
 void DurableCalls::close() {
   is_journal_closed_ = true;
-  scheduler_.changed().notify_all();
+  scheduler_.tell_of_change();
 }
 
 }  // namespace gradmill::coordinator

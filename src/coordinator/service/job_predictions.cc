@@ -45,9 +45,8 @@ JobPredictions JobService::predictions(const std::string& id,
     if (first_row > rows) {
       throw invalid_input("job '" + id + "' has " + std::to_string(rows) + " rows");
     }
-    scheduler_.changed().wait_for(lock, wait, [&] {
-      return scheduler_.is_stopping() || has_ended(scheduler_.job_at(id).state) ||
-             prediction_at(id).rows_durable > first_row;
+    scheduler_.await(lock, wait, [&] {
+      return has_ended(scheduler_.job_at(id).state) || prediction_at(id).rows_durable > first_row;
     });
     scheduler_.check_running();
     const PredictionProgress& progress = prediction_at(id);
@@ -82,8 +81,8 @@ void JobService::set_batch_rows(const std::string& id,
                                 const std::string& call) {
   std::unique_lock lock = scheduler_.lock_running();
   if (calls_.made(call) || prediction_at(id).batch_rows == batch_rows) {
-    calls_.await_durable(lock,
-                         id);  // Of an earlier call, perhaps, since when the job may have ended.
+    // Of an earlier call, perhaps, since when the job may have ended.
+    calls_.await_durable(lock, id);
     return;
   }
   calls_.check_store();

@@ -31,13 +31,12 @@ wire::JobStatus JobService::follow(const JobQuery& query, std::chrono::milliseco
   {
     std::unique_lock lock = scheduler_.lock();
     if (query.version > 0 && query.gather.count() > 0) {
-      scheduler_.ended().wait_for(lock, std::min(query.gather, wait), [&] {
-        return scheduler_.is_stopping() || has_ended(scheduler_.job_at(query.job).state);
+      scheduler_.await(lock, std::min(query.gather, wait), [&] {
+        return has_ended(scheduler_.job_at(query.job).state);
       });
     }
-    scheduler_.changed().wait_for(lock, wait, [&] {
-      return scheduler_.is_stopping() || scheduler_.job_at(query.job).version > query.version;
-    });
+    scheduler_.await(
+        lock, wait, [&] { return scheduler_.job_at(query.job).version > query.version; });
     scheduler_.check_running();
     const Job& job = scheduler_.job_at(query.job);
     status = status_of(job, room);
@@ -110,8 +109,7 @@ wire::ControlJobResponse JobService::control(const std::string& id,
     calls_.make(
         call, [&](TimePoint now) { return scheduler_->control(id, command, now); }, id);
   }
-  scheduler_.changed().wait_for(
-      lock, wait, [&] { return scheduler_.is_stopping() || !scheduler_.job_at(id).move; });
+  scheduler_.await(lock, wait, [&] { return !scheduler_.job_at(id).move; });
   if (command == JobCommand::kResume) {
     data_.check_data(id);
   }
@@ -239,11 +237,9 @@ wire::JobLogsResponse JobService::logs(const std::string& id,
       return log;
     }
     std::unique_lock lock = scheduler_.lock();
-    scheduler_.ended().wait_until(
-        lock, std::min(end, Clock::now() + kLogPause), [&] { return scheduler_.is_stopping(); });
-    scheduler_.changed().wait_until(lock, end, [&] {
-      return scheduler_.is_stopping() || scheduler_.job_at(id).version > version;
-    });
+    scheduler_.await(lock, std::min<Duration>(end - Clock::now(), kLogPause), [] { return false; });
+    scheduler_.await(
+        lock, end - Clock::now(), [&] { return scheduler_.job_at(id).version > version; });
     scheduler_.check_running();
   }
 }

@@ -80,9 +80,8 @@ wire::NodeStatus Membership::add_node(const Address& address, const std::string&
   calls_.await_durable(lock, "");
   const NodeId node = node_at(address);
   // Its own heartbeats take over from here; what is shown should know of the first one.
-  scheduler_.changed().wait_for(lock, kFirstBeatWait, [&] {
-    return scheduler_.is_stopping() || scheduler_->nodes().at(node).heard_at;
-  });
+  scheduler_.await(
+      lock, kFirstBeatWait, [&] { return scheduler_->nodes().at(node).heard_at.has_value(); });
   return status_of(node);
 }
 
@@ -116,8 +115,7 @@ wire::NodeStatus Membership::remove_node(const Address& address,
       return sum + scheduler_->nodes().at(name).offers.size();
     });
   };
-  scheduler_.changed().wait_for(
-      lock, wait, [&] { return scheduler_.is_stopping() || running() == 0; });
+  scheduler_.await(lock, wait, [&] { return running() == 0; });
   wire::NodeStatus status = status_of(node);
   status.running = static_cast<std::int32_t>(running());
   return status;

@@ -37,10 +37,10 @@ SharedScheduler::SharedScheduler(const SchedulerOptions& options,
 
 bool SharedScheduler::stop() {
   const std::lock_guard lock(mutex_);
-  changed_.notify_all();
-  ended_.notify_all();
+  const bool was_running = !std::exchange(stopping_, true);
+  changes_.check();
   time_changed_.notify_all();
-  return !std::exchange(stopping_, true);
+  return was_running;
 }
 
 std::unique_lock<std::mutex> SharedScheduler::lock_running() const {
@@ -64,7 +64,7 @@ const Job& SharedScheduler::job_at(const std::string& id) const {
 }
 
 void SharedScheduler::tell_of_change() {
-  changed_.notify_all();
+  changes_.check();
   const std::optional<TimePoint> wakeup = scheduler_.wakeup(Clock::now());
   if (wakeup && (!wakeup_ || *wakeup < *wakeup_)) {
     time_changed_.notify_all();
@@ -99,7 +99,7 @@ void SharedScheduler::tick(Lock& lock,
     before(woken);
     enact_(scheduler_.tick(woken));
     after();
-    changed_.notify_all();
+    changes_.check();
   }
   awake_at_ = TimePoint::max();
 }

@@ -9,6 +9,7 @@
 #include <optional>
 #include <string>
 
+#include "base/conditions.h"
 #include "coordinator/core/scheduler/scheduler.h"
 
 namespace gradmill::coordinator {
@@ -67,15 +68,20 @@ class SharedScheduler {
 #endif
     tell_of_change();
   }
-  /// Tells followers, and the clock if it sleeps for too long now.
+  /// Wakes those whose wait is over, and the clock if it sleeps for too long now.
   void tell_of_change();
   /// The time for events, once what happened while the process did not run is accounted for.
   [[nodiscard]] TimePoint time_now();
 
-  /// Told of each change of jobs, of nodes, and of what is durable; and when it stops.
-  [[nodiscard]] std::condition_variable& changed() { return changed_; }
-  /// Told when a job ends, and when it stops: for followers that gather news.
-  [[nodiscard]] std::condition_variable& ended() { return ended_; }
+  /// Waits until `holds`, which looks at what the lock guards, is true, or the coordinator is
+  /// stopping, for `wait` at most. See Conditions.
+  void await(Lock& lock, Duration wait, const std::function<bool()>& holds) {
+    changes_.await(lock, TimePoint::clock::now() + wait, [&] { return stopping_ || holds(); });
+  }
+  /// As Conditions::await(), which no stop ends.
+  bool await_through_stop(Lock& lock, TimePoint deadline, const std::function<bool()>& holds) {
+    return changes_.await(lock, deadline, holds);
+  }
 
   /// For the one thread that is the clock: sleeps until a tick is due, for half a second at most,
   /// and makes it between `before` and `after`, unless the coordinator is stopping by then.
@@ -87,8 +93,7 @@ class SharedScheduler {
  private:
   const std::function<void(Actions)> enact_;
   mutable std::mutex mutex_;  // guards all below
-  std::condition_variable changed_;
-  std::condition_variable ended_;
+  Conditions changes_;
   std::condition_variable time_changed_;
   Scheduler scheduler_;
   std::optional<TimePoint> wakeup_;        // when the scheduler wants to be asked

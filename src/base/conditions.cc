@@ -1,0 +1,36 @@
+#include "base/conditions.h"
+
+namespace gradmill {
+
+bool Conditions::await(std::unique_lock<std::mutex>& lock,
+                       Clock::time_point deadline,
+                       const std::function<bool()>& holds) {
+  // What was true when its waiter was called may be false again once he has the lock.
+  while (!holds()) {
+    if (Clock::now() >= deadline) {
+      return false;
+    }
+    const auto waiter = waiters_.emplace(waiters_.end(), holds);
+    waiter->called.wait_until(lock, deadline, [&] { return waiter->is_called; });
+    waiters_.erase(waiter);
+  }
+  return true;
+}
+
+void Conditions::check() noexcept {
+  for (Waiter& waiter : waiters_) {
+    if (waiter.is_called) {
+      continue;
+    }
+    try {
+      waiter.is_called = waiter.holds();
+    } catch (...) {  // It throws again in the waiter's own thread.
+      waiter.is_called = true;
+    }
+    if (waiter.is_called) {
+      waiter.called.notify_one();
+    }
+  }
+}
+
+}  // namespace gradmill
