@@ -30,11 +30,13 @@ void add(Garbage found, wire::CollectGarbageResponse& to) {
 
 void JobRemoval::remove(const std::string& id, const std::string& call) {
   CallMade made_now{call};
+  Chosen chosen{id};
   {
     const std::unique_lock lock = scheduler_.lock_running();
     if (calls_.made(call)) {
       return;
     }
+    chosen.number = scheduler_.job_at(id).number;
     made_now.made_ms = scheduler_->wall_ms(Clock::now());
     if (!has_ended(scheduler_.job_at(id).state)) {
       throw invalid_input("job '" + id + "' is " +
@@ -48,7 +50,7 @@ void JobRemoval::remove(const std::string& id, const std::string& call) {
     std::unique_lock lock = scheduler_.lock();
     if (!calls_.made(call)) {
       lock.unlock();
-      static_cast<void>(remove_stored({&id, 1}, made_now));
+      static_cast<void>(remove_stored({&chosen, 1}, made_now));
     }
   });
   try {
@@ -61,15 +63,17 @@ void JobRemoval::remove(const std::string& id, const std::string& call) {
   }
 }
 
-std::vector<std::string> JobRemoval::remove_stored(std::span<const std::string> ids,
+std::vector<std::string> JobRemoval::remove_stored(std::span<const Chosen> jobs,
                                                    const CallMade& call) {
   std::vector<std::string> removed;
   {
     const std::unique_lock lock = scheduler_.lock();
-    std::copy_if(ids.begin(), ids.end(), std::back_inserter(removed), [&](const std::string& id) {
+    for (const auto& [id, number] : jobs) {
       const Job* const job = scheduler_->find(id);
-      return job != nullptr && has_ended(job->state) && scheduler_->is_forgettable(*job);
-    });
+      if (job != nullptr && job->number == number && scheduler_->is_forgettable(*job)) {
+        removed.push_back(id);
+      }
+    }
   }
   if (removed.empty()) {
     return removed;
@@ -98,9 +102,14 @@ std::vector<std::string> JobRemoval::remove_stored(std::span<const std::string> 
 wire::CollectGarbageResponse JobRemoval::collect_garbage(bool dry_run,
                                                          const std::optional<Retention>& rule) {
   std::vector<std::string> old;
+  std::vector<Chosen> chosen;
   {
     const std::unique_lock lock = scheduler_.lock_running();
     old = expired_jobs(*scheduler_, rule.value_or(retention_), Clock::now());
+    chosen.reserve(old.size());
+    for (const std::string& id : old) {
+      chosen.push_back({id, scheduler_.job_at(id).number});
+    }
   }
   store_.identify_garbage();
   wire::CollectGarbageResponse garbage;
@@ -112,7 +121,7 @@ wire::CollectGarbageResponse JobRemoval::collect_garbage(bool dry_run,
     return garbage;
   }
   try {
-    collect(old, garbage);
+    collect(chosen, garbage);
   } catch (const Error& error) {
     if (garbage.jobs.empty() && garbage.files.empty()) {
       throw;
@@ -125,7 +134,7 @@ wire::CollectGarbageResponse JobRemoval::collect_garbage(bool dry_run,
   return garbage;
 }
 
-void JobRemoval::collect(std::span<const std::string> old, wire::CollectGarbageResponse& garbage) {
+void JobRemoval::collect(std::span<const Chosen> old, wire::CollectGarbageResponse& garbage) {
   const std::shared_ptr<void> untidy = calls_.journal().leave_untidy();
   const Clock::time_point end = Clock::now() + kCollectionMax;
   const auto remove_files = [&] {

@@ -40,11 +40,17 @@ class JobRemoval {
                                                              const std::optional<Retention>& rule);
 
  private:
+  /// By the time that it goes, its id may be that of another job.
+  struct Chosen {
+    std::string id;
+    JobNumber number = 0;
+  };
+
   /// Makes the removal of ended jobs durable and then forgets them; returns those that may go. In
   /// the journal's thread, without the lock.
-  std::vector<std::string> remove_stored(std::span<const std::string> ids, const CallMade& call);
+  std::vector<std::string> remove_stored(std::span<const Chosen> jobs, const CallMade& call);
   /// Removes jobs and files by turns, for some time, and adds them to `garbage` as they go.
-  void collect(std::span<const std::string> old, wire::CollectGarbageResponse& garbage);
+  void collect(std::span<const Chosen> old, wire::CollectGarbageResponse& garbage);
 
   SharedScheduler& scheduler_;
   DurableCalls& calls_;

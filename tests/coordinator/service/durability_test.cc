@@ -394,6 +394,25 @@ TEST_F(DurabilityTest, RoundsAreDurableWhileGarbageIsRead) {
   collector.join();
 }
 
+TEST_F(DurabilityTest, AJobThatTakesTheIdOfGarbageMeanwhileStays) {
+  start("load-balancing", {{0, Fault::kNone}});
+  submit("job", specification_);
+  static_cast<void>(finish("job"));
+  store_->reading = true;
+  std::thread collector([&] {
+    EXPECT_THAT(coordinator_->removal().collect_garbage(false, Retention{.jobs = 0}).jobs,
+                testing::IsEmpty());
+  });
+  store_->has_begun_reading.wait(false);
+  coordinator_->removal().remove("job");
+  submit("job", specification_);
+  static_cast<void>(finish("job"));
+  store_->reading = false;
+  store_->reading.notify_all();
+  collector.join();
+  EXPECT_THAT(coordinator_->jobs().list(0), SizeIs(1));
+}
+
 TEST_F(DurabilityTest, GarbageIsWhatTheRuleLetsGo) {
   start("load-balancing", {{0, Fault::kNone}});
   for (const char* const id : {"a", "b", "c"}) {

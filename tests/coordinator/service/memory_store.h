@@ -29,6 +29,7 @@ class MemoryStore final : public JobStore {
   std::atomic<bool> held = false;
   /// While set, identify_garbage() does not return.
   std::atomic<bool> reading = false;
+  std::atomic<bool> has_begun_reading = false;
   /// While set, blob() does not return.
   std::atomic<bool> held_blobs = false;
   /// While set, what was set aside cannot be read.
@@ -87,7 +88,11 @@ class MemoryStore final : public JobStore {
                                              std::uint32_t limit) override;
   [[nodiscard]] std::uint64_t before_last_events(const std::string& job,
                                                  std::uint32_t count) override;
-  void identify_garbage() override { reading.wait(true); }
+  void identify_garbage() override {
+    has_begun_reading = true;
+    has_begun_reading.notify_all();
+    reading.wait(true);
+  }
   [[nodiscard]] Garbage collect(std::span<const std::string> jobs, bool dry_run) override;
   [[nodiscard]] std::uint64_t bytes() override { return 1'000'000; }
 
