@@ -145,6 +145,22 @@ TEST(FairShare, ANewJobGetsTheNextSlotAndNoMoreThanItsShare) {
   }
 }
 
+TEST(FairShare, ALineOfNewJobsLeavesSlotsToAnOlderOne) {
+  FairShare shares;
+  shares.add(1, WorkKind::kTraining, {});
+  static_cast<void>(shares.charge(1, {.seconds = 1}));
+  int of_older = 0;
+  for (JobNumber job = 2; job < 42; ++job) {
+    shares.add(job, WorkKind::kTraining, {});
+    for (; shares.precedes(1, job); ++of_older) {
+      static_cast<void>(shares.charge(1, {.seconds = 1}));
+    }
+    static_cast<void>(shares.charge(job, {.seconds = 1}));
+    shares.remove(job);
+  }
+  EXPECT_EQ(of_older, 10);
+}
+
 TEST(FairShare, AHigherPriorityIsServedFirst) {
   Slots slots(1);
   slots.add(1, WorkKind::kTraining, {.weight = 1000}, 0.1, 1);

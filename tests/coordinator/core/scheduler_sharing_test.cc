@@ -141,15 +141,16 @@ TEST(SchedulerSharing, AHigherPriorityTakesEverySlot) {
 
 TEST(SchedulerSharing, NoLongTaskSlipsInBetweenShortRounds) {
   for (const char* policy : kPolicies) {
-    for (const int level : {0, 5}) {
-      SCOPED_TRACE(policy + std::to_string(level));
+    for (const auto& [level, task] :
+         {std::pair(0, 30'000ms), {5, 30'000ms}, {0, 400ms}, {5, 400ms}}) {
+      SCOPED_TRACE(policy + std::to_string(level) + ' ' + std::to_string(task.count()));
       Cluster cluster(policy, side_by_side());
       cluster.add_node();
       cluster.submit("long", 8);
       cluster.set_priority({.level = level});
       cluster.submit("short", 1, 20);
       cluster.accept(cluster.only());
-      share_step(cluster, 30s);
+      share_step(cluster, task);
       for (int round = 0; round < 10; ++round) {
         ASSERT_EQ(cluster.only().job, "short") << round;
         share_step(cluster, 10ms);

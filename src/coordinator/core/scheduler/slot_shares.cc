@@ -12,9 +12,11 @@ namespace {
 
 // What a task is thought to cost while none was ever measured.
 constexpr double kSecondsGuessed = 0.1;
-// A slot stays free so long at most for the next task of a job. A task that takes longer, and so
-// many times that job's, is a long one.
+// A slot stays free so long at most for the next task of a job, and no longer than the task would
+// take that it is kept from.
 constexpr std::chrono::seconds kAnticipation{1};
+// A long task takes more than these seconds, and so many times one of the job that is awaited.
+constexpr double kSecondsOfLongTask = 0.05;
 constexpr double kTimesOfLongTask = 8;
 
 double seconds(Duration duration) { return std::chrono::duration<double>(duration).count(); }
@@ -131,8 +133,9 @@ bool SlotShares::awaits(const Job& job, const Job& other, TimePoint now) const {
     return false;
   }
   const auto last = static_cast<std::uint32_t>(job.round->size() - 1);
-  return expected_cost(job, last).seconds >
-             std::max(seconds(kAnticipation), kTimesOfLongTask * other.last_task_seconds) &&
+  const double task = expected_cost(job, last).seconds;
+  const double kept = seconds(now - (other.awaited_until - kAnticipation));
+  return task > std::max({kSecondsOfLongTask, kTimesOfLongTask * other.last_task_seconds, kept}) &&
          shares_.precedes(other.number, job.number);
 }
 

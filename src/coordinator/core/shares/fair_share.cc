@@ -52,6 +52,13 @@ void FairShare::arrived(JobNumber job) {
   member.time = std::max(member.time, tier.rows_served);
 }
 
+int FairShare::rank(const Member& member) const {
+  if (!member.fresh) {
+    return 0;
+  }
+  return tiers_.at(tier_of(member)).new_in_a_row < kNewInARow ? -1 : 1;
+}
+
 double FairShare::slot_time(const Member& member) const {
   return member.kind == WorkKind::kPrediction ? tiers_.at(tier_of(member)).group : member.time;
 }
@@ -62,8 +69,8 @@ bool FairShare::precedes(JobNumber job, JobNumber other) const {
   if (one.priority.level != two.priority.level) {
     return one.priority.level > two.priority.level;
   }
-  if (one.fresh != two.fresh) {
-    return one.fresh;
+  if (const int a = rank(one), b = rank(two); a != b) {
+    return a < b;
   }
   if (const double a = slot_time(one), b = slot_time(two); a != b) {
     return a < b;
@@ -84,6 +91,7 @@ FairShare::Charge FairShare::charge(JobNumber job, const TaskCost& expected) {
   Member& member = members_.at(job);
   Tier& tier = tiers_.at(tier_of(member));
   tier.served = std::max(tier.served, slot_time(member));
+  tier.new_in_a_row = member.fresh ? std::min(tier.new_in_a_row + 1, kNewInARow) : 0;
   member.fresh = false;
   if (member.kind == WorkKind::kTraining) {
     const Charge charge{job, static_cast<double>(member.priority.weight), expected, grouping_};

@@ -40,6 +40,8 @@ struct TaskCost {
 /// not depend on what others are given elsewhere. Without a word from regroup() all share one.
 class FairShare {
  public:
+  static constexpr int kNewInARow = 4;
+
   /// What a task was charged, for settle().
   struct Charge {
     JobNumber job = 0;
@@ -48,7 +50,8 @@ class FairShare {
     std::uint64_t grouping = 0;  ///< Those made before a regrouping count no more.
   };
 
-  /// A new or resumed job; the next slot that it can take is its.
+  /// A new or resumed job; the next slot that it can take is its, unless the last
+  /// kNewInARow went to new jobs: else a line of them would leave the others nothing.
   void add(JobNumber job, WorkKind kind, const JobPriority& priority);
   void remove(JobNumber job);
   /// The pool of each job, 0 for those not named. All begin anew: none is owed anything.
@@ -81,12 +84,15 @@ class FairShare {
     double group = 0;        // that of all prediction jobs together
     double rows_served = 0;  // the virtual time, of rows, of the prediction job served last
     std::uint64_t group_weight = 0;
+    int new_in_a_row = 0;  // of the last that were served, up to kNewInARow
   };
 
   using TierKey = std::pair<std::uint64_t, std::int32_t>;  // pool and priority
   [[nodiscard]] static TierKey tier_of(const Member& member) {
     return {member.pool, member.priority.level};
   }
+  /// Lower goes first, whatever the virtual times.
+  [[nodiscard]] int rank(const Member& member) const;
   [[nodiscard]] double slot_time(const Member& member) const;
 
   std::map<JobNumber, Member> members_;
