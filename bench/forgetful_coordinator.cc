@@ -40,7 +40,7 @@ int serve(const std::vector<std::string>& words) {
   options.address = {"127.0.0.1", static_cast<std::uint16_t>(std::stoi(words.at(0)))};
   const FaultRelay no_faults([] { return std::vector<NodeMember>(); }, links.for_tasks, nullptr);
   std::optional<RegisteredModels> models;
-  std::optional<Predictor> predictor;
+  std::optional<RemotePredictor> predictor;
   rpc::Server server(options,
                      make_coordinator_handlers(
                          [&] {

@@ -13,7 +13,7 @@ declare -A may=(
   [evaluation]="base formats ml protocol"
   [engine]="base evaluation exchange formats ml protocol table"
   [protocol]="base ml"
-  [faults]="base protocol"
+  [faults]="base protocol wire"
   [rpc]="base"
   [http]="base rpc"
   [wire]="base ml protocol table"
@@ -69,7 +69,7 @@ while IFS=: read -r file include; do
     "<thrift/"* | "<wire/"*)
       case "$file" in
         rpc/* | wire/* | client/* | */composition.cc | *_handler.h | *_handler.cc | *_link.cc | coordinator/service/*) ;;
-        coordinator/access/* | coordinator/web/*) ;;
+        coordinator/access/* | coordinator/web/* | coordinator/ports/node_link.h | faults/fault_injector.h) ;;
         *) echo "src/$file includes $include: Thrift stays in the adapters"; failures=1 ;;
       esac
       ;;

@@ -1,9 +1,9 @@
 # The generated types and services: a box of their own, in the build folder, without our warnings.
 set(generated "${CMAKE_CURRENT_BINARY_DIR}/generated")
-set(idl common coordinator node web)
+set(idl client common coordinator node web)
 set(sources
-    common_constants.cpp common_types.cpp coordinator_types.cpp node_types.cpp web_types.cpp
-    CoordinatorService.cpp NodeService.cpp)
+    client_types.cpp common_constants.cpp common_types.cpp coordinator_types.cpp node_types.cpp
+    web_types.cpp CoordinatorService.cpp NodeService.cpp)
 list(TRANSFORM sources PREPEND "${generated}/wire/")
 # Named as outputs, so that what includes them is compiled again in the same build as they change.
 list(TRANSFORM sources REPLACE "cpp$" "h" OUTPUT_VARIABLE headers)
@@ -14,7 +14,7 @@ foreach(file IN LISTS idl_files)
   list(APPEND commands COMMAND ${THRIFT_COMPILER} --gen cpp:no_skeleton,moveable_types
        -out "${generated}/wire" "${file}")
 endforeach()
-# What the compiler says of web.thrift and what it includes, for JSON: src/wire/description.h.
+# What the compiler says of all but node.thrift, for JSON: src/wire/description.h.
 set(description "${generated}/wire/description.cc")
 list(APPEND commands
      COMMAND ${CMAKE_COMMAND} "-DCOMPILER=${THRIFT_COMPILER}" "-DWORK=${generated}/described" "-DTO=${description}"

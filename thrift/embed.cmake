@@ -2,18 +2,19 @@
 # cmake -DCOMPILER=… -DWORK=FOLDER -DTO=… -P embed.cmake
 
 # The compiler keeps only the comments that stand before a field, so it reads copies that have them there.
-foreach(name common coordinator web)
+foreach(name client common coordinator web)
   file(READ "${CMAKE_CURRENT_LIST_DIR}/${name}.thrift" idl)
   string(REGEX REPLACE "\n       +// " " " idl "${idl}")
   string(REGEX REPLACE "\n  ([0-9]+: [^\n/]*)// ([^\n]*)" "\n  /** \\2 */ \\1" idl "${idl}")
   file(WRITE "${WORK}/${name}.thrift" "${idl}")
 endforeach()
-execute_process(COMMAND "${COMPILER}" --gen json:merge --gen xml:merge -out "${WORK}" "${WORK}/web.thrift"
+file(WRITE "${WORK}/all.thrift" "include \"client.thrift\"\ninclude \"web.thrift\"\n")
+execute_process(COMMAND "${COMPILER}" --gen json:merge --gen xml:merge -out "${WORK}" "${WORK}/all.thrift"
                 COMMAND_ERROR_IS_FATAL ANY)
-file(READ "${WORK}/web.json" description)
+file(READ "${WORK}/all.json" description)
 string(REGEX REPLACE "\n +" "\n" description "${description}")
 # The JSON takes enumerations for integers. The XML names the type of each field, or of its elements.
-file(READ "${WORK}/web.xml" xml)
+file(READ "${WORK}/all.xml" xml)
 string(REGEX REPLACE " doc=\"[^\"]*\"" "" xml "${xml}")
 string(REGEX MATCHALL "<[a-zA-Z]+ name=[^>]*>|<(elem|value)Type [^>]*>" elements "${xml}")
 set(types)

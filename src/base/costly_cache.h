@@ -33,6 +33,9 @@ class CostlyCache {
   /// Keeps what it has under the key, if anything. A value that is larger than all places stays
   /// alone.
   void put(Key key, std::shared_ptr<const Value> value, std::uint64_t cost, std::uint64_t bytes) {
+    if (entries_.contains(key)) {
+      return;
+    }
     const std::uint64_t places = 1 + bytes / kBytesOfPlace;
     while (!entries_.empty() && places_ + places > places_max_) {
       const auto least =
@@ -41,10 +44,8 @@ class CostlyCache {
       places_ -= least->second.places;
       entries_.erase(least);
     }
-    if (entries_.emplace(std::move(key), Entry{std::move(value), cost, floor_ + cost, places})
-            .second) {
-      places_ += places;
-    }
+    entries_.emplace(std::move(key), Entry{std::move(value), cost, floor_ + cost, places});
+    places_ += places;
   }
 
  private:

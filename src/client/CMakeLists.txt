@@ -11,7 +11,7 @@ gradmill_sources(gradmill_client
           report/model_tables.cc report/node_tables.cc report/output_file.cc report/prediction_output.cc
           report/prediction_report.cc report/profile.cc report/profile_plot.cc report/profile_table.cc
           report/progress.cc report/report.cc report/schema_table.cc report/statistics_tables.cc report/table.cc
-          report/text.cc request/common_options.cc request/describe_request.cc request/fault_request.cc
+          report/figures.cc request/common_options.cc request/describe_request.cc request/fault_request.cc
           request/job_request.cc request/model_request.cc request/node_request.cc request/predict_request.cc
           request/preset.cc request/program_name.cc request/schema_options.cc request/submit_request.cc
           request/train_request.cc request/training_options.cc request/training_reader.cc request/verb.cc

@@ -9,7 +9,7 @@ add_library(gradmill_core OBJECT
   core/scheduler/job_nodes.cc core/scheduler/node_events.cc core/scheduler/placement.cc
   core/scheduler/save_tickets.cc core/scheduler/scheduler.cc core/scheduler/slot_shares.cc
   core/scheduler/task_events.cc core/scheduler/turns.cc core/shares/fair_share.cc
-  core/shares/node_shares.cc core/task.cc)
+  core/shares/node_shares.cc core/offer.cc)
 gradmill_compile_together(gradmill_core)
 target_link_libraries(gradmill_core PRIVATE gradmill_options gradmill_warnings)
 gradmill_sources(gradmill_coordinator SOURCES $<TARGET_OBJECTS:gradmill_core>)
@@ -22,7 +22,7 @@ gradmill_sources(gradmill_coordinator
           service/model_building.cc service/model_keeper.cc service/model_report.cc
           service/model_service.cc service/node_report.cc service/node_session.cc
           service/node_sessions.cc service/note_log.cc service/prediction/node_choice.cc
-          service/prediction/predictor.cc service/prediction/predictor_answers.cc
+          service/prediction/remote_predictor.cc service/prediction/predictor_answers.cc
           service/prediction/registered_models.cc service/recent_calls.cc service/result_room.cc
           service/server_work.cc service/shared_scheduler.cc service/sliced_work.cc
           service/statistics/duration_sketch.cc service/statistics/job_recorders.cc

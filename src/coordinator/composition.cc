@@ -16,8 +16,8 @@
 #include "coordinator/command_line/command_line.h"
 #include "coordinator/service/coordinator.h"
 #include "coordinator/service/fault_relay.h"
-#include "coordinator/service/prediction/predictor.h"
 #include "coordinator/service/prediction/registered_models.h"
+#include "coordinator/service/prediction/remote_predictor.h"
 #include "coordinator/store/account_files.h"
 #include "coordinator/store/state_folder_store.h"
 #include "coordinator/store/table_files.h"
@@ -194,7 +194,7 @@ struct Services {
   Coordinator coordinator;
   FaultRelay relay;
   RegisteredModels models{coordinator};
-  Predictor predictor;
+  RemotePredictor predictor;
   std::unique_ptr<http::Handler> site;  ///< Null without --http.
 };
 

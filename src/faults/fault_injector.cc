@@ -6,6 +6,7 @@
 
 #include "base/event_log.h"
 #include "base/keyed_draw.h"
+#include "wire/fault_convert.h"
 
 namespace gradmill::faults {
 
@@ -14,7 +15,7 @@ void kill_this_process() { static_cast<void>(::raise(SIGKILL)); }
 FaultInjector::FaultInjector(std::uint64_t seed, std::string address, std::function<void()> crash)
     : seed_(seed), address_(std::move(address)), crash_(std::move(crash)) {}
 
-FaultState FaultInjector::set(const FaultSettings& faults) {
+wire::FaultState FaultInjector::set(const FaultSettings& faults) {
   check_faults(faults);
   log_event({.level = LogLevel::kWarning,
              .event = "faults_set",
@@ -25,35 +26,39 @@ FaultState FaultInjector::set(const FaultSettings& faults) {
                         {"slow", faults.slow},
                         {"crash_after", faults.crash_after}},
              .message = "a client chose the faults to inject"});
-  const std::lock_guard lock(mutex_);
-  state_.faults = faults;
+  std::unique_lock lock(mutex_);
+  faults_ = faults;
   drawn_ = {};
   begun_ = 0;
-  return state_;
+  lock.unlock();
+  return state();
 }
 
-FaultState FaultInjector::state() const {
+wire::FaultState FaultInjector::state() const {
   const std::lock_guard lock(mutex_);
-  return state_;
+  wire::FaultState state;
+  state.faults = wire::to_wire(faults_);
+  state.injected = injected_;
+  return state;
 }
 
 bool FaultInjector::admit_call() {
   std::unique_lock lock(mutex_);
-  if (strikes(state_.faults.drop_requests, Stream::kRequest)) {
-    ++state_.injected.drop_requests;
+  if (strikes(faults_.drop_requests, Stream::kRequest)) {
+    ++injected_.drop_requests;
     return false;
   }
-  if (state_.faults.delay.count() > 0) {
-    ++state_.injected.delay;
-    stopped_.wait_for(lock, state_.faults.delay, [this] { return stopping_; });
+  if (faults_.delay.count() > 0) {
+    ++injected_.delay;
+    stopped_.wait_for(lock, faults_.delay, [this] { return stopping_; });
   }
   return true;
 }
 
 bool FaultInjector::answer_call() {
   const std::lock_guard lock(mutex_);
-  const bool dropped = strikes(state_.faults.drop_replies, Stream::kReply);
-  state_.injected.drop_replies += dropped ? 1 : 0;
+  const bool dropped = strikes(faults_.drop_replies, Stream::kReply);
+  injected_.drop_replies += dropped ? 1 : 0;
   return !dropped;
 }
 
@@ -61,7 +66,7 @@ void FaultInjector::begin_task() {
   bool is_time = false;
   {
     const std::lock_guard lock(mutex_);
-    is_time = ++begun_ == state_.faults.crash_after;
+    is_time = ++begun_ == faults_.crash_after;
   }
   if (is_time) {
     crash_();
@@ -70,19 +75,19 @@ void FaultInjector::begin_task() {
 
 std::chrono::nanoseconds FaultInjector::hold_back(std::chrono::nanoseconds compute) {
   const std::lock_guard lock(mutex_);
-  if (state_.faults.slow <= 1) {
+  if (faults_.slow <= 1) {
     return std::chrono::nanoseconds(0);
   }
-  ++state_.injected.slow;
-  return std::chrono::duration_cast<std::chrono::nanoseconds>(compute * (state_.faults.slow - 1));
+  ++injected_.slow;
+  return std::chrono::duration_cast<std::chrono::nanoseconds>(compute * (faults_.slow - 1));
 }
 
 std::optional<Corruption> FaultInjector::spoil_result() {
   const std::lock_guard lock(mutex_);
-  if (!strikes(state_.faults.corrupt, Stream::kResult)) {
+  if (!strikes(faults_.corrupt, Stream::kResult)) {
     return std::nullopt;
   }
-  ++state_.injected.corrupt;
+  ++injected_.corrupt;
   constexpr std::array<CorruptionKind, 4> kKinds = {CorruptionKind::kFlippedBit,
                                                     CorruptionKind::kNotFinite,
                                                     CorruptionKind::kWrongSize,

@@ -11,6 +11,8 @@
 #include <optional>
 #include <string>
 
+#include <wire/common_types.h>
+
 #include "faults/corruption.h"
 #include "protocol/fault_settings.h"
 
@@ -31,8 +33,8 @@ class FaultInjector {
 
   /// Replaces all faults; draws and the tasks before a crash are counted from here on. Throws
   /// Error(kInvalidInput).
-  FaultState set(const FaultSettings& faults);
-  [[nodiscard]] FaultState state() const;
+  wire::FaultState set(const FaultSettings& faults);
+  [[nodiscard]] wire::FaultState state() const;
 
   /// A call came: returns after the delay, or with false at once if it is not to be executed.
   [[nodiscard]] bool admit_call();
@@ -63,7 +65,8 @@ class FaultInjector {
   mutable std::mutex mutex_;
   std::condition_variable stopped_;
   bool stopping_ = false;  // guarded by mutex_, as all below
-  FaultState state_;
+  FaultSettings faults_;
+  wire::FaultCounts injected_;
   std::array<std::uint64_t, 5> drawn_{};  // of each stream, since set()
   std::uint64_t begun_ = 0;               // tasks since set()
 };

@@ -28,24 +28,6 @@ struct FaultSettings {
   friend bool operator==(const FaultSettings&, const FaultSettings&) = default;
 };
 
-/// How often each fault was injected since the start of the process.
-struct FaultCounts {
-  std::uint64_t drop_requests = 0;
-  std::uint64_t drop_replies = 0;
-  std::uint64_t delay = 0;    ///< Calls.
-  std::uint64_t corrupt = 0;  ///< Results.
-  std::uint64_t slow = 0;     ///< Tasks.
-
-  friend bool operator==(const FaultCounts&, const FaultCounts&) = default;
-};
-
-struct FaultState {
-  FaultSettings faults;
-  FaultCounts injected;
-
-  friend bool operator==(const FaultState&, const FaultState&) = default;
-};
-
 /// Whose faults are meant.
 enum class FaultScope { kNode, kAllNodes, kCoordinator };
 

@@ -88,7 +88,7 @@ class ClientChannel {
   const std::shared_ptr<Traffic> traffic_ = std::make_shared<Traffic>();
   std::shared_ptr<Socket> socket_;
   std::chrono::milliseconds deadline_{};     // Of the current call.
-  Socket::Clock::time_point deadline_time_;  // The same, absolute.
+  Socket::Clock::time_point deadline_time_;  // When the current call is out of time.
   bool peer_is_known_ = false;               // A hello was over once, so it speaks as we do.
   bool reused_ = false;                      // The call runs on an older connection.
   std::uint64_t bytes_read_before_ = 0;      // By the socket, before the call.

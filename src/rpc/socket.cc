@@ -74,11 +74,11 @@ void Socket::limit_unsent(std::uint32_t bytes) noexcept {
 
 void Socket::handshake() {
   for (;;) {
-    const Progress progress = stream_->handshake();
-    if (progress.state == Progress::State::kDone) {
+    const StreamStep step = stream_->handshake();
+    if (step.state == StreamStep::State::kDone) {
       return;
     }
-    handle(progress);
+    handle(step);
     if (closed_by_peer_) {
       throw TTransportException(TTransportException::END_OF_FILE, "the peer closed the connection");
     }
@@ -102,16 +102,16 @@ std::uint32_t Socket::read(std::uint8_t* buffer, std::uint32_t bytes) {
 
 std::uint32_t Socket::receive(std::uint8_t* buffer, std::uint32_t bytes) {
   while (bytes > 0) {
-    const Progress progress = stream_->read(buffer, bytes);
-    if (progress.state == Progress::State::kDone) {
+    const StreamStep step = stream_->read(buffer, bytes);
+    if (step.state == StreamStep::State::kDone) {
       ran_at_ = Clock::now();
-      bytes_read_ += progress.bytes;
+      bytes_read_ += step.bytes;
       if (traffic_ != nullptr) {
-        traffic_->received.fetch_add(progress.bytes, std::memory_order_relaxed);
+        traffic_->received.fetch_add(step.bytes, std::memory_order_relaxed);
       }
-      return progress.bytes;
+      return step.bytes;
     }
-    handle(progress);
+    handle(step);
     if (closed_by_peer_) {
       return 0;
     }
@@ -121,18 +121,18 @@ std::uint32_t Socket::receive(std::uint8_t* buffer, std::uint32_t bytes) {
 
 void Socket::write(const std::uint8_t* buffer, std::uint32_t bytes) {
   while (bytes > 0) {
-    const Progress progress = stream_->write(buffer, bytes);
-    if (progress.state == Progress::State::kDone) {
+    const StreamStep step = stream_->write(buffer, bytes);
+    if (step.state == StreamStep::State::kDone) {
       ran_at_ = Clock::now();
-      bytes_written_ += progress.bytes;
-      buffer += progress.bytes;
-      bytes -= progress.bytes;
+      bytes_written_ += step.bytes;
+      buffer += step.bytes;
+      bytes -= step.bytes;
       if (traffic_ != nullptr) {
-        traffic_->sent.fetch_add(progress.bytes, std::memory_order_relaxed);
+        traffic_->sent.fetch_add(step.bytes, std::memory_order_relaxed);
       }
       continue;
     }
-    handle(progress);
+    handle(step);
     if (closed_by_peer_) {
       throw TTransportException(TTransportException::END_OF_FILE, "the peer closed the connection");
     }
@@ -143,19 +143,19 @@ void Socket::end() noexcept { ::shutdown(stream_->fd(), SHUT_RDWR); }
 
 void Socket::end_output() noexcept { ::shutdown(stream_->fd(), SHUT_WR); }
 
-void Socket::handle(const Progress& progress) {
-  switch (progress.state) {
-    case Progress::State::kDone:
+void Socket::handle(const StreamStep& step) {
+  switch (step.state) {
+    case StreamStep::State::kDone:
       return;
-    case Progress::State::kNeedsInput:
+    case StreamStep::State::kNeedsInput:
       return wait(POLLIN);
-    case Progress::State::kNeedsOutput:
+    case StreamStep::State::kNeedsOutput:
       return wait(POLLOUT);
-    case Progress::State::kEnded:
+    case StreamStep::State::kEnded:
       closed_by_peer_ = true;
       return;
-    case Progress::State::kFailed:
-      fail(progress.error);
+    case StreamStep::State::kFailed:
+      fail(step.error);
   }
 }
 

@@ -87,8 +87,8 @@ class Socket final : public apache::thrift::transport::TVirtualTransport<Socket>
 
   // At least one byte of the stream, unless the peer closed the connection.
   std::uint32_t receive(std::uint8_t* buffer, std::uint32_t bytes);
-  // Prepares the next try after `progress`, which is no success: waits, or notes the peer's end.
-  void handle(const Progress& progress);
+  // Prepares the next try after `step`, which is no success: waits, or notes the peer's end.
+  void handle(const StreamStep& step);
   // Returns once one of `events` may be possible.
   void wait(short events);
   [[noreturn]] void fail(int error);

@@ -6,16 +6,16 @@
 
 namespace gradmill::rpc {
 
-Progress progress_of(int error, Progress::State waiting) noexcept {
+StreamStep progress_of(int error, StreamStep::State waiting) noexcept {
   switch (error) {
     case EAGAIN:
     case EINTR:
       return {.state = waiting};
     case ECONNRESET:
     case EPIPE:
-      return {.state = Progress::State::kEnded};
+      return {.state = StreamStep::State::kEnded};
     default:
-      return {.state = Progress::State::kFailed, .error = error};
+      return {.state = StreamStep::State::kFailed, .error = error};
   }
 }
 
@@ -24,19 +24,19 @@ bool is_silent(int fd) noexcept {
   return fd >= 0 && ::recv(fd, &byte, 1, MSG_PEEK | MSG_DONTWAIT) < 0 && errno == EAGAIN;
 }
 
-Progress PlainStream::read(std::uint8_t* buffer, std::uint32_t bytes) {
+StreamStep PlainStream::read(std::uint8_t* buffer, std::uint32_t bytes) {
   const auto got = ::recv(fd_.get(), buffer, bytes, 0);
   if (got < 0) {
-    return progress_of(errno, Progress::State::kNeedsInput);
+    return progress_of(errno, StreamStep::State::kNeedsInput);
   }
-  return got == 0 ? Progress{.state = Progress::State::kEnded}
-                  : Progress{.bytes = static_cast<std::uint32_t>(got)};
+  return got == 0 ? StreamStep{.state = StreamStep::State::kEnded}
+                  : StreamStep{.bytes = static_cast<std::uint32_t>(got)};
 }
 
-Progress PlainStream::write(const std::uint8_t* buffer, std::uint32_t bytes) {
+StreamStep PlainStream::write(const std::uint8_t* buffer, std::uint32_t bytes) {
   const auto sent = ::send(fd_.get(), buffer, bytes, MSG_NOSIGNAL);
-  return sent < 0 ? progress_of(errno, Progress::State::kNeedsOutput)
-                  : Progress{.bytes = static_cast<std::uint32_t>(sent)};
+  return sent < 0 ? progress_of(errno, StreamStep::State::kNeedsOutput)
+                  : StreamStep{.bytes = static_cast<std::uint32_t>(sent)};
 }
 
 bool PlainStream::quiet() const noexcept { return is_silent(fd_.get()); }

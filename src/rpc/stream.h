@@ -10,7 +10,7 @@
 namespace gradmill::rpc {
 
 /// What came of a step.
-struct Progress {
+struct StreamStep {
   enum class State {
     kDone,         ///< `bytes` were moved, at least one; or the handshake is over.
     kNeedsInput,   ///< Nothing was moved: try again once the descriptor can be read.
@@ -33,10 +33,10 @@ class Stream {
   virtual ~Stream() = default;
 
   /// A step of what must be over before the first read or write.
-  virtual Progress handshake() = 0;
-  virtual Progress read(std::uint8_t* buffer, std::uint32_t bytes) = 0;
+  virtual StreamStep handshake() = 0;
+  virtual StreamStep read(std::uint8_t* buffer, std::uint32_t bytes) = 0;
   /// After kNeedsInput or kNeedsOutput, for the same bytes again.
-  virtual Progress write(const std::uint8_t* buffer, std::uint32_t bytes) = 0;
+  virtual StreamStep write(const std::uint8_t* buffer, std::uint32_t bytes) = 0;
   /// Whether nothing came that was not read yet, not even an end.
   [[nodiscard]] virtual bool quiet() const noexcept = 0;
   virtual void close() noexcept = 0;
@@ -52,9 +52,9 @@ class PlainStream final : public Stream {
  public:
   explicit PlainStream(Descriptor fd) : fd_(std::move(fd)) {}
 
-  Progress handshake() override { return {}; }
-  Progress read(std::uint8_t* buffer, std::uint32_t bytes) override;
-  Progress write(const std::uint8_t* buffer, std::uint32_t bytes) override;
+  StreamStep handshake() override { return {}; }
+  StreamStep read(std::uint8_t* buffer, std::uint32_t bytes) override;
+  StreamStep write(const std::uint8_t* buffer, std::uint32_t bytes) override;
   [[nodiscard]] bool quiet() const noexcept override;
   void close() noexcept override { fd_.close(); }
   [[nodiscard]] int fd() const noexcept override { return fd_.get(); }
@@ -65,7 +65,7 @@ class PlainStream final : public Stream {
 };
 
 /// What a system call that left `error` in errno means; `waiting` if it would have blocked.
-[[nodiscard]] Progress progress_of(int error, Progress::State waiting) noexcept;
+[[nodiscard]] StreamStep progress_of(int error, StreamStep::State waiting) noexcept;
 
 /// Whether a descriptor is open, and neither bytes nor an end wait in it.
 [[nodiscard]] bool is_silent(int fd) noexcept;

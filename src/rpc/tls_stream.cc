@@ -11,7 +11,7 @@
 namespace gradmill::rpc {
 namespace {
 
-using State = Progress::State;
+using State = StreamStep::State;
 
 constexpr const char* kSpeaksNoTls = "speaks no TLS; leave out --tls-*, or start it with them";
 
@@ -112,7 +112,7 @@ void send_alert(const Descriptor& fd, TlsAlert alert) noexcept {
 TlsStream::TlsStream(Descriptor fd, openssl::Ssl ssl, std::string target)
     : fd_(std::move(fd)), ssl_(std::move(ssl)), target_(std::move(target)) {}
 
-Progress TlsStream::handshake() {
+StreamStep TlsStream::handshake() {
   ERR_clear_error();
   const int result = SSL_do_handshake(ssl_.get());
   if (result == 1) {
@@ -122,27 +122,27 @@ Progress TlsStream::handshake() {
   return progress_of(result);
 }
 
-Progress TlsStream::read(std::uint8_t* buffer, std::uint32_t bytes) {
+StreamStep TlsStream::read(std::uint8_t* buffer, std::uint32_t bytes) {
   ERR_clear_error();
   std::size_t got = 0;
   const int result = SSL_read_ex(ssl_.get(), buffer, bytes, &got);
-  return result == 1 ? Progress{.bytes = static_cast<std::uint32_t>(got)} : progress_of(result);
+  return result == 1 ? StreamStep{.bytes = static_cast<std::uint32_t>(got)} : progress_of(result);
 }
 
-Progress TlsStream::write(const std::uint8_t* buffer, std::uint32_t bytes) {
+StreamStep TlsStream::write(const std::uint8_t* buffer, std::uint32_t bytes) {
   ERR_clear_error();
   std::size_t sent = 0;
   const int result = SSL_write_ex(ssl_.get(), buffer, bytes, &sent);
   if (result == 1) {
     return {.bytes = static_cast<std::uint32_t>(sent)};
   }
-  const Progress progress = progress_of(result);
-  if (progress.state == State::kEnded) {
+  const StreamStep step = progress_of(result);
+  if (step.state == State::kEnded) {
     // A peer that refuses our certificate says so and closes, maybe while we write already.
     std::uint8_t last_word = 0;
     static_cast<void>(read(&last_word, 1));
   }
-  return progress;
+  return step;
 }
 
 bool TlsStream::quiet() const noexcept {
@@ -166,7 +166,7 @@ std::optional<PeerIdentity> TlsStream::peer() const {
   return PeerIdentity{name.empty() ? first_dns_name(certificate) : std::move(name)};
 }
 
-Progress TlsStream::progress_of(int result) {
+StreamStep TlsStream::progress_of(int result) {
   const int error = errno;
   switch (SSL_get_error(ssl_.get(), result)) {
     case SSL_ERROR_WANT_READ:
@@ -177,7 +177,7 @@ Progress TlsStream::progress_of(int result) {
       return {.state = State::kEnded};
     case SSL_ERROR_SYSCALL:
       usable_ = false;
-      return error == 0 ? Progress{.state = State::kEnded}
+      return error == 0 ? StreamStep{.state = State::kEnded}
                         : rpc::progress_of(error, State::kNeedsInput);
     default:
       usable_ = false;

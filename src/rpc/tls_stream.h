@@ -47,9 +47,9 @@ class TlsStream final : public Stream {
   TlsStream(Descriptor fd, openssl::Ssl ssl, std::string target);
   ~TlsStream() override { close(); }
 
-  Progress handshake() override;
-  Progress read(std::uint8_t* buffer, std::uint32_t bytes) override;
-  Progress write(const std::uint8_t* buffer, std::uint32_t bytes) override;
+  StreamStep handshake() override;
+  StreamStep read(std::uint8_t* buffer, std::uint32_t bytes) override;
+  StreamStep write(const std::uint8_t* buffer, std::uint32_t bytes) override;
   [[nodiscard]] bool quiet() const noexcept override;
   void close() noexcept override;
   [[nodiscard]] int fd() const noexcept override { return fd_.get(); }
@@ -57,7 +57,7 @@ class TlsStream final : public Stream {
 
  private:
   // What came of OpenSSL's last step, which returned `result` <= 0.
-  Progress progress_of(int result);
+  StreamStep progress_of(int result);
   [[noreturn]] void fail();
 
   Descriptor fd_;

@@ -11,10 +11,6 @@ constexpr EnumTable<gradmill::FaultScope, FaultScope::type, 3> kScopes = {{
     {gradmill::FaultScope::kCoordinator, FaultScope::COORDINATOR},
 }};
 
-std::uint64_t count_from(std::int64_t value) {
-  return unsigned_from<std::uint64_t>(value, "the number of injected faults");
-}
-
 }  // namespace
 
 FaultSettings to_wire(const gradmill::FaultSettings& faults) {
@@ -41,26 +37,13 @@ gradmill::FaultSettings faults_from(const FaultSettings& faults) {
   return to;
 }
 
-FaultState to_wire(const gradmill::FaultState& state) {
-  FaultState to;
-  to.faults = to_wire(state.faults);
-  to.injected.drop_requests = static_cast<std::int64_t>(state.injected.drop_requests);
-  to.injected.drop_replies = static_cast<std::int64_t>(state.injected.drop_replies);
-  to.injected.delay = static_cast<std::int64_t>(state.injected.delay);
-  to.injected.corrupt = static_cast<std::int64_t>(state.injected.corrupt);
-  to.injected.slow = static_cast<std::int64_t>(state.injected.slow);
-  return to;
-}
-
-gradmill::FaultState fault_state_from(const FaultState& state) {
-  gradmill::FaultState to;
-  to.faults = faults_from(state.faults);
-  to.injected.drop_requests = count_from(state.injected.drop_requests);
-  to.injected.drop_replies = count_from(state.injected.drop_replies);
-  to.injected.delay = count_from(state.injected.delay);
-  to.injected.corrupt = count_from(state.injected.corrupt);
-  to.injected.slow = count_from(state.injected.slow);
-  return to;
+void check_fault_state(const FaultState& state) {
+  static_cast<void>(faults_from(state.faults));
+  const FaultCounts& all = state.injected;
+  for (const std::int64_t count :
+       {all.drop_requests, all.drop_replies, all.delay, all.corrupt, all.slow}) {
+    static_cast<void>(unsigned_from<std::uint64_t>(count, "the number of injected faults"));
+  }
 }
 
 SetFaultsRequest to_wire(const gradmill::FaultTarget& target,

@@ -11,8 +11,8 @@ namespace gradmill::wire {
 [[nodiscard]] FaultSettings to_wire(const gradmill::FaultSettings& faults);
 [[nodiscard]] gradmill::FaultSettings faults_from(const FaultSettings& faults);
 
-[[nodiscard]] FaultState to_wire(const gradmill::FaultState& state);
-[[nodiscard]] gradmill::FaultState fault_state_from(const FaultState& state);
+/// Throws as they do, for what a node says of its faults.
+void check_fault_state(const FaultState& state);
 
 [[nodiscard]] SetFaultsRequest to_wire(const gradmill::FaultTarget& target,
                                        const gradmill::FaultSettings& faults);

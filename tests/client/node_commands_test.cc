@@ -10,7 +10,7 @@
 
 #include "client/commands/commands.h"
 #include "client/fake_coordinator.h"
-#include "client/report/text.h"
+#include "client/report/figures.h"
 
 namespace gradmill::client {
 namespace {

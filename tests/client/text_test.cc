@@ -1,5 +1,3 @@
-#include "client/report/text.h"
-
 #include <cstdint>
 #include <limits>
 #include <sstream>
@@ -7,6 +5,7 @@
 #include <gtest/gtest.h>
 
 #include "base/utc_time.h"
+#include "client/report/figures.h"
 #include "client/report/table.h"
 
 namespace gradmill::client {

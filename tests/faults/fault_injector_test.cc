@@ -8,6 +8,7 @@
 #include <gtest/gtest.h>
 
 #include "base/error.h"
+#include "wire/fault_convert.h"
 
 namespace gradmill::faults {
 namespace {
@@ -39,7 +40,7 @@ TEST(FaultInjector, DoesNothingUntilItIsTold) {
     EXPECT_EQ(injector.hold_back(nanoseconds(1000)).count(), 0);
     injector.begin_task();
   }
-  EXPECT_EQ(injector.state(), FaultState());
+  EXPECT_EQ(injector.state(), wire::FaultState());
 }
 
 TEST(FaultInjector, DrawsAreThoseOfSeedAddressAndNumber) {
@@ -90,7 +91,7 @@ TEST(FaultInjector, SharesOfNoneAndAllAreExact) {
     kinds.insert(injector.spoil_result().value().kind);
   }
   EXPECT_EQ(kinds.size(), 4U);
-  EXPECT_EQ(injector.state().injected.corrupt, 200U);
+  EXPECT_EQ(injector.state().injected.corrupt, 200);
 }
 
 TEST(FaultInjector, ATaskTakesSoManyTimesAsLong) {
@@ -99,7 +100,7 @@ TEST(FaultInjector, ATaskTakesSoManyTimesAsLong) {
   slow.slow = 2.5;
   injector.set(slow);
   EXPECT_EQ(injector.hold_back(nanoseconds(1000)).count(), 1500);
-  EXPECT_EQ(injector.state().injected.slow, 1U);
+  EXPECT_EQ(injector.state().injected.slow, 1);
 }
 
 TEST(FaultInjector, CrashesAsThatManythTaskFromThenOnBegins) {
@@ -144,7 +145,7 @@ TEST(FaultInjector, KeepsWhatItHasWhenItRefuses) {
   FaultInjector injector(1, "h:1");
   injector.set(drops(0.5));
   EXPECT_THROW(injector.set(drops(1.5)), Error);
-  EXPECT_EQ(injector.state().faults, drops(0.5));
+  EXPECT_EQ(wire::faults_from(injector.state().faults), drops(0.5));
 }
 
 }  // namespace

@@ -41,8 +41,8 @@ class DeadLink final : public NodeLink {
   }
   void put_model(const Blob& /*file*/) override { refuse(); }
   Blob get_blob(const BlobRef& /*blob*/) override { refuse(); }
-  std::optional<FaultState> set_faults(const FaultSettings& /*faults*/) override { refuse(); }
-  std::optional<FaultState> faults() override { refuse(); }
+  std::optional<wire::FaultState> set_faults(const FaultSettings& /*faults*/) override { refuse(); }
+  std::optional<wire::FaultState> faults() override { refuse(); }
   void interrupt() override {}
   [[nodiscard]] LinkBytes bytes() const override { return {}; }
 
@@ -86,7 +86,7 @@ class World {
   std::optional<Coordinator> coordinator_;
   faults::FaultInjector injector_{1, "fuzz"};  // Told what to do, and never asked.
   NoModels models_;
-  Predictor predictor_{{}, make_link, models_};
+  RemotePredictor predictor_{{}, make_link, models_};
   const FaultRelay relay_{[] { return std::vector<NodeMember>{}; }, make_link, &injector_};
 };
 

@@ -13,7 +13,7 @@
 
 #include "base/address.h"
 #include "coordinator/core/nodes/node_registry.h"
-#include "coordinator/core/task.h"
+#include "coordinator/core/offer.h"
 #include "simulation/arithmetic.h"
 #include "simulation/surroundings.h"
 

@@ -20,14 +20,14 @@ gradmill::FaultSettings faults() {
           .crash_after = 6};
 }
 
-gradmill::FaultState state() {
-  return {.faults = faults(),
-          .injected = {.drop_requests = 1, .drop_replies = 2, .delay = 3, .corrupt = 4, .slow = 5}};
+FaultState state() {
+  FaultState sound;
+  sound.faults = to_wire(faults());
+  return sound;
 }
 
-TEST(FaultConvert, StatesComeBackAsTheyWere) {
+TEST(FaultConvert, SettingsComeBackAsTheyWere) {
   EXPECT_EQ(faults_from(to_wire(faults())), faults());
-  EXPECT_EQ(fault_state_from(to_wire(state())), state());
 }
 
 TEST(FaultConvert, NamesTheFieldThatIsWrong) {
@@ -45,7 +45,7 @@ TEST(FaultConvert, NamesTheFieldThatIsWrong) {
       {"injected faults", [](auto& one) { one.injected.corrupt = -1; }},
       {"injected faults", [](auto& one) { one.injected.slow = -1; }},
   };
-  expect_refusals(to_wire(state()), wrongs, fault_state_from);
+  expect_refusals(state(), wrongs, check_fault_state);
 }
 
 TEST(FaultConvert, TargetsComeBackAsTheyWere) {

@@ -6,6 +6,7 @@
 #include <string>
 
 #include <nlohmann/json.hpp>
+#include <wire/client_types.h>
 
 #include "base/error.h"
 #include "base/plain_text.h"
@@ -20,7 +21,9 @@
 #include "program/exit_code.h"
 #include "wire/description.h"
 #include "wire/job_convert.h"
+#include "wire/json.h"
 #include "wire/status_convert.h"
+#include "wire/wire_convert.h"
 
 namespace gradmill::client {
 namespace {
@@ -37,13 +40,15 @@ void show_output(Format format,
                 << std::flush;
     return;
   }
-  write_json(console.out,
-             {{"job_id", job.status.job_id},
-              {"output", path},
-              {"round", round.round},
-              {"validation_error", error_in_json(round)},
-              {"exact", job.status.exact},
-              {"parameters_sha256", weights.hex()}});
+  wire::WeightsWritten shown;
+  shown.job_id = job.status.job_id;
+  shown.output = path;
+  shown.round = round.round;
+  shown.validation_error = round.validation_error;
+  shown.__isset.validation_error = round.__isset.validation_error;
+  shown.exact = job.status.exact;
+  shown.parameters_sha256 = wire::to_wire(weights);
+  write_json(console.out, wire::to_json(shown));
 }
 
 }  // namespace
@@ -97,7 +102,9 @@ int run(const DeleteJobRequest& request, CoordinatorClient& link, const Console&
   const std::string id = job_called(request.job, link);
   link.call(&Service::deleteJob, [&](auto& ask) { ask.job_id = id; });
   if (request.format == Format::kJson) {
-    write_json(console.out, {{"job_id", id}, {"deleted", true}});
+    wire::JobDeleted shown;
+    shown.job_id = id;
+    write_json(console.out, wire::to_json(shown));
   } else {
     console.out << "job " << id << ": deleted\n" << std::flush;
   }

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include <nlohmann/json.hpp>
+#include <wire/client_types.h>
 
 #include "base/error.h"
 #include "base/plain_text.h"
@@ -17,6 +18,7 @@
 #include "client/request/program_name.h"
 #include "program/exit_code.h"
 #include "wire/description.h"
+#include "wire/json.h"
 #include "wire/status_convert.h"
 #include "wire/wire_convert.h"
 
@@ -124,7 +126,9 @@ std::optional<FollowedJob> follow_submitted(CoordinatorClient& link,
 
 void show_submitted(const std::string& job, Format format, const Console& console) {
   if (format == Format::kJson) {
-    write_json(console.out, {{"job_id", job}});
+    wire::JobSubmitted shown;
+    shown.job_id = job;
+    write_json(console.out, wire::to_json(shown));
   } else {
     console.out << job << '\n' << std::flush;
   }

@@ -8,8 +8,8 @@
 
 #include "base/plain_text.h"
 #include "client/commands/job_reference.h"
+#include "client/report/figures.h"
 #include "client/report/json_output.h"
-#include "client/report/text.h"
 #include "program/exit_code.h"
 #include "wire/json.h"
 

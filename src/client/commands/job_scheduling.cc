@@ -3,9 +3,11 @@
 #include <ostream>
 
 #include <nlohmann/json.hpp>
+#include <wire/client_types.h>
 
 #include "client/report/json_output.h"
 #include "program/exit_code.h"
+#include "wire/json.h"
 #include "wire/scheduling_convert.h"
 
 namespace gradmill::client {
@@ -17,7 +19,9 @@ int run(const SchedulingRequest& request, CoordinatorClient& link, const Console
   const SchedulingMode mode =
       request.mode ? *request.mode : wire::scheduling_from(link.call(&Service::getScheduling).mode);
   if (request.format == Format::kJson) {
-    write_json(console.out, {{"scheduling", name_of(mode)}});
+    wire::SchedulingShown shown;
+    shown.scheduling = name_of(mode);
+    write_json(console.out, wire::to_json(shown));
   } else {
     console.out << "scheduling: " << name_of(mode) << '\n' << std::flush;
   }

@@ -9,6 +9,7 @@
 #include <utility>
 
 #include <nlohmann/json.hpp>
+#include <wire/client_types.h>
 
 #include "base/durable_file.h"
 #include "base/error.h"
@@ -108,11 +109,12 @@ int run(const ExportModelRequest& request, CoordinatorClient& link, const Consol
     write_in_format(request.output, link.get_blob(file_of(model)));
   }
   if (request.format == Format::kJson) {
-    write_json(console.out,
-               {{"model", model.model},
-                {"version", model.version},
-                {"output", request.output},
-                {"bytes", std::filesystem::file_size(request.output)}});
+    wire::ModelWritten shown;
+    shown.model = model.model;
+    shown.version = model.version;
+    shown.output = request.output;
+    shown.bytes = static_cast<std::int64_t>(std::filesystem::file_size(request.output));
+    write_json(console.out, wire::to_json(shown));
   } else {
     console.out << file.value_or(version_reference(model.model, model.version)) << ": written to "
                 << request.output << '\n'
@@ -165,11 +167,12 @@ int run(const DeleteModelRequest& request, CoordinatorClient& link, const Consol
     ask.version = request.version;
   });
   if (request.format == Format::kJson) {
-    nlohmann::ordered_json json = {{"model", request.model}};
-    json["version"] =
-        request.version > 0 ? nlohmann::ordered_json(request.version) : nlohmann::ordered_json();
-    json["deleted"] = true;
-    write_json(console.out, json);
+    wire::ModelDeleted shown;
+    shown.model = request.model;
+    if (request.version > 0) {
+      shown.__set_version(request.version);
+    }
+    write_json(console.out, wire::to_json(shown));
   } else {
     console.out << (request.version > 0 ? version_reference(request.model, request.version)
                                         : request.model)

@@ -10,22 +10,25 @@
 #include <utility>
 #include <vector>
 
+#include <wire/client_types.h>
+
 #include "base/durable_file.h"
 #include "base/error.h"
 #include "base/processors.h"
 #include "client/commands/model_source.h"
 #include "client/commands/prediction_fetching.h"
+#include "client/report/figures.h"
 #include "client/report/json_output.h"
 #include "client/report/metric_output.h"
 #include "client/report/output_file.h"
 #include "client/report/prediction_output.h"
-#include "client/report/text.h"
 #include "client/request/program_name.h"
 #include "engine/local_prediction.h"
 #include "engine/prediction_job.h"
 #include "exchange/model_format.h"
 #include "program/exit_code.h"
 #include "table/read_table.h"
+#include "wire/json.h"
 #include "wire/prediction_convert.h"
 
 namespace gradmill::client {
@@ -198,12 +201,14 @@ void save_answers(const PredictRequest& request,
                   const Console& console) {
   write_file_durably(request.output, {&csv, 1});
   if (request.format == Format::kJson) {
-    write_json(console.out,
-               {{"model", model.model},
-                {"version", model.version},
-                {"output", request.output},
-                {"rows", rows},
-                {"metrics", metrics_in_json(metrics)}});
+    wire::PredictionsWritten shown;
+    shown.model = model.model;
+    shown.version = model.version;
+    shown.output = request.output;
+    shown.rows = static_cast<std::int64_t>(rows);
+    nlohmann::ordered_json json = wire::to_json(shown);
+    json["metrics"] = metrics_in_json(metrics);
+    write_json(console.out, json);
   } else {
     console.err << rows << " predictions by " << reference_of(model) << " are in " << request.output
                 << '\n';

@@ -9,6 +9,7 @@
 #include <string_view>
 
 #include <nlohmann/json.hpp>
+#include <wire/client_types.h>
 
 #include "base/durable_file.h"
 #include "base/error.h"
@@ -16,14 +17,15 @@
 #include "client/commands/job_following.h"
 #include "client/commands/job_reference.h"
 #include "client/link/lookups.h"
+#include "client/report/figures.h"
 #include "client/report/json_output.h"
 #include "client/report/output_file.h"
 #include "client/report/prediction_output.h"
-#include "client/report/text.h"
 #include "client/request/program_name.h"
 #include "exchange/model_format.h"
 #include "program/exit_code.h"
 #include "wire/description.h"
+#include "wire/json.h"
 #include "wire/prediction_convert.h"
 
 namespace gradmill::client {
@@ -98,15 +100,17 @@ void show_saved(const JobOutputRequest& request,
   const std::string accuracy =
       fetched.accuracy ? printed(", accuracy %.6f", *fetched.accuracy) : "";
   if (request.format == Format::kJson) {
-    write_json(console.out,
-               {{"job_id", job},
-                {"kind", "prediction"},
-                {"output", request.output},
-                {"rows", fetched.rows},
-                {"errors", fetched.errors},
-                {"accuracy", fetched.accuracy ? ordered_json(*fetched.accuracy) : ordered_json()},
-                {"model", model.model},
-                {"version", model.version}});
+    wire::JobPredictionsWritten shown;
+    shown.job_id = job;
+    shown.output = request.output;
+    shown.rows = static_cast<std::int64_t>(fetched.rows);
+    shown.errors = static_cast<std::int64_t>(fetched.errors);
+    if (fetched.accuracy) {
+      shown.__set_accuracy(*fetched.accuracy);
+    }
+    shown.model = model.model;
+    shown.version = model.version;
+    write_json(console.out, wire::to_json(shown));
   } else {
     console.out << fetched.rows << " predictions are in " << request.output << accuracy << '\n'
                 << std::flush;

@@ -6,6 +6,7 @@
 #include <string>
 
 #include <nlohmann/json.hpp>
+#include <wire/client_types.h>
 
 #include "base/error.h"
 #include "client/commands/job_following.h"
@@ -20,6 +21,7 @@
 #include "program/exit_code.h"
 #include "protocol/specification_check.h"
 #include "wire/description.h"
+#include "wire/json.h"
 #include "wire/status_convert.h"
 
 namespace gradmill::client {
@@ -104,7 +106,10 @@ int run(const SetJobRequest& request, CoordinatorClient& link, const Console& co
     ask.batch_rows = static_cast<std::int32_t>(request.batch_rows);
   });
   if (request.format == Format::kJson) {
-    write_json(console.out, {{"job_id", id}, {"batch_size", request.batch_rows}});
+    wire::BatchSizeSet shown;
+    shown.job_id = id;
+    shown.batch_size = request.batch_rows;
+    write_json(console.out, wire::to_json(shown));
   } else {
     console.out << "job " << id << ": batches of " << request.batch_rows << " rows from now on\n"
                 << std::flush;

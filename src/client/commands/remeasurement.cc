@@ -10,7 +10,7 @@
 #include "base/processors.h"
 #include "client/commands/model_source.h"
 #include "client/link/lookups.h"
-#include "client/report/text.h"
+#include "client/report/figures.h"
 #include "engine/local_prediction.h"
 #include "formats/shard_blob.h"
 #include "formats/text.h"

@@ -4,9 +4,9 @@
 
 #include "client/link/coordinator_client.h"
 #include "client/report/console.h"
+#include "client/report/figures.h"
 #include "client/report/json_output.h"
 #include "client/report/table.h"
-#include "client/report/text.h"
 #include "client/request/common_options.h"
 #include "client/request/program_name.h"
 #include "program/password_prompt.h"

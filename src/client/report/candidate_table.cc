@@ -6,8 +6,8 @@
 #include <string>
 #include <utility>
 
+#include "client/report/figures.h"
 #include "client/report/table.h"
-#include "client/report/text.h"
 #include "ml/search.h"
 
 namespace gradmill::client {

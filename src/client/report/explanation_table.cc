@@ -6,9 +6,9 @@
 #include <nlohmann/json.hpp>
 
 #include "base/plain_text.h"
+#include "client/report/figures.h"
 #include "client/report/json_output.h"
 #include "client/report/table.h"
-#include "client/report/text.h"
 #include "wire/description.h"
 #include "wire/json.h"
 

@@ -11,10 +11,10 @@
 
 #include "base/plain_text.h"
 #include "client/report/candidate_table.h"
+#include "client/report/figures.h"
 #include "client/report/json_output.h"
 #include "client/report/prediction_report.h"
 #include "client/report/table.h"
-#include "client/report/text.h"
 #include "protocol/model_metadata.h"
 #include "protocol/rule_names.h"
 #include "wire/job_convert.h"

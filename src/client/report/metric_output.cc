@@ -3,7 +3,7 @@
 #include <cmath>
 #include <optional>
 
-#include "client/report/text.h"
+#include "client/report/figures.h"
 
 namespace gradmill::client {
 

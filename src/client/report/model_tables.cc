@@ -10,10 +10,10 @@
 #include <nlohmann/json.hpp>
 
 #include "base/plain_text.h"
+#include "client/report/figures.h"
 #include "client/report/json_output.h"
 #include "client/report/metric_output.h"
 #include "client/report/table.h"
-#include "client/report/text.h"
 #include "protocol/model_metadata.h"
 #include "protocol/model_name.h"
 #include "wire/json.h"

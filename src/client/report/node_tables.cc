@@ -7,9 +7,9 @@
 
 #include <nlohmann/json.hpp>
 
+#include "client/report/figures.h"
 #include "client/report/json_output.h"
 #include "client/report/table.h"
-#include "client/report/text.h"
 #include "wire/json.h"
 
 namespace gradmill::client {

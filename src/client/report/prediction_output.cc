@@ -7,9 +7,9 @@
 
 #include "base/number_text.h"
 #include "base/plain_text.h"
+#include "client/report/figures.h"
 #include "client/report/json_output.h"
 #include "client/report/metric_output.h"
-#include "client/report/text.h"
 #include "engine/prediction_json.h"
 #include "table/cell_text.h"
 

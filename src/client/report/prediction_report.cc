@@ -2,8 +2,8 @@
 
 #include <nlohmann/json.hpp>
 
+#include "client/report/figures.h"
 #include "client/report/metric_output.h"
-#include "client/report/text.h"
 
 namespace gradmill::client {
 

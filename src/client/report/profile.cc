@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <map>
 
-#include "client/report/text.h"
+#include "client/report/figures.h"
 #include "client/request/program_name.h"
 
 namespace gradmill::client {

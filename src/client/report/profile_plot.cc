@@ -13,7 +13,7 @@
 
 #include "base/error.h"
 #include "base/plain_text.h"
-#include "client/report/text.h"
+#include "client/report/figures.h"
 
 namespace gradmill::client {
 namespace {

@@ -4,9 +4,9 @@
 
 #include <nlohmann/json.hpp>
 
+#include "client/report/figures.h"
 #include "client/report/json_output.h"
 #include "client/report/table.h"
-#include "client/report/text.h"
 
 namespace gradmill::client {
 namespace {

@@ -8,7 +8,7 @@
 #include <utility>
 
 #include "base/plain_text.h"
-#include "client/report/text.h"
+#include "client/report/figures.h"
 #include "client/request/program_name.h"
 #include "program/plain_output.h"
 #include "wire/status_convert.h"

@@ -4,12 +4,13 @@
 #include <ostream>
 
 #include <nlohmann/json.hpp>
+#include <wire/client_types.h>
 
 #include "base/plain_text.h"
+#include "client/report/figures.h"
 #include "client/report/json_output.h"
 #include "client/report/prediction_report.h"
 #include "client/report/schema_table.h"
-#include "client/report/text.h"
 #include "wire/json.h"
 
 namespace gradmill::client {
@@ -51,6 +52,21 @@ std::string inexact_text(const FollowedJob& job) {
          " rounds went without some shards" + first;
 }
 
+void add_round(ordered_json& to, const wire::RoundReport& round) {
+  wire::RoundShown shown;
+  shown.round = round.round;
+  shown.validation_error = round.validation_error;
+  shown.__isset.validation_error = round.__isset.validation_error;
+  shown.seconds = round.seconds;
+  to["rounds"].push_back(wire::to_json(shown));
+  if (!round.missing_shards.empty()) {
+    wire::IncompleteRound incomplete;
+    incomplete.round = round.round;
+    incomplete.missing_shards = round.missing_shards;
+    to["incomplete_rounds"].push_back(wire::to_json(incomplete));
+  }
+}
+
 /// Adds what the job's rounds came to.
 void add_rounds(ordered_json& to, const FollowedJob& job) {
   const wire::RoundReport* const result = result_round(job);
@@ -60,21 +76,14 @@ void add_rounds(ordered_json& to, const FollowedJob& job) {
   }
   to["rounds"] = ordered_json::array();
   for (const wire::RoundReport& round : job.rounds) {
-    if (job.is_ensemble()) {
-      if (round.__isset.validation_error) {  // Else it is a trial.
-        const std::size_t member = to["members"].size() + 1;
-        to["members"].push_back({{"member", member},
-                                 {"validation_error", round.validation_error},
-                                 {"seconds", round.seconds}});
-      }
-      continue;
-    }
-    to["rounds"].push_back({{"round", round.round},
-                            {"validation_error", error_in_json(round)},
-                            {"seconds", round.seconds}});
-    if (!round.missing_shards.empty()) {
-      to["incomplete_rounds"].push_back(
-          {{"round", round.round}, {"missing_shards", round.missing_shards}});
+    if (!job.is_ensemble()) {
+      add_round(to, round);
+    } else if (round.__isset.validation_error) {  // Else it is a trial.
+      wire::MemberShown member;
+      member.member = static_cast<std::int32_t>(to["members"].size() + 1);
+      member.validation_error = round.validation_error;
+      member.seconds = round.seconds;
+      to["members"].push_back(wire::to_json(member));
     }
   }
 }

@@ -126,7 +126,7 @@ class NodeHandler final : public wire::NodeServiceIf {
       const FaultSettings faults = wire::faults_from(request.faults);
       response.enabled = faults_ != nullptr;
       if (faults_ != nullptr) {
-        response.state = wire::to_wire(faults_->set(faults));
+        response.state = faults_->set(faults);
       }
     });
   }
@@ -137,7 +137,7 @@ class NodeHandler final : public wire::NodeServiceIf {
     wire::translate([&] {
       response.enabled = faults_ != nullptr;
       if (faults_ != nullptr) {
-        response.state = wire::to_wire(faults_->state());
+        response.state = faults_->state();
       }
     });
   }

@@ -479,7 +479,7 @@ class CoordinatorHandler final : public wire::CoordinatorServiceIf {
 
   Coordinator& coordinator_;
   const FaultRelay& faults_;
-  Predictor& predictor_;
+  RemotePredictor& predictor_;
   Accounts& accounts_;
   AuditLog& audit_;
   WaitPlaces& waits_;

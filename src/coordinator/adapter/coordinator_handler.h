@@ -13,7 +13,7 @@
 #include "coordinator/access/audit_log.h"
 #include "coordinator/service/coordinator.h"
 #include "coordinator/service/fault_relay.h"
-#include "coordinator/service/prediction/predictor.h"
+#include "coordinator/service/prediction/remote_predictor.h"
 
 namespace gradmill::wire {
 class CoordinatorServiceIf;
@@ -25,7 +25,7 @@ namespace gradmill::coordinator {
 struct CoordinatorParts {
   Coordinator& coordinator;
   const FaultRelay& faults;
-  Predictor& predictor;
+  RemotePredictor& predictor;
   Accounts& accounts;
   AuditLog& audit;
 };

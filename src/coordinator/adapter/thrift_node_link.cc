@@ -159,7 +159,7 @@ class ThriftNodeLink final : public NodeLink {
     });
   }
 
-  std::optional<FaultState> set_faults(const FaultSettings& faults) override {
+  std::optional<wire::FaultState> set_faults(const FaultSettings& faults) override {
     wire::SetNodeFaultsRequest request;
     request.faults = wire::to_wire(faults);
     wire::SetNodeFaultsResponse response;
@@ -167,7 +167,7 @@ class ThriftNodeLink final : public NodeLink {
     return fault_state(response);
   }
 
-  std::optional<FaultState> faults() override {
+  std::optional<wire::FaultState> faults() override {
     wire::GetNodeFaultsResponse response;
     call(kFaultsDeadline, [&](auto& client) { client.getFaults(response, {}); });
     return fault_state(response);
@@ -227,10 +227,10 @@ class ThriftNodeLink final : public NodeLink {
   }
 
   template <class Response>
-  std::optional<FaultState> fault_state(const Response& response) {
+  std::optional<wire::FaultState> fault_state(const Response& response) {
     return checked([&] {
-      return response.enabled ? std::optional(wire::fault_state_from(response.state))
-                              : std::nullopt;
+      wire::check_fault_state(response.state);
+      return response.enabled ? std::optional(response.state) : std::nullopt;
     });
   }
 

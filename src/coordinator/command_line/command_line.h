@@ -10,7 +10,7 @@
 #include "base/tls_files.h"
 #include "coordinator/core/policy/policy.h"
 #include "coordinator/service/coordinator.h"
-#include "coordinator/service/prediction/predictor.h"
+#include "coordinator/service/prediction/remote_predictor.h"
 #include "coordinator/web/site_options.h"
 #include "ml/kernel/kernels.h"
 

@@ -10,11 +10,11 @@
 
 #include "base/address.h"
 #include "base/blob.h"
+#include "coordinator/core/job_event.h"
+#include "coordinator/core/offer.h"
 #include "coordinator/core/policy/policy.h"
 #include "coordinator/core/record.h"
-#include "coordinator/core/task.h"
 #include "ml/server_optimizer.h"
-#include "protocol/job_event.h"
 #include "protocol/job_specification.h"
 
 namespace gradmill::coordinator {

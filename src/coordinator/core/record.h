@@ -11,14 +11,14 @@
 
 #include "base/address.h"
 #include "base/blob.h"
+#include "coordinator/core/job_event.h"
 #include "coordinator/core/models/model.h"
+#include "coordinator/core/query_statistics.h"
 #include "ml/server_optimizer.h"
-#include "protocol/job_event.h"
 #include "protocol/job_priority.h"
 #include "protocol/job_specification.h"
 #include "protocol/job_status.h"
 #include "protocol/node_status.h"
-#include "protocol/query_statistics.h"
 
 namespace gradmill::coordinator {
 

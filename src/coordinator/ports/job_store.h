@@ -11,9 +11,9 @@
 #include <vector>
 
 #include "base/blob.h"
+#include "coordinator/core/job_event.h"
+#include "coordinator/core/offer.h"
 #include "coordinator/core/record.h"
-#include "coordinator/core/task.h"
-#include "protocol/job_event.h"
 
 namespace gradmill::coordinator {
 

@@ -9,11 +9,13 @@
 #include <span>
 #include <string>
 
+#include <wire/common_types.h>
+
 #include "base/address.h"
 #include "base/blob.h"
 #include "base/error.h"
 #include "coordinator/core/nodes/node_registry.h"
-#include "coordinator/core/task.h"
+#include "coordinator/core/offer.h"
 #include "protocol/fault_settings.h"
 #include "protocol/prediction.h"
 #include "protocol/task.h"
@@ -81,8 +83,8 @@ class NodeLink {
   virtual void put_model(const Blob& file) = 0;
   /// Replaces the faults that the node injects into its work. Nothing, here and below: the node was
   /// not started for it.
-  virtual std::optional<FaultState> set_faults(const FaultSettings& faults) = 0;
-  [[nodiscard]] virtual std::optional<FaultState> faults() = 0;
+  virtual std::optional<wire::FaultState> set_faults(const FaultSettings& faults) = 0;
+  [[nodiscard]] virtual std::optional<wire::FaultState> faults() = 0;
   /// Makes the call in progress and all later ones fail at once. From any thread.
   virtual void interrupt() = 0;
   /// Of all connections that this link has made so far. From any thread.

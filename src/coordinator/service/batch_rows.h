@@ -3,7 +3,7 @@
 
 #include <cstdint>
 
-#include "coordinator/core/task.h"
+#include "coordinator/core/offer.h"
 #include "formats/shard_blob.h"
 #include "protocol/prediction.h"
 

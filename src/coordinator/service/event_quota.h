@@ -5,7 +5,7 @@
 #include <map>
 #include <string>
 
-#include "protocol/job_event.h"
+#include "coordinator/core/job_event.h"
 
 namespace gradmill::coordinator {
 

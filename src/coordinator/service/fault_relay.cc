@@ -10,7 +10,6 @@
 
 #include "base/error.h"
 #include "base/event_log.h"
-#include "wire/fault_convert.h"
 
 namespace gradmill::coordinator {
 namespace {
@@ -19,10 +18,9 @@ std::string not_enabled(const std::string& who) {
   return who + " was not started with --enable-fault-injection";
 }
 
-void tell(const FaultState& state, wire::FaultReport& report) {
-  const wire::FaultState told = wire::to_wire(state);
-  report.__set_faults(told.faults);
-  report.__set_injected(told.injected);
+void tell(const wire::FaultState& state, wire::FaultReport& report) {
+  report.__set_faults(state.faults);
+  report.__set_injected(state.injected);
 }
 
 /// One address of each process: the one by which it gets its tasks, if any.
@@ -146,7 +144,7 @@ wire::FaultReport FaultRelay::ask(const Address& node, const Ask& question) cons
   wire::FaultReport report;
   report.server = node.text();
   try {
-    const std::optional<FaultState> state = question(*make_link_(node));
+    const std::optional<wire::FaultState> state = question(*make_link_(node));
     if (state) {
       tell(*state, report);
     } else {

@@ -41,7 +41,7 @@ class FaultRelay {
   [[nodiscard]] std::vector<wire::FaultReport> list() const;
 
  private:
-  using Ask = std::function<std::optional<FaultState>(NodeLink&)>;
+  using Ask = std::function<std::optional<wire::FaultState>(NodeLink&)>;
 
   [[nodiscard]] std::vector<wire::FaultReport> ask(const std::vector<Address>& nodes,
                                                    const Ask& question) const;

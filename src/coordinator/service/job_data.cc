@@ -72,8 +72,8 @@ void JobData::bring_back_blobs(std::unique_lock<std::mutex>& lock,
   lock.unlock();
   const bool are_here = with_room([&] {
     return pin_stored_blobs(*specification, blobs_, store_, [&] {
-      static_cast<void>(
-          scheduler_.lock_running());  // Gigabytes would hold up the end of the process.
+      // Gigabytes would hold up the end of the process.
+      static_cast<void>(scheduler_.lock_running());
     });
   });
   lock.lock();

@@ -30,7 +30,8 @@ struct JobCursor {
   std::int64_t submitted_ms = 0;
 };
 
-/// Thread-safe. Changes are durable on return, and a `call` is as in DurableCalls.
+/// Thread-safe. Changes are durable on return, and a `call` is as in DurableCalls; they throw
+/// Error(kFailed) if the store cannot take them.
 class JobService {
  public:
   /// All must outlive it. `recorders` are read under the scheduler's lock.

@@ -15,7 +15,8 @@
 
 namespace gradmill::coordinator {
 
-/// Thread-safe. Changes are durable on return, and a `call` is as in DurableCalls.
+/// Thread-safe. Changes are durable on return, and a `call` is as in DurableCalls; they throw
+/// Error(kFailed) if the store cannot take them.
 class Membership {
  public:
   /// `coordinator` is the id that nodes are told. The others must outlive it.

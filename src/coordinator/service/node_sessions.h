@@ -12,7 +12,7 @@
 namespace gradmill::coordinator {
 
 /// Starts and ends the sessions, and tells a listener how their nodes stand. All but
-/// tell_of_nodes() and stop() needs the scheduler's lock.
+/// link_factory(), tell_of_nodes() and stop() needs the scheduler's lock.
 class NodeSessions {
  public:
   /// `scheduler` and `events` must outlive it.

@@ -9,7 +9,8 @@
 namespace gradmill::coordinator {
 namespace {
 
-// A round may take a millisecond: this log tells of one in so long, that of the job of each.
+// A round may take a millisecond: the log of the process tells of one in so long, that of the job
+// of each.
 constexpr std::chrono::seconds kRoundLogPause{10};
 
 void write_log(const std::string& job, const JobEvent& event) {

@@ -5,7 +5,7 @@
 #include <memory>
 
 #include "base/byte_budget.h"
-#include "coordinator/core/task.h"
+#include "coordinator/core/offer.h"
 #include "coordinator/ports/job_store.h"
 
 namespace gradmill::coordinator {

@@ -3,7 +3,7 @@
 
 #include <wire/coordinator_types.h>
 
-#include "protocol/query_statistics.h"
+#include "coordinator/core/query_statistics.h"
 
 namespace gradmill::coordinator {
 

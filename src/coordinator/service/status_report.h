@@ -7,8 +7,8 @@
 
 #include <wire/coordinator_types.h>
 
+#include "coordinator/core/job_event.h"
 #include "coordinator/core/scheduler/scheduler.h"
-#include "protocol/job_event.h"
 #include "protocol/job_status.h"
 #include "wire/answer_room.h"
 

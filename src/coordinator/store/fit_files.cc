@@ -34,7 +34,7 @@ std::string fit_path(const std::string& folder, std::uint32_t fit) {
   return folder + "/" + std::string(kFitPrefix) + std::to_string(fit + 1);
 }
 
-bool is_waiting_fit(std::string_view name, const Progress& progress) {
+bool is_waiting_fit(std::string_view name, const StoredProgress& progress) {
   return name.starts_with(kFitPrefix) && !has_ended(progress.state) &&
          number_in<std::uint32_t>(name.substr(kFitPrefix.size())).value_or(0) > progress.round;
 }
@@ -55,7 +55,7 @@ LargeSections large_sections(const FinishedFit& fit) {
 
 std::vector<FinishedFit> read_fits(const std::string& folder,
                                    const JobSpecification& job,
-                                   const Progress& progress) {
+                                   const StoredProgress& progress) {
   std::vector<FinishedFit> fits;
   const std::string start = folder + "/";
   for (const std::string& name : names_below(folder)) {

@@ -16,7 +16,7 @@ namespace gradmill::coordinator {
 /// `fit` counts from 0.
 [[nodiscard]] std::string fit_path(const std::string& folder, std::uint32_t fit);
 /// Whether the name is that of the file of a fit which a job that is so far has yet to join.
-[[nodiscard]] bool is_waiting_fit(std::string_view name, const Progress& progress);
+[[nodiscard]] bool is_waiting_fit(std::string_view name, const StoredProgress& progress);
 
 /// Keeps a view of the result's bytes; `ahead` may have them in a file already.
 [[nodiscard]] FileContent fit_file(std::uint64_t commit,
@@ -30,6 +30,6 @@ namespace gradmill::coordinator {
 /// job.
 [[nodiscard]] std::vector<FinishedFit> read_fits(const std::string& folder,
                                                  const JobSpecification& job,
-                                                 const Progress& progress);
+                                                 const StoredProgress& progress);
 
 }  // namespace gradmill::coordinator

@@ -6,7 +6,7 @@
 #include <nlohmann/json.hpp>
 
 #include "coordinator/store/files/sealed_file.h"
-#include "coordinator/store/json/strict_json.h"
+#include "coordinator/store/json/exact_values.h"
 
 namespace gradmill::coordinator {
 

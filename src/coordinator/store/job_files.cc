@@ -189,11 +189,11 @@ bool is_stored(const StatePaths& paths, const Blob& blob) {
   return there && *there == *blob.bytes;
 }
 
-std::string numbered(std::uint64_t number, const Progress& progress) {
+std::string numbered(std::uint64_t number, const StoredProgress& progress) {
   return std::to_string(number) + "\n" + text_of(progress);
 }
 
-Progress progress_of_job(std::uint64_t number, std::string_view text) {
+StoredProgress progress_of_job(std::uint64_t number, std::string_view text) {
   const std::string start = std::to_string(number) + "\n";
   if (!text.starts_with(start)) {
     throw Damage("of another job");
@@ -224,26 +224,27 @@ std::optional<FromFile<Definition>> read_definition(const std::string& folder) {
   return bytes ? parse_definition(*bytes) : std::nullopt;
 }
 
-FileContent state_file(std::uint64_t commit, std::uint64_t number, const Progress& progress) {
+FileContent state_file(std::uint64_t commit, std::uint64_t number, const StoredProgress& progress) {
   FileContent content;
   const std::array sections = {content.keep(numbered(number, progress))};
   return seal(FileKind::kState, commit, sections, std::move(content));
 }
 
-std::optional<FromFile<Progress>> parse_state(std::string_view bytes, std::uint64_t number) {
+std::optional<FromFile<StoredProgress>> parse_state(std::string_view bytes, std::uint64_t number) {
   return parse_text(bytes, FileKind::kState, [&](std::string_view text) {
     return progress_of_job(number, text);
   });
 }
 
-std::optional<FromFile<Progress>> read_state(const std::string& folder, std::uint64_t number) {
+std::optional<FromFile<StoredProgress>> read_state(const std::string& folder,
+                                                   std::uint64_t number) {
   const auto bytes = read_if_there(state_path(folder), kTextBytesMax);
   return bytes ? parse_state(*bytes, number) : std::nullopt;
 }
 
 FileContent weights_file(std::uint64_t commit,
                          std::uint64_t number,
-                         const Progress& progress,
+                         const StoredProgress& progress,
                          const Checkpoint& checkpoint,
                          const AheadFiles* ahead) {
   FileContent content;
@@ -292,7 +293,7 @@ std::optional<FromFile<Generation>> parse_generation(std::string_view bytes,
   }
   FromFile<Generation> found;
   found.commit = sealed->commit;
-  Progress& progress = found.value.progress;
+  StoredProgress& progress = found.value.progress;
   try {
     progress = progress_of_job(definition.number, sealed->sections[0]);
   } catch (const Damage&) {

@@ -109,9 +109,9 @@ struct FromFile {
 }
 
 /// A progress text with the number of its job, so that a file in a wrong folder shows.
-[[nodiscard]] std::string numbered(std::uint64_t number, const Progress& progress);
+[[nodiscard]] std::string numbered(std::uint64_t number, const StoredProgress& progress);
 /// Throws Damage, also if it is that of another job.
-[[nodiscard]] Progress progress_of_job(std::uint64_t number, std::string_view text);
+[[nodiscard]] StoredProgress progress_of_job(std::uint64_t number, std::string_view text);
 
 // The parse_ functions return what the bytes of a file say, if every one is as it was written. The
 // read_ functions do so with the file in the folder of the job, if it is there.
@@ -122,22 +122,22 @@ struct FromFile {
 
 [[nodiscard]] FileContent state_file(std::uint64_t commit,
                                      std::uint64_t number,
-                                     const Progress& progress);
-[[nodiscard]] std::optional<FromFile<Progress>> parse_state(std::string_view bytes,
-                                                            std::uint64_t number);
-[[nodiscard]] std::optional<FromFile<Progress>> read_state(const std::string& folder,
-                                                           std::uint64_t number);
+                                     const StoredProgress& progress);
+[[nodiscard]] std::optional<FromFile<StoredProgress>> parse_state(std::string_view bytes,
+                                                                  std::uint64_t number);
+[[nodiscard]] std::optional<FromFile<StoredProgress>> read_state(const std::string& folder,
+                                                                 std::uint64_t number);
 
 /// A checkpoint with what goes with it.
 struct Generation {
-  Progress progress;
+  StoredProgress progress;
   Checkpoint checkpoint;
 };
 
 /// Keeps views of the checkpoint's bytes; `ahead` may have them in a file already.
 [[nodiscard]] FileContent weights_file(std::uint64_t commit,
                                        std::uint64_t number,
-                                       const Progress& progress,
+                                       const StoredProgress& progress,
                                        const Checkpoint& checkpoint,
                                        const AheadFiles* ahead = nullptr);
 /// What is large in such a file.

@@ -16,7 +16,7 @@ namespace {
 // A text also has what the records to come say: of an end, and of statistics.
 constexpr std::size_t kMoreText = std::size_t{64} << 10U;
 
-LargeFile weights_of(const Checkpoint& checkpoint, const Progress& progress) {
+LargeFile weights_of(const Checkpoint& checkpoint, const StoredProgress& progress) {
   return {large_sections(checkpoint), text_of(progress).size() + kMoreText};
 }
 
@@ -55,7 +55,7 @@ std::vector<LargeFile> large_files_of(std::span<const Record> records) {
                           weights = weights_of(first, {});
                         },
                         [&](const RoundFinished& one) {
-                          Progress progress;
+                          StoredProgress progress;
                           progress.tallies = one.tallies;
                           weights = weights_of(one.checkpoint, progress);
                           std::erase_if(fits, [&](const FinishedFit* fit) {

@@ -17,7 +17,7 @@ namespace gradmill::coordinator {
 /// A range, and the job's progress once it was predicted.
 struct PredictedAt {
   PredictedRange range;  ///< With its bytes.
-  Progress progress;
+  StoredProgress progress;
 };
 
 /// Keeps a view of the predictions' bytes.

@@ -208,7 +208,7 @@ class StateFolderStore final : public JobStore {
     if (!entry) {
       return std::nullopt;
     }
-    const Progress& progress = entry->progress;
+    const StoredProgress& progress = entry->progress;
     const BlobRef& ref = progress.best_round > 0 ? progress.best_weights : progress.weights;
     const auto generation = translated([&] {
       return read_generation(

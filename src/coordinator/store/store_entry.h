@@ -18,7 +18,7 @@ namespace gradmill::coordinator {
 /// A stored job.
 struct StoreEntry {
   std::shared_ptr<const Definition> definition;
-  Progress progress;
+  StoredProgress progress;
 };
 
 /// The state of the folder as of the last commit. A value.

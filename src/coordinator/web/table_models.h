@@ -8,7 +8,7 @@
 #include "base/costly_cache.h"
 #include "base/fair_line.h"
 #include "coordinator/service/coordinator.h"
-#include "coordinator/service/prediction/predictor.h"
+#include "coordinator/service/prediction/remote_predictor.h"
 #include "engine/signature.h"
 #include "exchange/onnx_file.h"
 #include "http/connection.h"
@@ -31,7 +31,7 @@ struct TableModel {
 /// Throws http::Refusal(413) if the answer to so many rows may have more than kAnswerBytesMax.
 void check_answer_size(const TableModel& model, std::size_t rows);
 
-/// Thread-safe. Throws as Predictor::predict().
+/// Thread-safe. Throws as RemotePredictor::predict().
 class TableModels {
  public:
   /// The features of `count` rows from `first` on.
@@ -43,7 +43,7 @@ class TableModels {
   };
 
   /// Both must outlive it.
-  TableModels(Coordinator& coordinator, Predictor& predictor)
+  TableModels(Coordinator& coordinator, RemotePredictor& predictor)
       : coordinator_(coordinator), predictor_(predictor) {}
 
   /// Reads the model's file the first time.
@@ -67,7 +67,7 @@ class TableModels {
   [[nodiscard]] std::shared_ptr<const TableModel> known(const ServedModel* served);
 
   Coordinator& coordinator_;
-  Predictor& predictor_;
+  RemotePredictor& predictor_;
   FairLine reading_;  // By caller. A crowd that asks for a new version reads its file once.
   std::mutex mutex_;
   CostlyCache<const ServedModel*, TableModel> known_{256};  // guarded by mutex_

@@ -12,7 +12,7 @@
 #include "compute_node/adapter/node_handler.h"
 #include "compute_node/worker/worker.h"
 #include "coordinator/adapter/thrift_node_link.h"
-#include "coordinator/service/prediction/predictor.h"
+#include "coordinator/service/prediction/remote_predictor.h"
 #include "coordinator/service/task_run.h"
 #include "formats/model_file.h"
 #include "formats/shard_blob.h"
@@ -111,7 +111,7 @@ TEST_F(NodeConnection, ANodeTooSmallForAModelLeavesItToItsNeighbour) {
                     }));
   small.start();
   OneModel models(model(1));
-  Predictor predictor({}, make_thrift_node_links({"coordinator", 1}).for_predictions, models);
+  RemotePredictor predictor({}, make_thrift_node_links({"coordinator", 1}).for_predictions, models);
   predictor.node_serves(0, {"127.0.0.1", small.port()}, "small");
   predictor.node_serves(1, {"127.0.0.1", server_.port()}, "large");
   for (int n = 0; n < 3; ++n) {

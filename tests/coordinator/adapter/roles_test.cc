@@ -207,7 +207,7 @@ class Roles : public ServiceTest {
   test::Certificates certificates_;
   MemoryAccounts users_;
   std::optional<RegisteredModels> models_;
-  std::optional<Predictor> predictor_;
+  std::optional<RemotePredictor> predictor_;
   std::optional<FaultRelay> relay_;
   std::unique_ptr<rpc::Server> server_;
 };

@@ -201,8 +201,10 @@ class GreedyLink final : public NodeLink {
     return {};
   }
   void put_model(const Blob& /*file*/) override {}
-  std::optional<FaultState> set_faults(const FaultSettings& /*faults*/) override { return {}; }
-  std::optional<FaultState> faults() override { return {}; }
+  std::optional<wire::FaultState> set_faults(const FaultSettings& /*faults*/) override {
+    return {};
+  }
+  std::optional<wire::FaultState> faults() override { return {}; }
   void interrupt() override {}
   [[nodiscard]] LinkBytes bytes() const override { return {}; }
 };

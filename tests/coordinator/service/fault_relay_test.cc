@@ -18,6 +18,7 @@
 #include <wire/coordinator_types.h>
 
 #include "base/error.h"
+#include "wire/fault_convert.h"
 
 namespace gradmill::coordinator {
 namespace {
@@ -26,7 +27,7 @@ namespace {
 struct FaultyNode {
   bool enabled = true;
   bool answers = true;
-  FaultState state{};
+  wire::FaultState state{};
   std::string incarnation{};
   NodeState state_of_name = NodeState::kAlive;
 };
@@ -83,13 +84,13 @@ class FaultyLink final : public NodeLink {
   }
   void put_model(const Blob& /*file*/) override {}
   Blob get_blob(const BlobRef& /*blob*/) override { return {}; }
-  std::optional<FaultState> set_faults(const FaultSettings& faults) override {
+  std::optional<wire::FaultState> set_faults(const FaultSettings& faults) override {
     if (node_.enabled && node_.answers) {
-      node_.state.faults = faults;
+      node_.state.faults = wire::to_wire(faults);
     }
     return this->faults();
   }
-  std::optional<FaultState> faults() override {
+  std::optional<wire::FaultState> faults() override {
     if (!node_.answers) {
       throw ConnectionRefused("refused");
     }
@@ -154,11 +155,11 @@ TEST_F(FaultRelayTest, SetsOneNodeOrAll) {
   ASSERT_EQ(one.size(), 1U);
   EXPECT_EQ(one[0].server, "h:2");
   EXPECT_EQ(one[0].faults.drop_requests, 0.5);
-  EXPECT_EQ(nodes_[1].state.faults, FaultSettings());
+  EXPECT_EQ(wire::faults_from(nodes_[1].state.faults), FaultSettings());
   const auto all = relay().set({FaultScope::kAllNodes}, drops(0.7));
   ASSERT_EQ(all.size(), 40U);
   for (const auto& [port, node] : nodes_) {
-    EXPECT_EQ(node.state.faults, drops(0.7));
+    EXPECT_EQ(wire::faults_from(node.state.faults), drops(0.7));
     EXPECT_EQ(all[port - 1U].server, "h:" + std::to_string(port)) << "in order of arrival";
   }
 }
@@ -240,16 +241,16 @@ TEST_F(FaultRelayTest, RefusesUnknownNodesAndWrongFaults) {
   FaultSettings slow;
   slow.slow = 2;
   EXPECT_EQ(refusal({FaultScope::kCoordinator}, slow), ErrorCode::kInvalidInput);
-  EXPECT_EQ(nodes_[1].state, FaultState());
+  EXPECT_EQ(nodes_[1].state, wire::FaultState());
 }
 
 TEST_F(FaultRelayTest, TheCoordinatorsOwnAreMeantByNameAlone) {
   nodes_[1] = {};
   static_cast<void>(relay(&own_).set({FaultScope::kAllNodes}, drops(0.5)));
-  EXPECT_EQ(own_.state(), FaultState());
+  EXPECT_EQ(own_.state(), wire::FaultState());
   const auto reports = relay(&own_).set({FaultScope::kCoordinator}, drops(0.25));
   EXPECT_EQ(reports[0].server, "coordinator");
-  EXPECT_EQ(own_.state().faults, drops(0.25));
+  EXPECT_EQ(wire::faults_from(own_.state().faults), drops(0.25));
   const auto refused = relay().set({FaultScope::kCoordinator}, drops(0.25));
   EXPECT_EQ(refused[0].reason, wire::FaultProblem::NOT_ENABLED);
   EXPECT_EQ(refused[0].problem, "the coordinator was not started with --enable-fault-injection");

@@ -130,8 +130,10 @@ class SceneLink final : public NodeLink {
     return {};
   }
   void put_model(const Blob& /*file*/) override {}
-  std::optional<FaultState> set_faults(const FaultSettings& /*faults*/) override { return {}; }
-  std::optional<FaultState> faults() override { return {}; }
+  std::optional<wire::FaultState> set_faults(const FaultSettings& /*faults*/) override {
+    return {};
+  }
+  std::optional<wire::FaultState> faults() override { return {}; }
   void interrupt() override { scene_.interrupt(interrupted_); }
   [[nodiscard]] LinkBytes bytes() const override { return {.sent = 1, .received = 2}; }
 

@@ -104,8 +104,10 @@ class InProcessLink final : public NodeLink {
   }
   void put_model(const Blob& /*file*/) override {}
   Blob get_blob(const BlobRef& blob) override { return node_.worker.get_blob(fence_, blob); }
-  std::optional<FaultState> set_faults(const FaultSettings& /*faults*/) override { return {}; }
-  std::optional<FaultState> faults() override { return {}; }
+  std::optional<wire::FaultState> set_faults(const FaultSettings& /*faults*/) override {
+    return {};
+  }
+  std::optional<wire::FaultState> faults() override { return {}; }
   void interrupt() override { interrupted_ = true; }
   [[nodiscard]] LinkBytes bytes() const override { return {}; }
 

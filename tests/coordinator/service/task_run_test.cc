@@ -38,8 +38,10 @@ class DoneLink final : public NodeLink {
     ++fetched;
     return get(blob);
   }
-  std::optional<FaultState> set_faults(const FaultSettings& /*faults*/) override { return {}; }
-  std::optional<FaultState> faults() override { return {}; }
+  std::optional<wire::FaultState> set_faults(const FaultSettings& /*faults*/) override {
+    return {};
+  }
+  std::optional<wire::FaultState> faults() override { return {}; }
   void interrupt() override {}
   [[nodiscard]] LinkBytes bytes() const override { return {}; }
 

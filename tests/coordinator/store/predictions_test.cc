@@ -432,7 +432,7 @@ TEST_F(StorePredictions, RangesAreReadStrictly) {
 }
 
 TEST_F(StorePredictions, ProgressOfOtherJobsSaysNothingOfThem) {
-  const std::string text = text_of(Progress{});
+  const std::string text = text_of(StoredProgress{});
   EXPECT_EQ(text.find("predicted"), std::string::npos);
   EXPECT_EQ(text.find("batch_rows"), std::string::npos);
   EXPECT_EQ(text.find("rows_left_out"), std::string::npos);

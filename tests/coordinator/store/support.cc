@@ -262,21 +262,21 @@ std::string describe(const StoredState& state, JobStore& store) {
         0, job.job, job.specification, job.shard_rows, job.submitted_ms, job.priority};
     const Checkpoint& at = job.checkpoint;
     EXPECT_NE(at.server, nullptr);
-    const Progress progress{job.state,
-                            job.end,
-                            job.ended_ms,
-                            at.round,
-                            at.weights.ref,
-                            at.best_round,
-                            at.best_error,
-                            at.rows_left_out,
-                            at.best_weights.ref,
-                            at.exact,
-                            job.tallies,
-                            0,
-                            job.batch_rows,
-                            job.place,
-                            job.statistics};
+    const StoredProgress progress{job.state,
+                                  job.end,
+                                  job.ended_ms,
+                                  at.round,
+                                  at.weights.ref,
+                                  at.best_round,
+                                  at.best_error,
+                                  at.rows_left_out,
+                                  at.best_weights.ref,
+                                  at.exact,
+                                  job.tallies,
+                                  0,
+                                  job.batch_rows,
+                                  job.place,
+                                  job.statistics};
     text << coordinator::text_of(definition) << "\n" << coordinator::text_of(progress) << "\n";
     text << text_of(at.weights) << text_of(at.best_weights) << at.server->first.size() << "\n";
     EXPECT_EQ(job.rounds.size(), has_ended(job.state) ? 0 : at.round);

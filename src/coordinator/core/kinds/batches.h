@@ -6,7 +6,7 @@
 #include <span>
 #include <vector>
 
-#include "coordinator/core/task.h"
+#include "coordinator/core/offer.h"
 
 namespace gradmill::coordinator {
 

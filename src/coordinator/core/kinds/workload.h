@@ -13,9 +13,9 @@
 
 #include "coordinator/core/action.h"
 #include "coordinator/core/nodes/node_registry.h"
+#include "coordinator/core/offer.h"
 #include "coordinator/core/record.h"
 #include "coordinator/core/shares/fair_share.h"
-#include "coordinator/core/task.h"
 #include "protocol/validation_result.h"
 
 namespace gradmill::coordinator {

@@ -14,9 +14,9 @@
 
 #include "base/address.h"
 #include "coordinator/core/nodes/recent_work.h"
+#include "coordinator/core/offer.h"
 #include "coordinator/core/policy/policy.h"
 #include "coordinator/core/record.h"
-#include "coordinator/core/task.h"
 #include "protocol/node_status.h"
 #include "protocol/task.h"
 

@@ -6,7 +6,7 @@
 #include <map>
 #include <optional>
 
-#include "coordinator/core/task.h"
+#include "coordinator/core/offer.h"
 
 namespace gradmill::coordinator {
 

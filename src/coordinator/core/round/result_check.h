@@ -5,7 +5,7 @@
 #include <optional>
 #include <string>
 
-#include "coordinator/core/task.h"
+#include "coordinator/core/offer.h"
 
 namespace gradmill::coordinator {
 

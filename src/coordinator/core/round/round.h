@@ -13,9 +13,9 @@
 #include <vector>
 
 #include "coordinator/core/nodes/node_registry.h"
+#include "coordinator/core/offer.h"
 #include "coordinator/core/record.h"
 #include "coordinator/core/round/running_median.h"
-#include "coordinator/core/task.h"
 
 namespace gradmill::coordinator {
 

@@ -15,13 +15,13 @@
 #include "coordinator/core/job/job_table.h"
 #include "coordinator/core/kinds/workload.h"
 #include "coordinator/core/nodes/node_registry.h"
+#include "coordinator/core/offer.h"
 #include "coordinator/core/record.h"
 #include "coordinator/core/scheduler/job_life.h"
 #include "coordinator/core/scheduler/placement.h"
 #include "coordinator/core/scheduler/scheduler_options.h"
 #include "coordinator/core/scheduler/slot_shares.h"
 #include "coordinator/core/scheduler/turns.h"
-#include "coordinator/core/task.h"
 
 namespace gradmill::coordinator {
 

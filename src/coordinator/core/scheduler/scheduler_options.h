@@ -17,7 +17,8 @@ struct SchedulerOptions {
   /// A round is held back while an earlier one has waited for longer to be durable, so that a crash
   /// costs no more than this of finished rounds.
   Duration unsaved_max = std::chrono::milliseconds(50);
-  /// Its age is not applied here: see remove(). Jobs whose result somebody may still need go last.
+  /// Its age is not applied here: see Scheduler::remove(). Jobs whose result somebody may still
+  /// need go last.
   Retention retention{};
   /// Of one priority, at a time; the others wait in line. However many jobs run, one that is more
   /// urgent than they are is not kept waiting.

@@ -8,9 +8,9 @@
 
 #include "coordinator/core/job/job_table.h"
 #include "coordinator/core/nodes/node_registry.h"
+#include "coordinator/core/offer.h"
 #include "coordinator/core/scheduler/job_nodes.h"
 #include "coordinator/core/shares/fair_share.h"
-#include "coordinator/core/task.h"
 
 namespace gradmill::coordinator {
 

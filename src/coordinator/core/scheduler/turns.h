@@ -35,8 +35,8 @@ class Turns {
   /// The running job that is to have its data before `next` may start; null if there is none.
   [[nodiscard]] const Job* first_to_get_room(const Job& next) const;
 
-  /// Somebody is about to submit a job with these blobs: no job that gives room to it starts
-  /// meanwhile. False, and nothing waits, if they would not fit in any case.
+  /// Somebody is about to submit a job with these blobs: none of this priority or a lower one
+  /// starts meanwhile. False, and nothing waits, if they would not fit in any case.
   [[nodiscard]] bool expect_newcomer(const std::vector<BlobRef>& blobs,
                                      std::int32_t priority,
                                      TimePoint now);

@@ -12,7 +12,7 @@
 #include <span>
 #include <utility>
 
-#include "coordinator/core/task.h"
+#include "coordinator/core/offer.h"
 #include "protocol/job_priority.h"
 
 namespace gradmill::coordinator {

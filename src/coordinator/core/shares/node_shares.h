@@ -6,8 +6,8 @@
 #include <set>
 #include <span>
 
+#include "coordinator/core/offer.h"
 #include "coordinator/core/policy/policy.h"
-#include "coordinator/core/task.h"
 
 namespace gradmill::coordinator {
 

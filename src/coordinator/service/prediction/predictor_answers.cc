@@ -6,7 +6,7 @@
 
 #include <wire/coordinator_types.h>
 
-#include "coordinator/service/prediction/predictor.h"
+#include "coordinator/service/prediction/remote_predictor.h"
 
 namespace gradmill::coordinator {
 namespace {
@@ -16,7 +16,7 @@ constexpr std::chrono::minutes kFaultIsNews{1};
 
 }  // namespace
 
-void Predictor::tell_of_answers(std::vector<wire::NodeStatus>& nodes) {
+void RemotePredictor::tell_of_answers(std::vector<wire::NodeStatus>& nodes) {
   const auto now = std::chrono::steady_clock::now();
   std::map<std::string, TimePoint> answers;  // By host:port.
   std::map<std::string, std::string> faults;

@@ -4,7 +4,7 @@
 #include <chrono>
 #include <memory>
 
-#include "protocol/query_statistics.h"
+#include "coordinator/core/query_statistics.h"
 
 namespace gradmill::coordinator {
 

@@ -5,8 +5,8 @@
 #include <optional>
 #include <string>
 
+#include "coordinator/core/query_statistics.h"
 #include "coordinator/service/statistics/query_recorder.h"
-#include "protocol/query_statistics.h"
 
 namespace gradmill::coordinator {
 

@@ -4,9 +4,9 @@
 #include <cstdint>
 
 #include "coordinator/core/nodes/node_registry.h"
+#include "coordinator/core/query_statistics.h"
 #include "coordinator/service/statistics/duration_sketch.h"
 #include "coordinator/service/statistics/rate_window.h"
-#include "protocol/query_statistics.h"
 
 namespace gradmill::coordinator {
 

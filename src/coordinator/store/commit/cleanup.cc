@@ -81,7 +81,7 @@ void drop_some_models(const StatePaths& paths,
       drop(files, model_path(paths, numbers.extract(numbers.begin()).value()));
     }
   } catch (const std::system_error&) {
-    return;  // As above.
+    return;  // The folder is sound, and client gc finds what is left.
   }
 }
 
@@ -99,7 +99,7 @@ void drop_some_shards(const StatePaths& paths, FileSystem& files, StoreIndex& in
       }
     }
   } catch (const std::system_error&) {
-    return;  // As above.
+    return;  // The folder is sound, and client gc finds what is left.
   }
 }
 

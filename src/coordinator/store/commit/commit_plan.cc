@@ -10,7 +10,7 @@
 namespace gradmill::coordinator {
 namespace {
 
-Progress progress_at(Progress progress, const Checkpoint& checkpoint) {
+StoredProgress progress_at(StoredProgress progress, const Checkpoint& checkpoint) {
   progress.round = checkpoint.round;
   progress.weights = checkpoint.weights.ref;
   progress.best_round = checkpoint.best_round;
@@ -134,7 +134,7 @@ void CommitPlan::apply(const RowsPredicted& record) {
       record.range.first_row != touched->entry.progress.predicted) {
     return;
   }
-  Progress& progress = touched->entry.progress;
+  StoredProgress& progress = touched->entry.progress;
   progress.predicted = end_of(record.range);
   progress.tallies = record.tallies;
   touched->predicted.push_back({record.range, progress});
@@ -158,7 +158,7 @@ void CommitPlan::apply(const StateChanged& record) {
     return;
   }
   touched->moved = true;
-  Progress& progress = touched->entry.progress;
+  StoredProgress& progress = touched->entry.progress;
   progress.state = record.state;
   progress.end = record.end;
   progress.ended_ms = record.ended_ms;

@@ -7,7 +7,7 @@
 #include <string>
 #include <string_view>
 
-#include "coordinator/core/task.h"
+#include "coordinator/core/offer.h"
 
 namespace gradmill::coordinator {
 

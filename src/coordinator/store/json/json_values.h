@@ -14,8 +14,8 @@
 
 #include "base/blob.h"
 #include "base/error.h"
+#include "coordinator/store/json/exact_values.h"
 #include "coordinator/store/json/stored_texts.h"
-#include "coordinator/store/json/strict_json.h"
 
 namespace gradmill::coordinator {
 

@@ -3,7 +3,7 @@
 
 #include <nlohmann/json_fwd.hpp>
 
-#include "protocol/query_statistics.h"
+#include "coordinator/core/query_statistics.h"
 
 namespace gradmill::coordinator {
 

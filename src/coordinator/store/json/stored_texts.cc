@@ -10,10 +10,10 @@
 #include <nlohmann/json.hpp>
 
 #include "base/error.h"
+#include "coordinator/store/json/exact_values.h"
 #include "coordinator/store/json/json_values.h"
 #include "coordinator/store/json/prediction_texts.h"
 #include "coordinator/store/json/statistics_texts.h"
-#include "coordinator/store/json/strict_json.h"
 #include "ml/hyperparameters.h"
 #include "protocol/model_name.h"
 #include "protocol/rule_names.h"
@@ -255,7 +255,7 @@ Definition definition_of(std::string_view text) {
   });
 }
 
-std::string text_of(const Progress& progress) {
+std::string text_of(const StoredProgress& progress) {
   json tallies = json::object();
   for (const auto& [node, tally] : progress.tallies) {
     tallies[node] = json::array({tally.tasks, tally.refused, tally.failed});
@@ -292,9 +292,9 @@ std::string text_of(const Progress& progress) {
   return dump(object);
 }
 
-Progress progress_of(std::string_view text) {
+StoredProgress progress_of(std::string_view text) {
   return parsed(text, [](const json& object) {
-    Progress progress;
+    StoredProgress progress;
     progress.state = state_of(object.at("state"));
     get(object, "reason", progress.end.reason);
     get(object, "message", progress.end.message);

@@ -11,8 +11,8 @@
 #include <string_view>
 #include <vector>
 
+#include "coordinator/core/job_event.h"
 #include "coordinator/core/record.h"
-#include "protocol/job_event.h"
 #include "protocol/job_status.h"
 
 namespace gradmill::coordinator {
@@ -36,7 +36,7 @@ struct Definition {
 };
 
 /// How far a job is; weights are named, without their bytes.
-struct Progress {
+struct StoredProgress {
   JobState state = JobState::kPending;
   EndReason end;
   std::int64_t ended_ms = 0;
@@ -64,8 +64,8 @@ struct Progress {
 // Pure ASCII. The readers throw Damage.
 [[nodiscard]] std::string text_of(const Definition& definition);
 [[nodiscard]] Definition definition_of(std::string_view text);
-[[nodiscard]] std::string text_of(const Progress& progress);
-[[nodiscard]] Progress progress_of(std::string_view text);
+[[nodiscard]] std::string text_of(const StoredProgress& progress);
+[[nodiscard]] StoredProgress progress_of(std::string_view text);
 /// Without the tasks, which have a text of their own.
 [[nodiscard]] std::string text_of(const RoundReport& report);
 [[nodiscard]] RoundReport report_of(std::string_view text);

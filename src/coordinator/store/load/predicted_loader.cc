@@ -35,7 +35,7 @@ bool is_lost(const FoundJob& found, const PredictedRange& range) {
 }  // namespace
 
 bool PredictedLoader::is_behind(const FoundJob& found,
-                                const Progress& progress,
+                                const StoredProgress& progress,
                                 std::uint64_t next) {
   return std::any_of(
       found.predicted.lower_bound(progress.predicted), found.predicted.end(), [&](const auto& one) {
@@ -46,8 +46,8 @@ bool PredictedLoader::is_behind(const FoundJob& found,
 
 std::uint64_t PredictedLoader::rebuild(const FoundJob& found,
                                        const Definition& definition,
-                                       const std::optional<FromFile<Progress>>& state,
-                                       Progress& progress) {
+                                       const std::optional<FromFile<StoredProgress>>& state,
+                                       StoredProgress& progress) {
   Ranges& ranges = content_.predicted[definition.number];
   std::uint64_t newest = 0;
   if (has_ended(progress.state)) {
@@ -81,7 +81,7 @@ std::uint64_t PredictedLoader::rebuild(const FoundJob& found,
 
 bool PredictedLoader::recover(const FoundJob& found,
                               const Definition& definition,
-                              Progress& progress,
+                              StoredProgress& progress,
                               StoredJob& job) {
   bool changed = false;
   if (has_ended(progress.state)) {
@@ -97,7 +97,7 @@ bool PredictedLoader::recover(const FoundJob& found,
 
 bool PredictedLoader::go_back(const FoundJob& found,
                               const Definition& definition,
-                              Progress& progress,
+                              StoredProgress& progress,
                               StoredJob& job) {
   const Ranges& rows = content_.predicted[definition.number];
   std::map<std::string, NodeTally> tallies;
@@ -129,7 +129,7 @@ bool PredictedLoader::go_back(const FoundJob& found,
 
 void PredictedLoader::list(const FoundJob& found,
                            const Definition& definition,
-                           const Progress& progress,
+                           const StoredProgress& progress,
                            StoredJob& job) {
   std::uint64_t lost = 0;
   for (std::uint64_t row = 0; row < progress.predicted; row = end_of(job.predicted.back())) {
@@ -143,7 +143,7 @@ void PredictedLoader::list(const FoundJob& found,
 }
 
 PredictedRange PredictedLoader::find(const FoundJob& found,
-                                     const Progress& progress,
+                                     const StoredProgress& progress,
                                      std::uint64_t first_row) {
   const Ranges& rows = content_.predicted[found.number];
   const auto fits = [&](const PredictedRange& range) {

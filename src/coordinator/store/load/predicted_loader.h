@@ -25,19 +25,19 @@ class PredictedLoader {
 
   /// Whether a range that `progress` does not know was written after commit `next`.
   [[nodiscard]] static bool is_behind(const FoundJob& found,
-                                      const Progress& progress,
+                                      const StoredProgress& progress,
                                       std::uint64_t next);
   /// Fills the content from the files, and takes the progress of a job that has not ended as far as
   /// they go. The newest commit that wrote one.
   std::uint64_t rebuild(const FoundJob& found,
                         const Definition& definition,
-                        const std::optional<FromFile<Progress>>& state,
-                        Progress& progress);
+                        const std::optional<FromFile<StoredProgress>>& state,
+                        StoredProgress& progress);
   /// Fills job.predicted. A job that has not ended goes back to its last sound range, one that has
   /// keeps those after a range that is lost. Whether `progress` is another than before.
   bool recover(const FoundJob& found,
                const Definition& definition,
-               Progress& progress,
+               StoredProgress& progress,
                StoredJob& job);
   /// Within a transaction; all rows if they are made anew.
   void write_rows(Database& database, const LoadedState& loaded, bool rebuilt) const;
@@ -48,15 +48,17 @@ class PredictedLoader {
   using Ranges = std::map<std::uint64_t, PredictedRange>;  // By their first rows.
   bool go_back(const FoundJob& found,
                const Definition& definition,
-               Progress& progress,
+               StoredProgress& progress,
                StoredJob& job);
   void list(const FoundJob& found,
             const Definition& definition,
-            const Progress& progress,
+            const StoredProgress& progress,
             StoredJob& job);
   /// The range from `first_row` on of a job that has ended; nothing is left of one that is lost but
   /// its rows.
-  PredictedRange find(const FoundJob& found, const Progress& progress, std::uint64_t first_row);
+  PredictedRange find(const FoundJob& found,
+                      const StoredProgress& progress,
+                      std::uint64_t first_row);
 
   DatabaseContent& content_;
   std::vector<std::string>& notes_;

@@ -345,7 +345,7 @@ void StateLoader::recover_members() {
   }
 }
 
-std::optional<Progress> StateLoader::progress_in(const Folder& folder) {
+std::optional<StoredProgress> StateLoader::progress_in(const Folder& folder) {
   if (folder.state && has_ended(folder.state->value.state)) {
     return folder.state->value;
   }
@@ -354,7 +354,7 @@ std::optional<Progress> StateLoader::progress_in(const Folder& folder) {
     auto generation = read_generation(folder.found.path, folder.definition->value, *round);
     if (generation) {
       loaded_.index.commits = std::max(loaded_.index.commits, generation->commit);
-      Progress progress = std::move(generation->value.progress);
+      StoredProgress progress = std::move(generation->value.progress);
       progress.state = folder.state ? folder.state->value.state : JobState::kPending;
       if (folder.state && folder.state->commit > generation->commit) {
         progress.place = folder.state->value.place;
@@ -375,7 +375,7 @@ std::optional<Progress> StateLoader::progress_in(const Folder& folder) {
   return std::nullopt;
 }
 
-void StateLoader::recover(const Definition& definition, Progress progress) {
+void StateLoader::recover(const Definition& definition, StoredProgress progress) {
   const auto folder = folders_.find(definition.number);
   if (folder == folders_.end() || !is_folder_of(folder->second.found, definition)) {
     leave_out(definition, "its folder is missing");
@@ -448,7 +448,7 @@ void StateLoader::recover(const Definition& definition, Progress progress) {
 
 std::optional<FromFile<Generation>> StateLoader::choose_generation(const Folder& folder,
                                                                    const Definition& definition,
-                                                                   const Progress& progress) {
+                                                                   const StoredProgress& progress) {
   const auto& rounds = folder.found.generations;
   std::vector<std::uint32_t> order(rounds.begin(), rounds.upper_bound(progress.round));
   std::reverse(order.begin(), order.end());

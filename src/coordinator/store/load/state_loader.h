@@ -38,7 +38,7 @@ class StateLoader {
   struct Folder {
     FoundJob found;
     std::optional<FromFile<Definition>> definition;
-    std::optional<FromFile<Progress>> state;
+    std::optional<FromFile<StoredProgress>> state;
     bool is_copy = false;  // Of another's: its definition, which is left out here, tells.
   };
 
@@ -55,15 +55,14 @@ class StateLoader {
   void rebuild(const std::string& why);
   void move_database_aside();
   /// How far the job in the folder is, by its files alone.
-  [[nodiscard]] std::optional<Progress> progress_in(const Folder& folder);
+  [[nodiscard]] std::optional<StoredProgress> progress_in(const Folder& folder);
 
   /// Takes over the members that the rows name, or the file if it goes further.
   void recover_members();
-  void recover(const Definition& definition, Progress progress);
+  void recover(const Definition& definition, StoredProgress progress);
   /// The newest sound generation that is not after the progress; else the next after it.
-  [[nodiscard]] std::optional<FromFile<Generation>> choose_generation(const Folder& folder,
-                                                                      const Definition& definition,
-                                                                      const Progress& progress);
+  [[nodiscard]] std::optional<FromFile<Generation>> choose_generation(
+      const Folder& folder, const Definition& definition, const StoredProgress& progress);
   void mend_files(const Folder& folder, const StoreEntry& entry);
   [[nodiscard]] std::vector<RoundReport> reports_of(const StoreEntry& entry);
   void leave_out(const Definition& definition, const std::string& why);

@@ -19,7 +19,7 @@ namespace gradmill::coordinator {
 /// All rows but those of events, tasks, and rounds of jobs that have ended.
 struct DatabaseContent {
   std::map<std::string, std::string> meta;
-  std::vector<std::pair<Definition, Progress>> jobs;  ///< Ascending numbers.
+  std::vector<std::pair<Definition, StoredProgress>> jobs;  ///< Ascending numbers.
   /// Of jobs that have not ended, by number and round; those whose checksum is wrong are left out.
   std::map<std::uint64_t, std::map<std::uint32_t, RoundReport>> rounds;
   /// Of the last validated round of jobs that have ended, by number, where there is one.

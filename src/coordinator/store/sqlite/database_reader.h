@@ -8,8 +8,8 @@
 
 #include <soci/soci.h>
 
+#include "coordinator/core/job_event.h"
 #include "coordinator/core/record.h"
-#include "protocol/job_event.h"
 
 namespace gradmill::coordinator {
 

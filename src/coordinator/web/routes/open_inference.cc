@@ -206,6 +206,7 @@ http::Response infer(Call& call) {
   const std::vector<OutputTensor> outputs = outputs_wanted(request, model->served->layout);
   const table::CellRows rows =
       rows_in_tensors(std::move(request.inputs), binary, model->signature.encoder, model->inputs);
+  request.outputs = std::vector<RequestedOutput>();  // Its memory is not counted from here on.
   const Predictions said =
       call.backend.models.predict(*model, rows, {call.caller(), call.exchange, body.size()});
   return inference_response(request.id,

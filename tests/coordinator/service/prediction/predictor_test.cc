@@ -1,5 +1,3 @@
-#include "coordinator/service/prediction/predictor.h"
-
 #include <algorithm>
 #include <array>
 #include <atomic>
@@ -17,6 +15,7 @@
 #include <wire/coordinator_types.h>
 
 #include "base/error.h"
+#include "coordinator/service/prediction/remote_predictor.h"
 
 namespace gradmill::coordinator {
 namespace {
@@ -62,8 +61,10 @@ class FakeLink final : public NodeLink {
   void cancel_task(const TaskId& /*task*/) override {}
   void put_blob(const Blob& /*blob*/) override {}
   Blob get_blob(const BlobRef& /*blob*/) override { return {}; }
-  std::optional<FaultState> set_faults(const FaultSettings& /*faults*/) override { return {}; }
-  std::optional<FaultState> faults() override { return {}; }
+  std::optional<wire::FaultState> set_faults(const FaultSettings& /*faults*/) override {
+    return {};
+  }
+  std::optional<wire::FaultState> faults() override { return {}; }
   void interrupt() override {
     interrupted_ = true;
     node_.release();
@@ -160,7 +161,7 @@ class PredictorTest : public testing::Test {
   }
 
   void make(const PredictorOptions& options) {
-    predictor_ = std::make_unique<Predictor>(
+    predictor_ = std::make_unique<RemotePredictor>(
         options,
         [this](const Address& address) {
           if (without_descriptors_) {
@@ -209,7 +210,7 @@ class PredictorTest : public testing::Test {
   std::array<FakeNode, 3> nodes_;
   std::atomic<bool> without_descriptors_ = false;
   FakeModels models_;
-  std::unique_ptr<Predictor> predictor_;
+  std::unique_ptr<RemotePredictor> predictor_;
 };
 
 TEST_F(PredictorTest, ARequestGoesToANodeThatIsGivenTheModelFirst) {

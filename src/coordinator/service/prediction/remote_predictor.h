@@ -49,13 +49,13 @@ struct PredictorOptions {
 /// asked of another one, and it gets less to do as long as it fails. A model that a node lacks is
 /// sent by one connection; whoever else needs it there waits for that. Thread-safe. No call to a
 /// node is made under the lock, which is a leaf.
-class Predictor final : public NodeListener {
+class RemotePredictor final : public NodeListener {
  public:
   /// `models` must outlive it.
-  Predictor(const PredictorOptions& options, NodeLinkFactory make_link, ModelSource& models);
-  Predictor(const Predictor&) = delete;
-  Predictor& operator=(const Predictor&) = delete;
-  ~Predictor() override;
+  RemotePredictor(const PredictorOptions& options, NodeLinkFactory make_link, ModelSource& models);
+  RemotePredictor(const RemotePredictor&) = delete;
+  RemotePredictor& operator=(const RemotePredictor&) = delete;
+  ~RemotePredictor() override;
 
   /// What the model says of the rows, which check_rows() has seen; they stay the caller's. Throws
   /// Error: kNotFound for an unknown model, kInvalidInput for rows of another width, kUnavailable

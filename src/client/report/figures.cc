@@ -1,4 +1,4 @@
-#include "client/report/text.h"
+#include "client/report/figures.h"
 
 #include <cstddef>
 #include <ctime>

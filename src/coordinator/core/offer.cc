@@ -1,4 +1,4 @@
-#include "coordinator/core/task.h"
+#include "coordinator/core/offer.h"
 
 #include <array>
 #include <cstddef>

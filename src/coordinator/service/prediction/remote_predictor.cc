@@ -1,4 +1,4 @@
-#include "coordinator/service/prediction/predictor.h"
+#include "coordinator/service/prediction/remote_predictor.h"
 
 #include <algorithm>
 #include <iterator>
@@ -71,14 +71,14 @@ Error for_clients(const Error& error) {
 }  // namespace
 
 /// Why a request came to nothing. Each has a text of its own, for the thread that throws it.
-struct Predictor::Failure {
+struct RemotePredictor::Failure {
   ErrorCode code = ErrorCode::kUnavailable;
   std::string message;
 };
 
 /// A caller's rows on their way, and its thread that sleeps meanwhile. Written by one thread at a
 /// time: its own, or the one that holds the lock while it waits, or the one that leads its batch.
-struct Predictor::Request : QueuedRows {
+struct RemotePredictor::Request : QueuedRows {
   std::atomic<State> state = State::kWaits;  // Tells its thread.
   Trip trip;                                 // kLeads
   int tries = 0;
@@ -89,9 +89,9 @@ struct Predictor::Request : QueuedRows {
   std::optional<Failure> failure;
 };
 
-Predictor::Predictor(const PredictorOptions& options,
-                     NodeLinkFactory make_link,
-                     ModelSource& models)
+RemotePredictor::RemotePredictor(const PredictorOptions& options,
+                                 NodeLinkFactory make_link,
+                                 ModelSource& models)
     : options_(options),
       make_link_(std::move(make_link)),
       models_(models),
@@ -102,9 +102,9 @@ Predictor::Predictor(const PredictorOptions& options,
   }
 }
 
-Predictor::~Predictor() { stop(); }
+RemotePredictor::~RemotePredictor() { stop(); }
 
-void Predictor::stop() {
+void RemotePredictor::stop() {
   Batch woken;
   {
     const std::lock_guard lock(mutex_);
@@ -125,7 +125,7 @@ void Predictor::stop() {
   }
 }
 
-std::shared_ptr<void> Predictor::admit(const Request& request, const std::string& caller) {
+std::shared_ptr<void> RemotePredictor::admit(const Request& request, const std::string& caller) {
   std::unique_lock lock(mutex_);
   // Enough to keep all nodes busy, and as many again that wait.
   const std::uint64_t calls =
@@ -134,7 +134,7 @@ std::shared_ptr<void> Predictor::admit(const Request& request, const std::string
   return caller_rows_.admit(caller, {request.rows.rows, rows_at_once(*request.model)}, calls);
 }
 
-void Predictor::await_answer(const std::shared_ptr<Request>& self) {
+void RemotePredictor::await_answer(const std::shared_ptr<Request>& self) {
   const RawRows& rows = self->rows;
   const ServedModel& model = *self->model;
   if (rows.features != model.features) {
@@ -179,15 +179,15 @@ void Predictor::await_answer(const std::shared_ptr<Request>& self) {
   }
 }
 
-ModelPredictions Predictor::predict(const std::string& reference,
-                                    const RawRows& rows,
-                                    const std::string& caller) {
+ModelPredictions RemotePredictor::predict(const std::string& reference,
+                                          const RawRows& rows,
+                                          const std::string& caller) {
   return predict(models_.resolve(reference), rows, caller);
 }
 
-ModelPredictions Predictor::predict(std::shared_ptr<const ServedModel> served,
-                                    const RawRows& rows,
-                                    const std::string& caller) {
+ModelPredictions RemotePredictor::predict(std::shared_ptr<const ServedModel> served,
+                                          const RawRows& rows,
+                                          const std::string& caller) {
   const auto self = std::make_shared<Request>();
   self->model = std::move(served);
   self->rows = rows;
@@ -215,7 +215,7 @@ ModelPredictions Predictor::predict(std::shared_ptr<const ServedModel> served,
           .file = model.file.digest};
 }
 
-void Predictor::record(const Request& request) const {
+void RemotePredictor::record(const Request& request) const {
   const auto now = Clock::now();
   const Duration taken = now - request.sent;
   // No node computes for longer than it had the rows, whatever it says.
@@ -234,7 +234,7 @@ void Predictor::record(const Request& request) const {
 }
 
 /// Makes the call of a batch whose first request is `self`.
-void Predictor::lead(const std::shared_ptr<Request>& self) {
+void RemotePredictor::lead(const std::shared_ptr<Request>& self) {
   const Trip trip = std::move(self->trip);
   self->state.store(State::kWaits, std::memory_order_relaxed);
   const auto sent = Clock::now();
@@ -269,7 +269,7 @@ void Predictor::lead(const std::shared_ptr<Request>& self) {
 }
 
 /// Nothing if the node lacks the model and is being sent one by another connection.
-std::optional<Predictions> Predictor::ask(const Trip& trip) {
+std::optional<Predictions> RemotePredictor::ask(const Trip& trip) {
   const ServedModel& model = *trip.batch.front()->model;
   std::vector<RawRows> parts;
   parts.reserve(trip.batch.size());
@@ -294,7 +294,7 @@ std::optional<Predictions> Predictor::ask(const Trip& trip) {
   }
 }
 
-bool Predictor::may_send_model(const Trip& trip) {
+bool RemotePredictor::may_send_model(const Trip& trip) {
   Link& link = *trip.link;
   if (!link.sends_model) {
     const std::lock_guard lock(mutex_);
@@ -303,7 +303,7 @@ bool Predictor::may_send_model(const Trip& trip) {
   return link.sends_model;
 }
 
-void Predictor::wait_for_model(const Trip& trip) {
+void RemotePredictor::wait_for_model(const Trip& trip) {
   {
     const std::lock_guard lock(mutex_);
     for (const std::shared_ptr<Request>& request : trip.batch) {
@@ -319,7 +319,7 @@ void Predictor::wait_for_model(const Trip& trip) {
   wake(trip.batch);
 }
 
-void Predictor::give(const ServedModel& model, NodeLink& link) {
+void RemotePredictor::give(const ServedModel& model, NodeLink& link) {
   const Blob file = file_of(model);
   try {
     link.put_model(file);
@@ -331,7 +331,7 @@ void Predictor::give(const ServedModel& model, NodeLink& link) {
   }
 }
 
-Blob Predictor::file_of(const ServedModel& model) {
+Blob RemotePredictor::file_of(const ServedModel& model) {
   try {
     return models_.file(model.file);
   } catch (const Error& error) {
@@ -339,7 +339,7 @@ Blob Predictor::file_of(const ServedModel& model) {
   }
 }
 
-void Predictor::deliver(const Trip& trip, const std::shared_ptr<const Predictions>& answer) {
+void RemotePredictor::deliver(const Trip& trip, const std::shared_ptr<const Predictions>& answer) {
   std::size_t first = 0;
   for (const std::shared_ptr<Request>& request : trip.batch) {
     request->answer = answer;
@@ -350,9 +350,9 @@ void Predictor::deliver(const Trip& trip, const std::shared_ptr<const Prediction
 }
 
 /// The call failed: whatever may still be answered in time is asked of another node.
-void Predictor::try_again(const std::shared_ptr<Request>& self,
-                          const Trip& trip,
-                          const Error& error) {
+void RemotePredictor::try_again(const std::shared_ptr<Request>& self,
+                                const Trip& trip,
+                                const Error& error) {
   const auto now = Clock::now();
   const bool hangs = now - self->sent > options_.call_deadline / 2;
   const bool refused = dynamic_cast<const ConnectionRefused*>(&error) != nullptr;
@@ -390,7 +390,7 @@ void Predictor::try_again(const std::shared_ptr<Request>& self,
 }
 
 /// The node did not answer as it should, though nobody cut the connection.
-void Predictor::note_fault(const Trip& trip, const Error& error, Duration took) {
+void RemotePredictor::note_fault(const Trip& trip, const Error& error, Duration took) {
   const NodeId id = trip.link->node;
   std::string address;
   {
@@ -418,7 +418,7 @@ void Predictor::note_fault(const Trip& trip, const Error& error, Duration took) 
 }
 
 /// Takes a connection for a batch. Under the lock.
-Predictor::Trip Predictor::start(Batch batch, NodeId id) {
+RemotePredictor::Trip RemotePredictor::start(Batch batch, NodeId id) {
   Node& node = nodes_.at(id);
   Trip trip;
   if (node.idle.empty()) {
@@ -443,7 +443,7 @@ Predictor::Trip Predictor::start(Batch batch, NodeId id) {
 }
 
 /// The connection is free; whoever waits may have it.
-void Predictor::end(const Trip& trip) {
+void RemotePredictor::end(const Trip& trip) {
   Batch woken;
   {
     const std::lock_guard lock(mutex_);
@@ -471,7 +471,7 @@ void Predictor::end(const Trip& trip) {
 }
 
 /// The connection is not used again.
-void Predictor::drop(const std::shared_ptr<Link>& link) {
+void RemotePredictor::drop(const std::shared_ptr<Link>& link) {
   const std::lock_guard lock(mutex_);
   link->interrupted = true;
   if (const auto node = nodes_.find(link->node); node != nodes_.end()) {
@@ -479,7 +479,7 @@ void Predictor::drop(const std::shared_ptr<Link>& link) {
   }
 }
 
-bool Predictor::holds_back() const {
+bool RemotePredictor::holds_back() const {
   const auto now = Clock::now();
   return options_.batch_delay.count() > 0 && !choice_.has_idle_node(now) &&
          !queue_.has_full_batch() && now < queue_.front().arrived + options_.batch_delay;
@@ -487,7 +487,7 @@ bool Predictor::holds_back() const {
 
 /// Gives what waits to nodes with room; returns those who make the calls, to be woken. Under the
 /// lock.
-Predictor::Batch Predictor::serve_waiting() {
+RemotePredictor::Batch RemotePredictor::serve_waiting() {
   Batch leaders;
   while (!queue_.empty()) {
     std::optional<NodeId> node;
@@ -524,20 +524,22 @@ Predictor::Batch Predictor::serve_waiting() {
   return leaders;
 }
 
-void Predictor::fail(const Batch& batch, const Error& error) {
+void RemotePredictor::fail(const Batch& batch, const Error& error) {
   for (const std::shared_ptr<Request>& request : batch) {
     request->failure = {error.code(), error.what()};
     request->state.store(State::kEnded, std::memory_order_release);
   }
 }
 
-void Predictor::wake(const Batch& woken) {
+void RemotePredictor::wake(const Batch& woken) {
   for (const std::shared_ptr<Request>& request : woken) {
     request->state.notify_one();
   }
 }
 
-void Predictor::node_serves(NodeId id, const Address& address, const std::string& incarnation) {
+void RemotePredictor::node_serves(NodeId id,
+                                  const Address& address,
+                                  const std::string& incarnation) {
   Batch woken;
   {
     const std::lock_guard lock(mutex_);
@@ -548,12 +550,12 @@ void Predictor::node_serves(NodeId id, const Address& address, const std::string
   wake(woken);
 }
 
-void Predictor::node_silent(NodeId id) {
+void RemotePredictor::node_silent(NodeId id) {
   const std::lock_guard lock(mutex_);
   choice_.pauses(id);
 }
 
-void Predictor::node_gone(NodeId id) {
+void RemotePredictor::node_gone(NodeId id) {
   Batch woken;
   {
     const std::lock_guard lock(mutex_);
@@ -570,7 +572,7 @@ void Predictor::node_gone(NodeId id) {
   wake(woken);
 }
 
-void Predictor::keep_time() {
+void RemotePredictor::keep_time() {
   std::unique_lock lock(mutex_);
   while (!stopping_) {
     if (queue_.empty()) {
