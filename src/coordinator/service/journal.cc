@@ -203,10 +203,12 @@ void Journal::write() {
       lock.lock();
       untidy_ = true;
     }
-    if (stopping_ || due() <= Clock::now()) {
+    // A stop that comes during a commit needs another one, for what was added meanwhile.
+    const bool is_last = stopping_;
+    if (is_last || due() <= Clock::now()) {
       commit(lock);
     }
-    if (stopping_ && work_.empty()) {
+    if (is_last && work_.empty()) {
       return;
     }
     if (stopping_) {

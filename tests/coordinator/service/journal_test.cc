@@ -88,6 +88,26 @@ class JournalTest : public testing::Test {
                         }}};
 };
 
+TEST_F(JournalTest, WritesWhatCameBeforeAStopDuringACommit) {
+  std::unique_lock commit_cannot_end(mutex_);
+  journal_.add(1, NodeAdded{{"a", 1}, NodeSource::kJoined});
+  while (store_.load().nodes.empty()) {
+    std::this_thread::yield();
+  }
+  journal_.add(2, NodeAdded{{"b", 2}, NodeSource::kAdded});
+  std::thread stopper([this] { journal_.stop(); });
+  for (std::string refusal; refusal != "the coordinator is stopping";) {
+    try {
+      journal_.flush("no job");
+    } catch (const Error& error) {
+      refusal = error.what();
+    }
+  }
+  commit_cannot_end.unlock();
+  stopper.join();
+  EXPECT_THAT(saved(), ElementsAre(1, 2));
+}
+
 TEST_F(JournalTest, SaysWhatIsDurable) {
   journal_.add(1, NodeAdded{{"a", 1}, NodeSource::kJoined});
   journal_.add(2, NodeAdded{{"b", 2}, NodeSource::kAdded});
