@@ -13,7 +13,7 @@ set(GRADMILL_MARCH "native" CACHE STRING "Instruction set (-march) of all but th
 set(GRADMILL_SANITIZE "" CACHE STRING "Sanitizers of the whole build (-fsanitize)")
 set(GRADMILL_TESTS "none" CACHE STRING "Tests to build: none, usual (unit and system tests), all, or threads (what a thread sanitizer can judge)")
 set(GRADMILL_BATCH 200 CACHE STRING "Sources compiled as one: many make the first build fast, and few, such as 12, that after a change")
-option(GRADMILL_WERROR "Warnings are errors" OFF)
+option(GRADMILL_WERROR "Warnings are errors; without it only a build of all tests shows any" OFF)
 
 list(APPEND CMAKE_MODULE_PATH "${PROJECT_SOURCE_DIR}/cmake")
 include(GNUInstallDirs)

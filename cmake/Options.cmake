@@ -50,6 +50,9 @@ target_compile_options(gradmill_warnings INTERFACE
                        $<$<CXX_COMPILER_ID:Clang>:-Wno-sign-conversion;-Wno-shadow>)
 if(GRADMILL_WERROR)
   target_compile_options(gradmill_warnings INTERFACE -Werror)
+elseif(NOT GRADMILL_TESTS STREQUAL all)
+  # To look for warnings takes a twentieth of a first build. scripts/test --all makes errors of them.
+  set_property(TARGET gradmill_warnings PROPERTY INTERFACE_COMPILE_OPTIONS -w)
 endif()
 
 # A compiler for each processor, as far as the memory goes: the largest batch takes 3 GB, most half of that.
