@@ -15,19 +15,19 @@ class GivenBytes final : public rpc::Stream {
  public:
   GivenBytes(std::string_view bytes, std::size_t piece) : bytes_(bytes), piece_(piece) {}
 
-  rpc::Progress read(std::uint8_t* buffer, std::uint32_t most) override {
+  rpc::StreamStep read(std::uint8_t* buffer, std::uint32_t most) override {
     const auto count = static_cast<std::uint32_t>(
         bytes_.copy(reinterpret_cast<char*>(buffer), std::min<std::size_t>(most, piece_)));
     bytes_.remove_prefix(count);
     is_quiet_ = true;
-    return {count == 0 ? rpc::Progress::State::kEnded : rpc::Progress::State::kDone, count};
+    return {count == 0 ? rpc::StreamStep::State::kEnded : rpc::StreamStep::State::kDone, count};
   }
-  rpc::Progress write(const std::uint8_t* /*buffer*/, std::uint32_t bytes) override {
+  rpc::StreamStep write(const std::uint8_t* /*buffer*/, std::uint32_t bytes) override {
     return {.bytes = bytes};
   }
   /// Once behind each piece, so that frames of a WebSocket are cut anywhere.
   bool quiet() const noexcept override { return std::exchange(is_quiet_, false); }
-  rpc::Progress handshake() override { return {}; }
+  rpc::StreamStep handshake() override { return {}; }
   void close() noexcept override {}
   int fd() const noexcept override { return -1; }
   std::optional<rpc::PeerIdentity> peer() const override { return std::nullopt; }
