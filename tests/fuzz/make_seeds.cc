@@ -332,7 +332,7 @@ void write_state_files() {
                               .specification = specification(),
                               .shard_rows = {2},
                               .submitted_ms = 1};
-  Progress progress;
+  StoredProgress progress;
   progress.round = 2;
   progress.weights = weights().ref;
   progress.tallies["node:1"].tasks = 2;
