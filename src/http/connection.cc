@@ -352,6 +352,8 @@ class Connection final : public Exchange {
   void keep_room(std::uint64_t bytes) override { take_room(room_.shrink_to(bytes)); }
 
  private:
+  ByteShare& disk() override { return room_.disk(); }
+
   /// Whether the first bytes of another one are there.
   bool await_request(std::chrono::milliseconds patience) {
     socket_.bound(Clock::now() + patience, bounds_.drain.get());
@@ -389,6 +391,7 @@ class Connection final : public Exchange {
     if (!goes_on) {
       response.headers.emplace_back("Connection", "close");
     }
+    room_.disk().give_back();  // Of a body that was refused half way.
     const bool has_body = request_.method != "HEAD";
     std::string head = head_of(response);
     send(std::move(head), has_body ? std::move(response.body) : std::string());
@@ -519,7 +522,8 @@ std::string Exchange::read_all(std::uint64_t bytes_max, std::uint64_t factor) {
     if (!disk_takes_it) {
       take_room(2 * piece.size());
     } else if (body.size() > rpc::kKeptBufferBytesMax) {
-      disk_takes_it = (file ? *file : file.emplace()).append(body).has_value();
+      disk_takes_it =
+          disk().try_take(body.size()) && (file ? *file : file.emplace()).append(body).has_value();
       if (disk_takes_it) {
         on_disk += body.size();
         body.clear();
@@ -531,6 +535,7 @@ std::string Exchange::read_all(std::uint64_t bytes_max, std::uint64_t factor) {
     body.insert(0, on_disk, '\0');
     file->read(0, std::span(body).first(on_disk));
   }
+  disk().give_back();
   return body;
 }
 

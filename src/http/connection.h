@@ -6,6 +6,7 @@
 #include <string>
 #include <string_view>
 
+#include "base/byte_budget.h"
 #include "http/message.h"
 #include "rpc/server.h"
 
@@ -39,6 +40,10 @@ class Exchange {
   /// The whole body, for which it takes room, `factor` times its size, once it has come. Until then
   /// a large one waits on disk, so that a slow sender holds nothing that others need.
   [[nodiscard]] std::string read_all(std::uint64_t bytes_max, std::uint64_t factor = 2);
+
+ private:
+  /// What the request has of the disk that all share.
+  [[nodiscard]] virtual ByteShare& disk() = 0;
 };
 
 /// Who answers. Called by the threads of all connections.

@@ -19,7 +19,7 @@ class RequestRoom {
   struct Reserves {
     /// So that modest requests do not stand in line behind large ones.
     std::shared_ptr<ByteBudget> modest = std::make_shared<ByteBudget>(64U << 20U);
-    /// For answers that wait on the disk, which is often that of the state folder.
+    /// For bodies and answers that wait on the disk, which is often that of the state folder.
     std::shared_ptr<ByteBudget> disk = std::make_shared<ByteBudget>(std::uint64_t{2} << 30U);
   };
 
@@ -41,7 +41,7 @@ class RequestRoom {
   /// Gives back what it has beyond so many bytes, and returns how many it lacks of them.
   [[nodiscard]] std::uint64_t shrink_to(std::uint64_t bytes) noexcept;
   void give_back() noexcept;
-  /// For its answer; give_back() leaves it alone.
+  /// For its body, then for its answer; give_back() leaves it alone.
   [[nodiscard]] ByteShare& disk() { return disk_; }
   /// Whether other requests wait for the memory that this holds.
   [[nodiscard]] bool is_wanted() const { return large_.is_wanted(); }
