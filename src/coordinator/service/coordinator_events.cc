@@ -100,8 +100,7 @@ Actions Coordinator::task_done(NodeId node, const TaskId& task, TaskResult resul
   if (counted(*job, node) > before) {
     job_recorders_.add(task.job, *timing, now);
     if (prediction_of(*job) != nullptr) {
-      const ServedModel& model = job->specification->prediction()->model;
-      models_.recorders().add_batch(model.model, model.version, *timing, now);
+      models_.count_batch(job->specification->prediction()->model, *timing, now);
     }
   }
   return actions;

@@ -95,6 +95,13 @@ std::string ModelService::registered(const Job& job) const {
   return is_registered ? models_.registered(job.model, job.id, job.ended_ms) : "";
 }
 
+void ModelService::count_batch(const ServedModel& model, const QueryTiming& timing, TimePoint now) {
+  const auto version = find(version_reference(model.model, model.version));
+  if (version != nullptr && version->file == model.file) {
+    recorders_.add_batch(model.model, model.version, timing, now);
+  }
+}
+
 std::uint32_t ModelService::champion_of(const std::string& model) const {
   return models_.registry()->champion_of(model);
 }

@@ -46,6 +46,9 @@ class ModelService {
   [[nodiscard]] wire::ModelStatisticsResponse statistics(std::string_view reference) const;
   /// For those who answer such queries.
   [[nodiscard]] ModelRecorders& recorders() noexcept { return recorders_; }
+  /// Counts a batch of a prediction job, unless its model was deleted: another file may have that
+  /// name and number by now.
+  void count_batch(const ServedModel& model, const QueryTiming& timing, TimePoint now);
 
   // Changes are durable on return; Error(kFailed) says that the store cannot take them.
 

@@ -132,6 +132,21 @@ TEST_F(PredictionJobs, HaveStatisticsOfEachBatchThatOutliveTheCoordinator) {
   EXPECT_THROW(static_cast<void>(coordinator_->jobs().statistics("p")), Error);
 }
 
+TEST_F(PredictionJobs, OfADeletedModelCountForNoNewOneOfItsName) {
+  start("load-balancing", {{0, Fault::kNone}});
+  start_coordinator("load-balancing", {});
+  predict("p");
+  coordinator_->models().delete_model("letters");
+  std::string other = *file_.bytes;
+  other[other.size() - sizeof(float)] ^= 1;
+  const Blob file = make_blob(other);
+  coordinator_->data().put_blob(file);
+  ASSERT_EQ(coordinator_->models().import_version("letters", file.ref).version, 1U);
+  start_coordinator("load-balancing", {{"node", 1}});
+  EXPECT_EQ(finish("p").state, wire::JobState::SUCCEEDED);
+  EXPECT_EQ(coordinator_->models().statistics("letters").batches.queries, 0U);
+}
+
 TEST_F(PredictionJobs, ShowWhatNodesAreAt) {
   start("load-balancing", {{0, Fault::kDead}});
   predict("p");
