@@ -55,7 +55,8 @@ class JobStore {
   /// Whether the commit of the record would take longer than others can wait for.
   [[nodiscard]] virtual bool has_large_files(const Record& record) const = 0;
   /// Writes the large files of records of one job, so that the commit to come, with the same blobs,
-  /// is short. Throws if there is no room, and then takes none from others.
+  /// is short; for several jobs at a time. Throws if there is no room, and then takes none from
+  /// others.
   virtual void write_ahead(std::span<const Record> records) = 0;
   /// Removes some more of what removed jobs left, which takes no longer than a commit; false once
   /// there is nothing. Between commits.
@@ -94,9 +95,11 @@ class JobStore {
   /// collect() knows them. Takes as long as that takes, while others commit.
   virtual void identify_garbage() = 0;
   /// Removes some of the files that no stored job needs, which takes no longer than a commit:
-  /// nothing is left once it names none. With `dry_run` only names them, all of them, those of
-  /// `jobs` (which are about to be removed) among them.
-  [[nodiscard]] virtual Garbage collect(std::span<const std::string> jobs, bool dry_run) = 0;
+  /// nothing is left once it names none.
+  [[nodiscard]] virtual Garbage collect() = 0;
+  /// All that collect() would remove if `jobs` were removed first. Takes as long as that takes,
+  /// while others commit.
+  [[nodiscard]] virtual Garbage list_garbage(std::span<const std::string> jobs) = 0;
   /// What all of its files take, those of others in its folder among them, as of some seconds ago
   /// if there are very many. Holds nobody else up.
   [[nodiscard]] virtual std::uint64_t bytes() = 0;

@@ -56,7 +56,7 @@ void JobRemoval::remove(const std::string& id, const std::string& call) {
   try {
     // Somebody may wait for the room that its data takes.
     for (bool has_more = calls_.journal().has_trouble(); has_more;) {
-      calls_.journal().run([&] { has_more = !store_.collect({}, false).files.empty(); });
+      calls_.journal().run([&] { has_more = !store_.collect().files.empty(); });
     }
   } catch (const Error&) {
     return;  // It is gone, and client gc finds what is left.
@@ -116,7 +116,7 @@ wire::CollectGarbageResponse JobRemoval::collect_garbage(bool dry_run,
   garbage.dry_run = dry_run;
   garbage.folder_bytes = static_cast<std::int64_t>(store_.bytes());
   if (dry_run) {
-    calls_.journal().run([&] { add(store_.collect(old, true), garbage); });
+    add(store_.list_garbage(old), garbage);
     garbage.jobs = std::move(old);
     return garbage;
   }
@@ -139,7 +139,7 @@ void JobRemoval::collect(std::span<const Chosen> old, wire::CollectGarbageRespon
   const Clock::time_point end = Clock::now() + kCollectionMax;
   const auto remove_files = [&] {
     const std::size_t before = garbage.files.size();
-    calls_.journal().run([&] { add(store_.collect({}, false), garbage); });
+    calls_.journal().run([&] { add(store_.collect(), garbage); });
     return garbage.files.size() > before;
   };
   remove_files();  // What needs no room of its own makes some.

@@ -45,6 +45,15 @@ bool has(std::span<const Record> records) {
   });
 }
 
+Garbage garbage_of(std::span<const UnneededFile> files) {
+  Garbage garbage;
+  for (const UnneededFile& file : files) {
+    garbage.files.push_back(file.name);
+    garbage.bytes += file.bytes;
+  }
+  return garbage;
+}
+
 /// The store. `writing_` is held for a whole commit; `reading_` guards the index,
 /// and is held for moments.
 class StateFolderStore final : public JobStore {
@@ -278,27 +287,32 @@ class StateFolderStore final : public JobStore {
 
   void identify_garbage() override {
     translated([&] {
-      Needed needed;
-      {
-        const std::lock_guard writing(writing_);
-        GRADMILL_CHECK(loaded_);
-        require_in_place();
-        needed = needed_now({});
-      }
-      auto found = identify_shards(paths_, needed);
+      auto found = identify_shards(paths_, needed_between_commits({}));
       const std::lock_guard writing(writing_);
       identified_.merge(found);
     });
   }
 
-  [[nodiscard]] Garbage collect(std::span<const std::string> jobs, bool dry_run) override {
+  [[nodiscard]] Garbage collect() override {
     const std::lock_guard writing(writing_);
-    GRADMILL_CHECK(loaded_);
     return translated([&] {
-      require_in_place();
-      Garbage garbage = collect_locked(jobs, dry_run);
+      std::vector<UnneededFile> unneeded = find_unneeded(paths_, needed_now({}), true);
+      spare_ahead(unneeded);
+      forget_ahead(unneeded);  // First: some may be gone though the removal fails.
+      remove_unneeded(paths_, files_, unneeded);
       reserve_.grow();
-      return garbage;
+      return garbage_of(unneeded);
+    });
+  }
+
+  [[nodiscard]] Garbage list_garbage(std::span<const std::string> jobs) override {
+    return translated([&] {
+      std::vector<UnneededFile> unneeded =
+          find_unneeded(paths_, needed_between_commits(jobs), false);
+      const std::lock_guard writing(writing_);
+      spare_committed(paths_, needed_now(jobs), unneeded);
+      spare_ahead(unneeded);
+      return garbage_of(unneeded);
     });
   }
 
@@ -541,8 +555,10 @@ class StateFolderStore final : public JobStore {
     }
   }
 
-  /// But for the jobs `without`.
+  /// Under `writing_`. But for the jobs `without`.
   [[nodiscard]] Needed needed_now(std::span<const std::string> without) const {
+    GRADMILL_CHECK(loaded_);
+    require_in_place();
     Needed needed = needed_by(index_, without);
     needed.known_shards.insert(identified_.begin(), identified_.end());
     needed.files = find_moved_databases(paths_);
@@ -552,23 +568,16 @@ class StateFolderStore final : public JobStore {
     return needed;
   }
 
-  [[nodiscard]] Garbage collect_locked(std::span<const std::string> jobs, bool dry_run) {
-    const Needed needed = needed_now(dry_run ? jobs : std::span<const std::string>{});
-    Garbage garbage;
-    std::vector<UnneededFile> unneeded = find_unneeded(paths_, needed, !dry_run);
-    // Asked for now: a file that was found has been known for longer.
-    std::erase_if(unneeded, [names = ahead_.names()](const UnneededFile& file) {
+  [[nodiscard]] Needed needed_between_commits(std::span<const std::string> without) {
+    const std::lock_guard writing(writing_);
+    return needed_now(without);
+  }
+
+  /// To be called after the search, since a file that was found has been known for longer.
+  void spare_ahead(std::vector<UnneededFile>& found) const {
+    std::erase_if(found, [names = ahead_.names()](const UnneededFile& file) {
       return names.contains(file.name);
     });
-    for (const UnneededFile& file : unneeded) {
-      garbage.files.push_back(file.name);
-      garbage.bytes += file.bytes;
-    }
-    if (!dry_run) {
-      forget_ahead(unneeded);  // First: some may be gone though the removal fails.
-      remove_unneeded(paths_, files_, unneeded);
-    }
-    return garbage;
   }
 
   const StatePaths paths_;

@@ -165,6 +165,24 @@ std::vector<UnneededFile> find_unneeded(const StatePaths& paths, const Needed& n
   return files;
 }
 
+void spare_committed(const StatePaths& paths,
+                     const Needed& needed,
+                     std::vector<UnneededFile>& found) {
+  std::erase_if(found, [&](const UnneededFile& file) {
+    const std::filesystem::path path = file.name;
+    const std::string name = path.filename();
+    const std::string folder = path.parent_path().filename();
+    if (needed.removed.contains(folder)) {
+      return false;
+    }
+    if (const auto digest = folder == "shards" ? digest_in(name) : std::nullopt) {
+      return needed.shards.contains(*digest);
+    }
+    return (needed.jobs.contains(folder) && !is_temporary_name(name)) ||
+           (folder == "models" && needed.models.contains(name)) || !is_there(paths.at(file.name));
+  });
+}
+
 std::map<std::string, std::uint64_t> identify_shards(const StatePaths& paths,
                                                      const Needed& needed) {
   std::map<std::string, std::uint64_t> found;

@@ -45,6 +45,12 @@ struct Needed {
                                                       const Needed& needed,
                                                       bool some);
 
+/// Of what find_unneeded() found while others committed, takes out what was theirs. `needed` is as
+/// of now, when nobody commits. Looks at no file of the jobs that are about to go.
+void spare_committed(const StatePaths& paths,
+                     const Needed& needed,
+                     std::vector<UnneededFile>& found);
+
 /// Finds those shards that are neither needed nor known, nor tell by their first bytes whose they
 /// are, but are called by their content: the store's. Reads all of them. Throws std::system_error.
 [[nodiscard]] std::map<std::string, std::uint64_t> identify_shards(const StatePaths& paths,

@@ -1,6 +1,7 @@
 // What is left of jobs when the coordinator goes, and commands to jobs.
 #include <algorithm>
 #include <chrono>
+#include <future>
 #include <optional>
 #include <string>
 #include <thread>
@@ -392,6 +393,22 @@ TEST_F(DurabilityTest, RoundsAreDurableWhileGarbageIsRead) {
   store_->reading = false;
   store_->reading.notify_all();
   collector.join();
+}
+
+TEST_F(DurabilityTest, GarbageIsListedWithoutTheJournal) {
+  start("load-balancing", {{0, Fault::kNone}});
+  submit("job", specification_);
+  static_cast<void>(finish("job"));
+  store_->held = true;
+  std::thread submitter([&] { submit("other", specification_); });
+  store_->has_held.wait(false);
+  auto listed = std::async(std::launch::async, [&] {
+    return coordinator_->removal().collect_garbage(true, Retention{.jobs = 0}).jobs;
+  });
+  EXPECT_EQ(listed.wait_for(seconds(10)), std::future_status::ready);
+  store_->release();
+  submitter.join();
+  EXPECT_THAT(listed.get(), ElementsAre("job"));
 }
 
 TEST_F(DurabilityTest, AJobThatTakesTheIdOfGarbageMeanwhileStays) {

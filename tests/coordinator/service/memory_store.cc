@@ -97,6 +97,10 @@ void MemoryStore::commit(std::span<const Record> records) {
   if (full && (!is_removal || without_reserve)) {
     throw Error(ErrorCode::kFailed, "the state folder: No space left on device");
   }
+  if (held) {
+    has_held = true;
+    has_held.notify_all();
+  }
   held.wait(true);
   std::this_thread::sleep_for(slowness.load());
   const std::lock_guard lock(mutex_);
@@ -123,15 +127,20 @@ void MemoryStore::set_large(const std::string& job) {
   large_ = job;
 }
 
+void MemoryStore::set_middling(const std::string& job) {
+  const std::lock_guard lock(mutex_);
+  middling_ = job;
+}
+
 bool MemoryStore::has_large_files(const Record& record) const {
   const std::lock_guard lock(mutex_);
-  return has_weights(record) && job_of(record) == large_;
+  return has_weights(record) && (job_of(record) == large_ || job_of(record) == middling_);
 }
 
 void MemoryStore::write_ahead(std::span<const Record> records) {
   const bool is_large = std::any_of(
       records.begin(), records.end(), [&](const Record& one) { return has_large_files(one); });
-  if (is_large) {
+  if (is_large && job_of(records.front()) != middling_) {
     held_ahead.wait(true);
     if (full_ahead) {
       throw Error(ErrorCode::kFailed, "the state folder: No space left on device");
@@ -298,11 +307,16 @@ std::uint64_t MemoryStore::before_last_events(const std::string& job, std::uint3
   return all.size() > count ? all[all.size() - count - 1].sequence : 0;
 }
 
-Garbage MemoryStore::collect(std::span<const std::string> jobs, bool dry_run) {
+Garbage MemoryStore::collect() {
   Garbage garbage;
-  if (!dry_run && leftovers > 0) {
+  if (leftovers > 0) {
     garbage.files.push_back("leftover-" + std::to_string(leftovers--));
   }
+  return garbage;
+}
+
+Garbage MemoryStore::list_garbage(std::span<const std::string> jobs) {
+  Garbage garbage;
   for (const std::string& job : jobs) {
     garbage.files.push_back("jobs/" + job);
   }

@@ -27,6 +27,7 @@ class MemoryStore final : public JobStore {
   std::atomic<bool> ends_at_moves = false;
   /// While set, commit() does not return.
   std::atomic<bool> held = false;
+  std::atomic<bool> has_held = false;
   /// While set, identify_garbage() does not return.
   std::atomic<bool> reading = false;
   std::atomic<bool> has_begun_reading = false;
@@ -42,6 +43,8 @@ class MemoryStore final : public JobStore {
   void set_crowded(const std::string& job);
   /// Weights of this job, from now on, are large files; those of others are not.
   void set_large(const std::string& job);
+  /// As set_large(), but nothing holds up the files of this job.
+  void set_middling(const std::string& job);
   /// While set, write_ahead() does not return, or finds no room.
   std::atomic<bool> held_ahead = false;
   std::atomic<bool> full_ahead = false;
@@ -93,7 +96,8 @@ class MemoryStore final : public JobStore {
     has_begun_reading.notify_all();
     reading.wait(true);
   }
-  [[nodiscard]] Garbage collect(std::span<const std::string> jobs, bool dry_run) override;
+  [[nodiscard]] Garbage collect() override;
+  [[nodiscard]] Garbage list_garbage(std::span<const std::string> jobs) override;
   [[nodiscard]] std::uint64_t bytes() override { return 1'000'000; }
 
  private:
@@ -123,6 +127,7 @@ class MemoryStore final : public JobStore {
   mutable std::mutex mutex_;
   std::string crowded_;
   std::string large_;
+  std::optional<std::string> middling_;
   std::uint64_t epoch_ = 0;
   std::deque<StoredJob> jobs_;  // rounds with their tasks, ranges with their bytes
   std::vector<StoredNode> nodes_;

@@ -92,7 +92,7 @@ TEST_F(StoreAhead, TheCommitIsShortAndTheFilesAreAsEver) {
   store_->commit(std::vector<Record>{model, aliased("m", 1)});
   EXPECT_LT(files_.written_bytes() - before, 200U << 10U);
   EXPECT_THAT(left_over(), IsEmpty());
-  EXPECT_THAT(store_->collect({}, true).files, IsEmpty());
+  EXPECT_THAT(store_->list_garbage({}).files, IsEmpty());
   store_.reset();
   EXPECT_EQ(describe(path()), expected);
 }
@@ -122,7 +122,7 @@ TEST_F(StoreAhead, ACrashAtAnyStepLeavesAPrefix) {
     EXPECT_THAT(describe(copy), testing::AnyOf(before, after)) << "step " << step;
     const auto again = open_state_folder(copy);
     EXPECT_THAT(again->load().notes, IsEmpty()) << "step " << step;
-    EXPECT_THAT(again->collect({}, true).files, IsEmpty()) << "step " << step;
+    EXPECT_THAT(again->list_garbage({}).files, IsEmpty()) << "step " << step;
   }
 }
 
@@ -159,7 +159,7 @@ TEST_F(StoreAhead, WhatIsNotCommittedGoesOnceNobodyHoldsIt) {
   open();
   std::optional<Record> record = wide("a");
   store_->write_ahead({&*record, 1});
-  EXPECT_THAT(store_->collect({}, false).files, IsEmpty()) << "its commit may come";
+  EXPECT_THAT(store_->collect().files, IsEmpty()) << "its commit may come";
   EXPECT_THAT(left_over(), SizeIs(1));
   record.reset();
   store_->commit(std::vector<Record>{added("b")});

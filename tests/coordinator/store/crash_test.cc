@@ -90,7 +90,7 @@ TEST_F(StoreCrash, LeavesAPrefixAtEveryStep) {
     const auto again = open_state_folder(copy);
     EXPECT_THAT(again->load().notes, testing::IsEmpty()) << "step " << step;
     again->commit(records_);
-    const auto ended_at = again->collect({}, true);
+    const auto ended_at = again->list_garbage({});
     EXPECT_THAT(ended_at.files, testing::IsEmpty()) << "step " << step;
     EXPECT_THAT(names_in(copy + "/jobs"), testing::SizeIs(4)) << "step " << step;
   }

@@ -47,7 +47,7 @@ TEST_F(StoreGarbage, NothingOfStoredJobsIsGarbage) {
   commit({added("a"), finished("a", 1), ended("a"), added("b")});
   const auto store = open_state_folder(path());
   static_cast<void>(store->load());
-  const Garbage garbage = store->collect({}, false);
+  const Garbage garbage = store->collect();
   EXPECT_THAT(garbage.files, IsEmpty());
   EXPECT_EQ(garbage.bytes, 0U);
 }
@@ -72,7 +72,7 @@ TEST_F(StoreGarbage, DryRunNamesWhatRemovingJobsWouldFree) {
   const auto store = open_state_folder(path());
   static_cast<void>(store->load());
   const std::vector<std::string> jobs = {"a"};
-  const Garbage garbage = store->collect(jobs, true);
+  const Garbage garbage = store->list_garbage(jobs);
   EXPECT_EQ(garbage.files.size(), 3U + 4U);
   EXPECT_GT(garbage.bytes, 100U);
   EXPECT_EQ(names_in(at("shards")).size(), 4U);
@@ -84,9 +84,9 @@ TEST_F(StoreGarbage, ShardsOfRemovedJobsGoOnceNoOtherJobHasThem) {
   const auto store = open_state_folder(path());
   static_cast<void>(store->load());
   store->commit(std::vector<Record>{JobRemoved{"a"}});
-  EXPECT_THAT(store->collect({}, false).files, IsEmpty());
+  EXPECT_THAT(store->collect().files, IsEmpty());
   store->commit(std::vector<Record>{JobRemoved{"b"}});
-  EXPECT_EQ(store->collect({}, false).files.size(), 4U);
+  EXPECT_EQ(store->collect().files.size(), 4U);
   EXPECT_THAT(names_in(at("shards")), IsEmpty());
   EXPECT_THAT(names_in(at("jobs")), IsEmpty());
 }
@@ -214,9 +214,9 @@ TEST_F(StoreGarbage, LargeFilesAreNotReadWhileCommitsWait) {
   store->identify_garbage();
   const std::vector<std::string> jobs = {"a"};
   const std::uint64_t before = bytes_read();
-  const Garbage found = store->collect(jobs, true);
+  const Garbage found = store->list_garbage(jobs);
   store->commit(std::vector<Record>{JobRemoved{"a"}});
-  while (!store->collect({}, false).files.empty()) {
+  while (!store->collect().files.empty()) {
   }
   EXPECT_LT(bytes_read() - before, kBytes);
   EXPECT_GT(found.bytes, 3 * kBytes);
@@ -231,15 +231,15 @@ TEST_F(StoreGarbage, AShardWrittenAheadGoesUnlessItsJobComes) {
   const BlobRef& shard = job.blobs[0].ref;
   store->put_ahead(job.blobs);
   EXPECT_EQ(names_in(at("shards")).size(), 1U);
-  EXPECT_EQ(store->collect({}, false).bytes, shard.bytes);
+  EXPECT_EQ(store->collect().bytes, shard.bytes);
   store->commit(std::vector<Record>{job});
   EXPECT_TRUE(store->blob(shard)) << "the commit brings what is gone";
   store->commit(std::vector<Record>{JobRemoved{"a"}});
-  static_cast<void>(store->collect({}, false));
+  static_cast<void>(store->collect());
   store->put_ahead(job.blobs);
   store->commit(std::vector<Record>{job});
   EXPECT_TRUE(store->blob(shard));
-  EXPECT_THAT(store->collect({}, false).files, IsEmpty());
+  EXPECT_THAT(store->collect().files, IsEmpty());
 }
 
 TEST_F(StoreGarbage, AShardWrittenAheadIsWrittenOnceForAllJobs) {
@@ -268,7 +268,7 @@ TEST_F(StoreGarbage, WhatAFailedCollectionTookIsWrittenAgain) {
   store->put_ahead(job.blobs);
   put(at("models/99.gradmill.new"), "G");
   files.fail(FaultyFileSystem::Fault::kThrow, 2);
-  EXPECT_TRUE(error_of([&] { static_cast<void>(store->collect({}, false)); }));
+  EXPECT_TRUE(error_of([&] { static_cast<void>(store->collect()); }));
   EXPECT_THAT(names_in(at("shards")), IsEmpty());
   store->commit(std::vector<Record>{job});
   EXPECT_TRUE(store->blob(job.blobs[0].ref));
@@ -288,7 +288,7 @@ TEST_F(StoreGarbage, AShardThatWasNotWrittenWholeIsGarbageAtMost) {
   }
   const auto store = open_state_folder(path());
   static_cast<void>(store->load());
-  EXPECT_EQ(store->collect({}, false).bytes, job.blobs[0].ref.bytes);
+  EXPECT_EQ(store->collect().bytes, job.blobs[0].ref.bytes);
   EXPECT_THAT(names_in(at("shards")), IsEmpty());
 }
 
@@ -351,7 +351,7 @@ TEST_F(StoreGarbage, LeftoversGo) {
   put(job_folder("a") + "/weights-1.gradmill.new", "GMS");
   put(job_folder("a") + "/weights-2.gradmill.new", "somebody's");
   put(job_folder("a") + "/weights-2.gradmill.new-1", "GM");
-  const Garbage garbage = store->collect({}, false);
+  const Garbage garbage = store->collect();
   EXPECT_THAT(
       garbage.files,
       ElementsAre("jobs/1-a/weights-1.gradmill.new", "jobs/1-a/weights-2.gradmill.new-1", shard));
@@ -373,7 +373,7 @@ TEST_F(StoreGarbage, LeftoversOfEarlierProgramsGoIfTheirContentIsOurs) {
   const auto store = open_state_folder(path());
   static_cast<void>(store->load());
   store->identify_garbage();
-  static_cast<void>(store->collect({}, false));
+  static_cast<void>(store->collect());
   EXPECT_EQ(names_in(at("shards")).size(), 4U + 1U);
   EXPECT_TRUE(std::filesystem::exists(at(part + ".ahead.new")));
   EXPECT_THAT(names_in(job_folder("a")), ElementsAre("job", "state.new", "weights-0"));
@@ -387,11 +387,11 @@ TEST_F(StoreGarbage, ManyFilesGoSomeAtATime) {
   }
   const auto store = open_state_folder(path());
   static_cast<void>(store->load());
-  EXPECT_EQ(store->collect({}, true).files.size(), kFiles);
-  const std::size_t first = store->collect({}, false).files.size();
+  EXPECT_EQ(store->list_garbage({}).files.size(), kFiles);
+  const std::size_t first = store->collect().files.size();
   EXPECT_LT(first, kFiles);
-  EXPECT_EQ(store->collect({}, false).files.size(), kFiles - first);
-  EXPECT_THAT(store->collect({}, false).files, IsEmpty());
+  EXPECT_EQ(store->collect().files.size(), kFiles - first);
+  EXPECT_THAT(store->collect().files, IsEmpty());
 }
 
 TEST_F(StoreGarbage, DamagedDatabasesGoAtTheStartAfterTheNext) {
@@ -402,11 +402,11 @@ TEST_F(StoreGarbage, DamagedDatabasesGoAtTheStartAfterTheNext) {
   {
     const auto store = open_state_folder(path());
     EXPECT_EQ(store->load().notes.size(), 1U);
-    EXPECT_THAT(store->collect({}, false).files, IsEmpty());
+    EXPECT_THAT(store->collect().files, IsEmpty());
   }
   const auto store = open_state_folder(path());
   static_cast<void>(store->load());
-  EXPECT_THAT(store->collect({}, false).files, ElementsAre("gradmill.db.damaged-1"));
+  EXPECT_THAT(store->collect().files, ElementsAre("gradmill.db.damaged-1"));
 }
 
 }  // namespace

@@ -51,7 +51,7 @@ TEST_F(StoreModels, OutliveTheirJobAndItsGarbage) {
   commit({JobRemoved{"a"}});
   const auto store = open_state_folder(path());
   const StoredState state = store->load();
-  static_cast<void>(store->collect({}, false));
+  static_cast<void>(store->collect());
   ASSERT_EQ(state.models.size(), 3U);
   EXPECT_TRUE(store->model(state.models[0]));
 }
@@ -90,9 +90,9 @@ TEST_F(StoreModels, LeftoversAreGarbage) {
   const auto store = open_state_folder(path());
   static_cast<void>(store->load());
   put(at("models/99.gradmill.new"), "G");
-  EXPECT_THAT(store->collect({}, true).files, ElementsAre("models/99.gradmill.new"));
-  EXPECT_EQ(store->collect({}, false).bytes, 1U);
-  EXPECT_THAT(store->collect({}, true).files, IsEmpty());
+  EXPECT_THAT(store->list_garbage({}).files, ElementsAre("models/99.gradmill.new"));
+  EXPECT_EQ(store->collect().bytes, 1U);
+  EXPECT_THAT(store->list_garbage({}).files, IsEmpty());
 }
 
 TEST_F(StoreModels, AreMadeAnewFromTheirFiles) {

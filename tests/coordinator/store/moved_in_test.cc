@@ -27,7 +27,7 @@ class StoreMovedIn : public StateFolder {
       while (store->tidy()) {
       }
       if (collects) {
-        static_cast<void>(store->collect({}, false));
+        static_cast<void>(store->collect());
       }
     }
     return notes;

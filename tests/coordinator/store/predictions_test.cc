@@ -154,15 +154,15 @@ TEST_F(StorePredictions, GoWithTheirJob) {
 TEST_F(StorePredictions, AreNoGarbageButOfJobsThatGo) {
   const auto store = open_state_folder(path());
   static_cast<void>(store->load());
-  EXPECT_THAT(store->collect({}, true).files, IsEmpty());
-  EXPECT_THAT(store->collect(std::vector<std::string>{"b"}, true).files,
+  EXPECT_THAT(store->list_garbage({}).files, IsEmpty());
+  EXPECT_THAT(store->list_garbage(std::vector<std::string>{"b"}).files,
               ElementsAre("jobs/2-b/job",
                           "jobs/2-b/predictions-0",
                           "jobs/2-b/predictions-10",
                           "jobs/2-b/predictions-20",
                           "jobs/2-b/state",
                           "jobs/2-b/weights-0"));
-  EXPECT_THAT(store->collect({}, false).files, IsEmpty());
+  EXPECT_THAT(store->collect().files, IsEmpty());
   EXPECT_TRUE(store->predictions("b", 0));
 }
 

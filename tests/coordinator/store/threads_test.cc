@@ -33,7 +33,7 @@ TEST_F(StoreThreads, IsReadWhileItIsWritten) {
       static_cast<void>(store->events("a", 0, 1000));
       static_cast<void>(store->weights("a"));
       EXPECT_TRUE(store->blob(blobs()[0].ref));
-      EXPECT_THAT(store->collect({}, false).files, IsEmpty());
+      EXPECT_THAT(store->collect().files, IsEmpty());
     }
   });
   for (std::uint32_t round = 1; round <= 100; ++round) {
@@ -135,13 +135,31 @@ TEST_F(StoreThreads, BytesSetAsideThatTheDiskHasChangedAreNotRead) {
   }
 }
 
+TEST_F(StoreThreads, WhatIsCommittedWhileGarbageIsListedIsNone) {
+  const auto store = open_state_folder(path());
+  static_cast<void>(store->load());
+  std::atomic<bool> done = false;
+  std::thread lister([&] {
+    while (!done) {
+      EXPECT_THAT(store->list_garbage({}).files, IsEmpty());
+    }
+  });
+  for (char byte = 'a'; byte <= 'p'; ++byte) {
+    const std::string job(1, byte);
+    store->commit(std::vector<Record>{large(job, byte), registered(job, 1)});
+    store->commit(std::vector<Record>{finished(job, 1)});
+  }
+  done = true;
+  lister.join();
+}
+
 TEST_F(StoreThreads, ShardsAreWrittenAheadWhileGarbageIsCollected) {
   const auto store = open_state_folder(path());
   static_cast<void>(store->load());
   std::atomic<bool> done = false;
   std::thread collector([&] {
     while (!done) {
-      EXPECT_FALSE(error_of([&] { static_cast<void>(store->collect({}, false)); }));
+      EXPECT_FALSE(error_of([&] { static_cast<void>(store->collect()); }));
     }
   });
   for (char byte = 'a'; byte <= 'p'; ++byte) {
@@ -152,7 +170,7 @@ TEST_F(StoreThreads, ShardsAreWrittenAheadWhileGarbageIsCollected) {
   }
   done = true;
   collector.join();
-  EXPECT_THAT(store->collect({}, false).files, IsEmpty());
+  EXPECT_THAT(store->collect().files, IsEmpty());
 }
 
 TEST_F(StoreThreads, LargeFilesAreWrittenAheadWhileOthersAreCommitted) {
@@ -172,7 +190,7 @@ TEST_F(StoreThreads, LargeFilesAreWrittenAheadWhileOthersAreCommitted) {
     }
   });
   for (std::size_t next = 0; next < models.size();) {
-    EXPECT_THAT(store->collect({}, false).files, IsEmpty());
+    EXPECT_THAT(store->collect().files, IsEmpty());
     if (next < written) {
       store->commit({&models[next++], 1});
     }
