@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <exception>
 #include <iterator>
+#include <system_error>
 #include <utility>
 #include <variant>
 
@@ -16,6 +17,8 @@ namespace {
 constexpr std::chrono::milliseconds kBetweenRounds{40};
 constexpr std::chrono::milliseconds kBetweenEvents{1000};
 constexpr std::chrono::milliseconds kRetry{500};
+// Jobs whose large files are written at a time: as many as run at one priority.
+constexpr std::size_t kWritersAheadMax = 16;
 // Whoever asks for a change waits no longer for an answer than some seconds.
 constexpr std::chrono::milliseconds kPatience{3000};
 
@@ -310,37 +313,66 @@ std::optional<Journal::Failure> Journal::with_records(Entries& entries, const Wo
 
 void Journal::write_ahead() {
   std::unique_lock lock(mutex_);
-  for (;;) {
-    const bool is_last = stopping_ahead_;
-    begun_ahead_ = Clock::now();
-    std::vector<std::string> jobs;
-    for (const auto& [job, line] : lines_) {
-      if (is_last || line.not_before <= begun_ahead_) {
-        jobs.push_back(job);
+  while (!stopping_ahead_) {
+    std::erase_if(writers_ahead_,
+                  [&](const auto& one) { return !being_written_.contains(one.first); });
+    if (const Clock::time_point due = ahead_due(); due == Clock::time_point::max()) {
+      held_.wait(lock);
+    } else if (due > Clock::now()) {
+      held_.wait_until(lock, due);
+    } else {
+      begun_ahead_ = Clock::now();
+      for (const std::string& job : waiting_lines(begun_ahead_)) {
+        start_writer(job, lock);
       }
     }
-    for (const std::string& job : jobs) {
-      write_ahead(job, lock);
-    }
-    if (is_last) {
-      return;
-    }
-    while (!stopping_ahead_ && ahead_due() > Clock::now()) {
-      if (lines_.empty()) {
-        held_.wait(lock);
-      } else {
-        held_.wait_until(lock, ahead_due());
-      }
-    }
+  }
+  held_.wait(lock, [&] { return being_written_.empty(); });
+  writers_ahead_.clear();
+  for (const std::string& job : waiting_lines(Clock::time_point::max())) {
+    write_ahead(job, lock);
   }
 }
 
 Journal::Clock::time_point Journal::ahead_due() const {
   Clock::time_point due = Clock::time_point::max();
   for (const auto& [job, line] : lines_) {
-    due = std::min(due, line.not_before);
+    if (being_written_.size() < kWritersAheadMax && !being_written_.contains(job)) {
+      due = std::min(due, line.not_before);
+    }
   }
   return std::max(due, begun_ahead_ + kBetweenRounds);
+}
+
+std::vector<std::string> Journal::waiting_lines(Clock::time_point due) const {
+  std::multimap<std::uint64_t, std::string> by_place;
+  for (const auto& [job, line] : lines_) {
+    if (line.not_before <= due && !being_written_.contains(job)) {
+      by_place.emplace(line.entries.empty() ? 0 : line.entries.front().place, job);
+    }
+  }
+  std::vector<std::string> jobs;
+  for (auto& [place, job] : by_place) {
+    jobs.push_back(std::move(job));
+  }
+  return jobs;
+}
+
+void Journal::start_writer(const std::string& job, std::unique_lock<std::mutex>& lock) {
+  if (being_written_.size() >= kWritersAheadMax) {
+    return;
+  }
+  try {
+    writers_ahead_[job] = std::jthread([this, job] {
+      std::unique_lock own(mutex_);
+      write_ahead(job, own);
+      being_written_.erase(job);
+      held_.notify_one();
+    });
+    being_written_.insert(job);
+  } catch (const std::system_error&) {  // There are no more threads.
+    write_ahead(job, lock);
+  }
 }
 
 void Journal::write_ahead(const std::string& job, std::unique_lock<std::mutex>& lock) {

@@ -11,6 +11,7 @@
 #include <memory>
 #include <mutex>
 #include <optional>
+#include <set>
 #include <string>
 #include <thread>
 #include <vector>
@@ -25,9 +26,9 @@ namespace gradmill::coordinator {
 /// waits until some time after the one before.
 ///
 /// A record with large files, or one that could not be written, leaves this queue for one of its
-/// job alone, and so does what comes behind it. A second thread writes the large files ahead, and
-/// then gives the records back. So no job waits for the files of another, nor for its lack of room.
-/// Thread-safe.
+/// job alone, and so does what comes behind it. A thread for that job writes the large files
+/// ahead, and then gives the records back. So no job waits for the files of another, nor for its
+/// lack of room. Thread-safe.
 class Journal {
  public:
   /// What the owner does, without a lock of the journal's held.
@@ -103,10 +104,13 @@ class Journal {
   [[nodiscard]] bool is_to_tidy() const { return untidy_ && left_untidy_ == 0; }
   void tidy(std::unique_lock<std::mutex>& lock);
 
-  // Of the thread that writes ahead.
+  // Of the threads that write ahead, and of the one that starts them.
 
   void write_ahead();
   [[nodiscard]] Clock::time_point ahead_due() const;
+  /// Those that no thread writes and that are due by then, the one that has waited longest first.
+  [[nodiscard]] std::vector<std::string> waiting_lines(Clock::time_point due) const;
+  void start_writer(const std::string& job, std::unique_lock<std::mutex>& lock);
   void write_ahead(const std::string& job, std::unique_lock<std::mutex>& lock);
 
   // Without the lock.
@@ -147,8 +151,10 @@ class Journal {
   int left_untidy_ = 0;
   bool stopping_ = false;
 
-  std::condition_variable held_;       // for the other thread
-  std::map<std::string, Line> lines_;  // by job
+  std::condition_variable held_;         // for the thread that starts those that write ahead
+  std::map<std::string, Line> lines_;    // by job
+  std::set<std::string> being_written_;  // those of which a thread has records
+  std::map<std::string, std::jthread> writers_ahead_;  // of those, and some that have ended
   Clock::time_point begun_ahead_{};
   bool stopping_ahead_ = false;
 

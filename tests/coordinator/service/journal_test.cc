@@ -162,6 +162,17 @@ TEST_F(JournalTest, LargeFilesAreWrittenWhileOtherJobsAreCommitted) {
   EXPECT_THAT(saved(), ElementsAre(3, 1, 2));
 }
 
+TEST_F(JournalTest, LargeFilesAreWrittenWhileThoseOfAnotherJobAre) {
+  store_.set_large("a");
+  store_.set_middling("b");
+  store_.held_ahead = true;
+  journal_.add(1, job_called("a"));
+  journal_.add(2, job_called("b"));
+  EXPECT_TRUE(saves(2));
+  store_.release_ahead();
+  EXPECT_TRUE(saves(1));
+}
+
 TEST_F(JournalTest, ARecordThatComesBackIsBeforeThoseOfItsJobThatCameMeanwhile) {
   store_.set_large("a");
   store_.set_crowded("a");

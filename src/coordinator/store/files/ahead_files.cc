@@ -41,6 +41,7 @@ std::uint64_t LargeSections::bytes() const {
 
 void AheadFiles::write(const LargeSections& large, std::size_t text_bytes) {
   std::list<Ahead>::iterator ahead;
+  std::uint64_t to_come = 0;  // of all that are being written
   {
     const std::lock_guard lock(mutex_);
     if (find(large.sections) != nullptr) {
@@ -51,10 +52,14 @@ void AheadFiles::write(const LargeSections& large, std::size_t text_bytes) {
     ahead->sections = large.sections;
     ahead->owners.assign(large.owners.begin(), large.owners.end());
     ahead->text_bytes = text_bytes;
+    ahead->bytes = large.bytes() + text_bytes;
+    for (const Ahead& one : ahead_) {
+      to_come += one.is_durable ? 0 : one.bytes;
+    }
   }
   const std::string path = ahead->file->path;
   try {
-    require_room(folder_, large.bytes() + text_bytes);
+    require_room(folder_, to_come);
     std::string gap = start_of(large.kind);  // By which the file is known as the store's.
     gap.resize(head_bytes(large.sections.size() + 1) + text_bytes);
     std::vector<std::string_view> parts = {gap};

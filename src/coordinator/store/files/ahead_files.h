@@ -55,6 +55,7 @@ class AheadFiles {
     std::vector<SectionSum> sums;
     std::vector<std::weak_ptr<const void>> owners;
     std::size_t text_bytes = 0;
+    std::uint64_t bytes = 0;
     bool is_durable = false;
 
     [[nodiscard]] bool is_needless() const;
