@@ -109,7 +109,8 @@ class Look {
                              &Look::by_need,
                              &Look::by_suspects,
                              &Look::by_refusals,
-                             &Look::by_slots}) {
+                             &Look::by_slots,
+                             &Look::by_anticipation}) {
       if (std::optional<Reason> reason = (this->*look)()) {
         return *std::move(reason);
       }
@@ -222,6 +223,14 @@ class Look {
                   "its simulated load refused what waits" +
                       (retry_at ? "; asked again in " + milliseconds_in_words(*retry_at - now_)
                                 : std::string())};
+  }
+
+  [[nodiscard]] Finding by_anticipation() const {
+    const Job* const other = scheduler_.slots().kept_for(job_, now_);
+    return other == nullptr
+               ? std::nullopt
+               : Finding({"slots_taken",
+                          "its free slots are kept for the next round of job " + other->id});
   }
 
   [[nodiscard]] Finding by_slots() const {

@@ -5,5 +5,5 @@ gradmill_test(coordinator_core_test unit
           scheduler_faults_test.cc scheduler_history_test.cc scheduler_jobs_test.cc
           scheduler_local_test.cc scheduler_membership_test.cc scheduler_rounds_test.cc
           scheduler_sharing_test.cc scheduler_stragglers_test.cc scheduler_test.cc
-          scheduler_world_test.cc
+          scheduler_turns_test.cc scheduler_world_test.cc
   LINK gradmill_coordinator)

@@ -41,7 +41,7 @@ void Cluster::expect_progress(const Job& first) const {
   const auto& running = scheduler_.jobs().running();
   const bool stands_back =
       first.crowded_out && std::any_of(running.begin(), running.end(), [&](const auto& one) {
-        return one.second != &first && now_ < one.second->awaited_until;
+        return one.second != &first && one.second->anticipation.is_expected(now_);
       });
   if (!stands_back && first.round->pending().size() > first.round->restricted().size()) {
     std::vector<NodeView> views = scheduler_.nodes().views({}, {}, now_);

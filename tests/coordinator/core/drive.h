@@ -61,4 +61,24 @@ inline void answer_cancelled(Cluster& cluster) {
   }
 }
 
+inline SchedulerOptions side_by_side(std::size_t jobs = 16) {
+  return {.capacity_timeout = std::chrono::seconds(60),
+          .detection = Cluster::no_detection(),
+          .running_jobs_max = jobs};
+}
+
+/// Completes the offer that is out for longest, as if every task took `each`; closes rounds.
+inline void share_step(Cluster& cluster, Duration each) {
+  cluster.pass(each);
+  const std::vector<TaskId> out = cluster.wanted();
+  for (const TaskId& task : out) {
+    if (cluster.wanted(cluster.node_of(task)).front() == task) {
+      cluster.complete(task);
+    }
+  }
+  while (cluster.has_round_to_advance()) {
+    cluster.close_round();
+  }
+}
+
 }  // namespace gradmill::coordinator

@@ -99,6 +99,11 @@ class Slots {
   double now_ = 0;
 };
 
+/// A task that costs what it was expected to.
+void serve_task(FairShare& shares, JobNumber job, const TaskCost& cost) {
+  shares.settle(shares.charge(job, cost), cost);
+}
+
 TEST(FairShare, TrainingJobsGetSlotTimeByWeightWhateverTheirTasksCost) {
   Slots slots(3);
   slots.add(1, WorkKind::kTraining, {.weight = 1}, 0.2, 1);
@@ -148,14 +153,14 @@ TEST(FairShare, ANewJobGetsTheNextSlotAndNoMoreThanItsShare) {
 TEST(FairShare, ALineOfNewJobsLeavesSlotsToAnOlderOne) {
   FairShare shares;
   shares.add(1, WorkKind::kTraining, {});
-  static_cast<void>(shares.charge(1, {.seconds = 1}));
+  serve_task(shares, 1, {.seconds = 1});
   int of_older = 0;
   for (JobNumber job = 2; job < 42; ++job) {
     shares.add(job, WorkKind::kTraining, {});
     for (; shares.precedes(1, job); ++of_older) {
-      static_cast<void>(shares.charge(1, {.seconds = 1}));
+      serve_task(shares, 1, {.seconds = 1});
     }
-    static_cast<void>(shares.charge(job, {.seconds = 1}));
+    serve_task(shares, job, {.seconds = 1});
     shares.remove(job);
   }
   EXPECT_EQ(of_older, 10);
@@ -183,8 +188,28 @@ TEST(FairShare, WhatCameToNothingCostsNothing) {
     EXPECT_EQ(shares.first(both), 1U);
     shares.settle(shares.charge(1, {1, 1}), {});
   }
-  static_cast<void>(shares.charge(1, {2, 1}));
+  serve_task(shares, 1, {2, 1});
   EXPECT_EQ(shares.first(both), 2U);
+}
+
+TEST(FairShare, AGuessThatWasFarTooHighCostsNoOtherJobAnything) {
+  for (const WorkKind kind : {WorkKind::kTraining, WorkKind::kPrediction}) {
+    FairShare shares;
+    shares.add(1, kind, {});
+    const std::array guessed = {shares.charge(1, {1000, 1}), shares.charge(1, {1000, 1})};
+    for (const FairShare::Charge& charge : guessed) {
+      shares.settle(charge, {1, 1});
+    }
+    shares.add(2, WorkKind::kTraining, {});
+    const std::array<JobNumber, 2> both = {1, 2};
+    int turns = 0;
+    for (int n = 0; n < 20; ++n) {
+      const JobNumber next = shares.first(both).value();
+      turns += next == 2 ? 1 : 0;
+      serve_task(shares, next, {1, 1});
+    }
+    EXPECT_NEAR(turns, 10, 1);
+  }
 }
 
 TEST(FairShare, AJobWithoutWorkSavesNothingUp) {
@@ -192,16 +217,16 @@ TEST(FairShare, AJobWithoutWorkSavesNothingUp) {
   shares.add(1, WorkKind::kTraining, {});
   shares.add(2, WorkKind::kTraining, {});
   const std::array<JobNumber, 2> both = {1, 2};
-  static_cast<void>(shares.charge(1, {1, 1}));
+  serve_task(shares, 1, {1, 1});
   for (int alone = 0; alone < 100; ++alone) {
-    static_cast<void>(shares.charge(2, {1, 1}));
+    serve_task(shares, 2, {1, 1});
   }
   shares.arrived(1);
   int turns = 0;
   for (int n = 0; n < 20; ++n) {
     const JobNumber next = shares.first(both).value();
     turns += next == 1 ? 1 : 0;
-    static_cast<void>(shares.charge(next, {1, 1}));
+    serve_task(shares, next, {1, 1});
   }
   EXPECT_NEAR(turns, 10, 1);
 }
@@ -210,7 +235,7 @@ TEST(FairShare, RegroupingForgetsWhatWasAndPoolsDoNotTouchEachOther) {
   FairShare shares;
   for (const JobNumber job : {1, 2, 3}) {
     shares.add(job, WorkKind::kTraining, {});
-    static_cast<void>(shares.charge(job, {0, 1}));
+    serve_task(shares, job, {0, 1});
   }
   const FairShare::Charge before = shares.charge(1, {50, 1});
   shares.regroup({{1, 1}, {2, 1}, {3, 2}});
@@ -218,11 +243,11 @@ TEST(FairShare, RegroupingForgetsWhatWasAndPoolsDoNotTouchEachOther) {
   const std::array<JobNumber, 2> both = {1, 2};
   int turns = 0;
   for (int n = 0; n < 20; ++n) {
-    static_cast<void>(shares.charge(3, {100, 1}));
+    serve_task(shares, 3, {100, 1});
     shares.arrived(1);
     const JobNumber next = shares.first(both).value();
     turns += next == 1 ? 1 : 0;
-    static_cast<void>(shares.charge(next, {1, 1}));
+    serve_task(shares, next, {1, 1});
   }
   EXPECT_NEAR(turns, 10, 1) << "whatever another pool is given";
   shares.regroup({});

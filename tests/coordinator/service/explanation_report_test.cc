@@ -237,6 +237,19 @@ TEST(Explanation, TellsOfNodesThatThePolicySpares) {
   EXPECT_EQ(all.nodes[slow].message.find("the policy load-balancing keeps "), 0U);
 }
 
+TEST(Explanation, NamesTheJobThatAFreeSlotIsKeptFor) {
+  Cluster cluster("load-balancing", side_by_side());
+  cluster.add_node();
+  cluster.submit("long", 8);
+  cluster.submit("short", 1, 20);
+  cluster.accept(cluster.only());
+  share_step(cluster, 10s);
+  cluster.pass(10ms);
+  cluster.complete(cluster.only());
+  EXPECT_EQ(explain(cluster.scheduler(), cluster.job("long"), cluster.now()).nodes[0].message,
+            "its free slots are kept for the next round of job short");
+}
+
 TEST(Explanation, TellsOfASuspectTaskThatMustRunAlone) {
   Cluster cluster("load-balancing", patient_options());
   cluster.add_node(2);

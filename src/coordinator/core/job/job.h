@@ -12,6 +12,7 @@
 #include "coordinator/core/kinds/workload.h"
 #include "coordinator/core/record.h"
 #include "coordinator/core/round/round.h"
+#include "coordinator/core/shares/anticipation.h"
 #include "coordinator/core/shares/fair_share.h"
 #include "protocol/job_priority.h"
 #include "protocol/job_specification.h"
@@ -54,9 +55,8 @@ struct Job {
   std::string model;  ///< As in JobAdded.
   std::vector<std::uint64_t> shard_rows;
   std::unique_ptr<Workload> work;  ///< What it does, and how far that is.
-  double seconds_per_row = 0;    ///< Measured of a slot: moving average over its tasks; 0: unknown.
-  double last_task_seconds = 0;  ///< What the last of its tasks took.
-  TimePoint awaited_until{};     ///< So long after its last result more tasks of it are expected.
+  double seconds_per_row = 0;  ///< Measured of a slot: moving average over its tasks; 0: unknown.
+  Anticipation anticipation;
   JobState state = JobState::kPending;
   std::uint64_t version = 1;  ///< Rises with every change that a follower may see.
   std::int64_t submitted_ms = 0;

@@ -88,7 +88,7 @@ std::string PredictionWork::name_of(const Job& job, std::uint32_t task) const {
          std::to_string(row + batch.rows.count - 1);
 }
 
-double PredictionWork::work_per_row() const {
+double PredictionWork::work_per_row(const Job& /*job*/) const {
   return static_cast<double>(plan().model.file.bytes) / sizeof(float);
 }
 
@@ -123,7 +123,7 @@ void PredictionWork::add_batches(const WorkEvent& event) {
     const bool had_none = job.round->pending().empty() && job.round->queued() == 0;
     job.round->extend(batches.size(), event.now);
     if (had_none) {
-      event.host.tasks_came(job);
+      event.host.tasks_came(job, event.now);
     }
     return;
   }

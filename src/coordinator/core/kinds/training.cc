@@ -61,9 +61,14 @@ std::string TrainingWork::name_of(const Job& job, std::uint32_t task) const {
   return "shard " + std::to_string(task + 1) + " of round " + std::to_string(job.round->number());
 }
 
-double TrainingWork::work_per_row() const {
-  return static_cast<double>(ml::parameter_count(plan().rule.topology)) *
-         std::max(1U, plan().rule.epochs);
+double TrainingWork::work_per_row(const Job& job) const {
+  const ml::TrainingRule& rule = plan().rule;
+  double passes = std::max(1U, rule.epochs);
+  if (rule.steps_per_round > 0) {
+    const auto shard_rows = static_cast<double>(job.shard_rows.front());
+    passes = rule.steps_per_round * std::min(1.0, rule.batch_size / shard_rows);
+  }
+  return static_cast<double>(ml::parameter_count(rule.topology)) * passes;
 }
 
 double TrainingWork::rows_at_a_time(const Job& job) const {

@@ -36,7 +36,7 @@ class WorkHost {
   /// Begins a round of so many tasks.
   virtual void begin_round(Job& job, std::uint32_t number, std::size_t tasks, TimePoint now) = 0;
   /// The job's round had no task that waits, and has some now.
-  virtual void tasks_came(const Job& job) = 0;
+  virtual void tasks_came(Job& job, TimePoint now) = 0;
   /// Does without the current round, or without those of its tasks that are not done: cancels what
   /// is offered, and takes back what is queued.
   virtual void drop_round(Job& job, Actions& actions) = 0;
@@ -124,7 +124,7 @@ class Workload {
   [[nodiscard]] virtual std::string name_of(const Job& job, std::uint32_t task) const = 0;
 
   /// What a row costs, in no unit, and how many go at a time: what nodes are shared out by.
-  [[nodiscard]] virtual double work_per_row() const = 0;
+  [[nodiscard]] virtual double work_per_row(const Job& job) const = 0;
   [[nodiscard]] virtual double rows_at_a_time(const Job& job) const = 0;
   [[nodiscard]] virtual std::uint64_t rows_of(const Job& job, std::uint32_t task) const = 0;
   /// Rises as the job goes on; and whether it did enough since it was `before` to let others go on,

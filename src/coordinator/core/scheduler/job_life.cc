@@ -240,7 +240,7 @@ void JobLife::begin_round(Job& job, std::uint32_t number, std::size_t tasks, Tim
   // What the numbers of its offers start behind: offers of earlier starts and rounds had others.
   const std::uint64_t of_earlier_starts = (options_.epoch - 1) << 20U;
   job.round.emplace(number, tasks, now, std::max(of_earlier_starts, job.offers_before));
-  tasks_came(job);
+  tasks_came(job, now);
 }
 
 void JobLife::drop_round(Job& job, Actions& actions) {

@@ -78,7 +78,7 @@ class JobLife final : public WorkHost {
   void end(
       Job& job, JobState state, const EndReason& why, TimePoint now, Actions& actions) override;
   void begin_round(Job& job, std::uint32_t number, std::size_t tasks, TimePoint now) override;
-  void tasks_came(const Job& job) override { slots_.tasks_came(job); }
+  void tasks_came(Job& job, TimePoint now) override { slots_.tasks_came(job, now); }
   void drop_round(Job& job, Actions& actions) override;
   void skip_rest(Job& job, Actions& actions) override;
   void take_back_queued(Job& job) override { placement_.take_back_queued(job); }

@@ -30,7 +30,7 @@ std::vector<NodeDemand> demands_of(const std::map<JobNumber, Job*>& running,
       const double cost_of_row =
           job->seconds_per_row > 0
               ? job->seconds_per_row
-              : job->work->work_per_row() * (seconds_per_work > 0 ? seconds_per_work : 1);
+              : job->work->work_per_row(*job) * (seconds_per_work > 0 ? seconds_per_work : 1);
       const double cost = cost_of_row * job->work->rows_at_a_time(*job);
       demands.push_back({number, cost, job->priority.weight});
       Total& total = totals[job->work->kind()];
@@ -120,6 +120,12 @@ bool JobNodes::is_open_to(const Job& job, std::uint32_t shard, NodeId node) cons
 bool JobNodes::serves(NodeId node, const Job& job) const {
   const auto own = shares_.find(job.number);
   return mode_ == SchedulingMode::kGlobal || (own != shares_.end() && own->second.contains(node));
+}
+
+bool JobNodes::are_rivals(const Job& job, const Job& other) const {
+  const auto own = shares_.find(job.number);
+  return mode_ == SchedulingMode::kGlobal ||
+         (own != shares_.end() && serves(*own->second.begin(), other));
 }
 
 bool JobNodes::has_displaced(const Job& job) const {

@@ -126,7 +126,8 @@ bool Placement::assign(Job& job, std::uint32_t shard, TimePoint now) {
     return false;
   }
   if (!node && !slots_.stands_back(job, now)) {
-    node = task.is_suspect()
+    // Left to itself, a policy may let the task wait for a long one, away from its kept slot.
+    node = task.is_suspect() || slots_.is_awaited(job, now)
                ? pick_idle(job, shard, {}, now)
                : policy_->pick(nodes_.candidates(job.round->closed_to(shard),
                                                  task.failed_on,

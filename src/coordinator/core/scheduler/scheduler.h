@@ -157,6 +157,7 @@ class Scheduler {
   [[nodiscard]] std::string_view policy() const { return placement_.policy(); }
   /// The mode of scheduling, and what follows from it.
   [[nodiscard]] const JobNodes& job_nodes() const { return slots_.job_nodes(); }
+  [[nodiscard]] const SlotShares& slots() const { return slots_; }
   /// Of every Save.
   [[nodiscard]] const SaveTickets& tickets() const { return life_.tickets(); }
   [[nodiscard]] std::uint64_t epoch() const { return options_.epoch; }

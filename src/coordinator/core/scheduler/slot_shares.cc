@@ -12,12 +12,6 @@ namespace {
 
 // What a task is thought to cost while none was ever measured.
 constexpr double kSecondsGuessed = 0.1;
-// A slot stays free so long at most for the next task of a job, and no longer than the task would
-// take that it is kept from.
-constexpr std::chrono::seconds kAnticipation{1};
-// A long task takes more than these seconds, and so many times one of the job that is awaited.
-constexpr double kSecondsOfLongTask = 0.05;
-constexpr double kTimesOfLongTask = 8;
 
 double seconds(Duration duration) { return std::chrono::duration<double>(duration).count(); }
 
@@ -27,18 +21,6 @@ bool is_held_by_others(const Node& node, const Job& job) {
   return (node.drained && node.drained->job != job.number) ||
          (node.offers.size() >= node.open_slots() &&
           std::any_of(node.offers.begin(), node.offers.end(), is_other));
-}
-
-/// Those that are free, or have a task of the job.
-std::size_t slots_left_to(const Job& job, const NodeRegistry& nodes, TimePoint now) {
-  const auto is_own = [&](const TaskId& task) { return task.job == job.id; };
-  std::size_t slots = 0;
-  for (const NodeView& view : nodes.views({}, {}, now)) {
-    const std::set<TaskId>& offers = nodes.at(view.id).offers;
-    slots += view.slots - std::min(view.slots, view.in_flight) +
-             static_cast<std::size_t>(std::count_if(offers.begin(), offers.end(), is_own));
-  }
-  return slots;
 }
 
 /// Jobs on the same nodes compete, and no others do.
@@ -76,11 +58,26 @@ TaskCost SlotShares::expected_cost(const Job& job, std::uint32_t shard) const {
   if (job.seconds_per_row > 0) {
     return {.seconds = job.seconds_per_row * rows, .rows = rows};
   }
-  const double guess = seconds_per_work_ * job.work->work_per_row() * rows;
+  const double guess = seconds_per_work_ * job.work->work_per_row(job) * rows;
   return {.seconds = guess > 0 ? guess : kSecondsGuessed, .rows = rows};
 }
 
-void SlotShares::begin_offer(NodeId node, const Job& job, const TaskId& task, TimePoint now) {
+void SlotShares::tasks_came(Job& job, TimePoint now) {
+  const TimePoint pause_began = job.anticipation.last_result().value_or(now);
+  const auto has_stood_back = [&](const auto& one) {
+    const Job& other = *one.second;
+    return awaits(other, job, pause_began) && !other.round->pending().empty();
+  };
+  if (nodes_.has_free_slot() &&
+      std::any_of(jobs_.running().begin(), jobs_.running().end(), has_stood_back)) {
+    job.anticipation.slot_was_kept(now);
+  }
+  job.anticipation.tasks_came(now);
+  shares_.arrived(job.number);
+}
+
+void SlotShares::begin_offer(NodeId node, Job& job, const TaskId& task, TimePoint now) {
+  job.anticipation.task_began(now);
   nodes_.offer(node, task);
   charges_[task] = {shares_.charge(job.number, expected_cost(job, task.shard)), now};
 }
@@ -103,52 +100,68 @@ void SlotShares::end_offer(NodeId node, const TaskId& task, SlotTime slot_time, 
 void SlotShares::measure(
     Job& job, NodeId node, std::uint32_t shard, Duration taken, TimePoint now) {
   const auto rows = static_cast<double>(job.work->rows_of(job, shard));
-  const double work = rows * job.work->work_per_row();
+  const double work = rows * job.work->work_per_row(job);
   nodes_.finished(node, taken, work, now);
   job.seconds_per_row = moved(job.seconds_per_row, seconds(taken) / rows);
   // A slot that was kept for the job counts as its own, or short tasks with long pauses between
   // them would have their turn for ever.
+  const std::optional<TimePoint> last_result = job.anticipation.last_result();
   const auto kept_slot = [&](const auto& one) {
-    const bool has_worked_since = one.second->awaited_until > job.awaited_until;
+    const bool has_worked_since = one.second->anticipation.last_result() > last_result;
     return one.second->crowded_out && !has_worked_since && awaits(*one.second, job, now);
   };
-  if (std::any_of(jobs_.running().begin(), jobs_.running().end(), kept_slot)) {
-    const TimePoint last_result = job.awaited_until - kAnticipation;
-    static_cast<void>(
-        shares_.charge(job.number, {.seconds = std::max(0.0, seconds(now - taken - last_result))}));
+  if (last_result && std::any_of(jobs_.running().begin(), jobs_.running().end(), kept_slot)) {
+    const TaskCost pause{.seconds = std::max(0.0, seconds(now - taken - *last_result))};
+    shares_.settle(shares_.charge(job.number, pause), pause);
   }
-  job.last_task_seconds = seconds(taken);
-  job.awaited_until = now + kAnticipation;
+  job.anticipation.task_ended(taken, now);
   std::erase_if(awaited_, [&](JobNumber number) {
     const auto other = jobs_.running().find(number);
-    return other == jobs_.running().end() || other->second->awaited_until <= now;
+    return other == jobs_.running().end() || !other->second->anticipation.is_expected(now);
   });
   awaited_.insert(job.number);
   seconds_per_work_ = moved(seconds_per_work_, seconds(taken) / work);
 }
 
 bool SlotShares::awaits(const Job& job, const Job& other, TimePoint now) const {
-  if (&other == &job || now >= other.awaited_until || other.move || !other.work->has_more() ||
-      job_nodes_.mode() != SchedulingMode::kGlobal || !job.round || job.round->complete()) {
+  if (&other == &job || !other.anticipation.is_expected(now) || other.move ||
+      !other.work->has_more() || !job.round || job.round->complete()) {
     return false;
   }
   const auto last = static_cast<std::uint32_t>(job.round->size() - 1);
-  const double task = expected_cost(job, last).seconds;
-  const double kept = seconds(now - (other.awaited_until - kAnticipation));
-  return task > std::max({kSecondsOfLongTask, kTimesOfLongTask * other.last_task_seconds, kept}) &&
-         shares_.precedes(other.number, job.number);
+  return other.anticipation.outweighs(expected_cost(job, last).seconds, now) &&
+         job_nodes_.are_rivals(job, other) && shares_.precedes(other.number, job.number);
 }
 
-bool SlotShares::stands_back(const Job& job, TimePoint now) const {
-  return std::any_of(awaited_.begin(), awaited_.end(), [&](JobNumber number) {
-    const auto found = jobs_.running().find(number);
-    if (found == jobs_.running().end()) {
-      return false;
+std::size_t SlotShares::slots_left_to(const Job& job, TimePoint now) const {
+  const auto is_own = [&](const TaskId& task) { return task.job == job.id; };
+  std::size_t slots = 0;
+  for (const NodeView& view : nodes_.views({}, {}, now)) {
+    if (job_nodes_.serves(view.id, job)) {
+      const std::set<TaskId>& offers = nodes_.at(view.id).offers;
+      slots += view.slots - std::min(view.slots, view.in_flight) +
+               static_cast<std::size_t>(std::count_if(offers.begin(), offers.end(), is_own));
     }
-    const Job& other = *found->second;
-    return awaits(job, other, now) &&
-           slots_left_to(other, nodes_, now) <=
-               (other.priority.level > job.priority.level ? other.shard_rows.size() : 1);
+  }
+  return slots;
+}
+
+const Job* SlotShares::kept_for(const Job& job, TimePoint now) const {
+  for (const JobNumber number : awaited_) {
+    const auto found = jobs_.running().find(number);
+    const Job* const other = found == jobs_.running().end() ? nullptr : found->second;
+    if (other != nullptr && awaits(job, *other, now) &&
+        slots_left_to(*other, now) <=
+            (other->priority.level > job.priority.level ? other->shard_rows.size() : 1)) {
+      return other;
+    }
+  }
+  return nullptr;
+}
+
+bool SlotShares::is_awaited(const Job& job, TimePoint now) const {
+  return std::any_of(jobs_.running().begin(), jobs_.running().end(), [&](const auto& one) {
+    return awaits(*one.second, job, now);
   });
 }
 

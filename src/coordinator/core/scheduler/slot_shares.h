@@ -39,18 +39,23 @@ class SlotShares {
   /// The job does not run any more, if it did.
   void remove(const Job& job);
   /// The job's round had no task that waits, and has some now.
-  void tasks_came(const Job& job) { shares_.arrived(job.number); }
+  void tasks_came(Job& job, TimePoint now);
 
   /// The offer takes a slot of the node, and its job is charged what that is likely to cost.
-  void begin_offer(NodeId node, const Job& job, const TaskId& task, TimePoint now);
+  void begin_offer(NodeId node, Job& job, const TaskId& task, TimePoint now);
   /// The offer has been answered: its slot is free, and its charge is put right.
   void end_offer(NodeId node, const TaskId& task, SlotTime slot_time, TimePoint now);
   /// Learns from a task whose result counts.
   void measure(Job& job, NodeId node, std::uint32_t shard, Duration taken, TimePoint now);
 
-  /// Whether the free slots are kept from the job for one that it awaits: a slot for each task of a
-  /// more urgent one, else one slot.
-  [[nodiscard]] bool stands_back(const Job& job, TimePoint now) const;
+  /// The job for which the free slots are kept from this one; null if they are not. A more urgent
+  /// one is kept a slot for each of its tasks, any other one slot.
+  [[nodiscard]] const Job* kept_for(const Job& job, TimePoint now) const;
+  [[nodiscard]] bool stands_back(const Job& job, TimePoint now) const {
+    return kept_for(job, now) != nullptr;
+  }
+  /// Whether another job stands back for this one, or will once slots are scarce.
+  [[nodiscard]] bool is_awaited(const Job& job, TimePoint now) const;
   /// Whether the job waits for nothing but slots that other jobs hold: no lack of capacity.
   [[nodiscard]] bool is_crowded_out(const Job& job, TimePoint now) const;
 
@@ -71,9 +76,9 @@ class SlotShares {
 
   [[nodiscard]] TaskCost expected_cost(const Job& job, std::uint32_t shard) const;
   /// Whether `job` has long tasks, and `other` short ones whose turn it is, and more of them soon.
-  /// Else a long task would take the slot between any two rounds (Iyer and Druschel, Anticipatory
-  /// Scheduling, 2001).
   [[nodiscard]] bool awaits(const Job& job, const Job& other, TimePoint now) const;
+  /// Those that are free, or have a task of the job, at its nodes.
+  [[nodiscard]] std::size_t slots_left_to(const Job& job, TimePoint now) const;
 
   NodeRegistry& nodes_;
   const JobTable& jobs_;
@@ -81,7 +86,7 @@ class SlotShares {
   FairShare shares_;                                          // between the jobs that run
   std::unordered_map<TaskId, TaskCharge, TaskHash> charges_;  // of all offers that are out
   double seconds_per_work_ = 0;  // moving average over all tasks; 0 while unknown
-  std::set<JobNumber> awaited_;  // all jobs whose awaited_until is to come, and some others
+  std::set<JobNumber> awaited_;  // all jobs that are expected, and some others
 };
 
 }  // namespace gradmill::coordinator

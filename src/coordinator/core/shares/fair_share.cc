@@ -24,7 +24,9 @@ void FairShare::remove(JobNumber job) {
   const auto found = members_.find(job);
   GRADMILL_CHECK(found != members_.end());
   if (found->second.kind == WorkKind::kPrediction) {
-    tiers_.at(tier_of(found->second)).group_weight -= found->second.priority.weight;
+    Tier& tier = tiers_.at(tier_of(found->second));
+    tier.group_weight -= found->second.priority.weight;
+    tier.group_unsettled -= found->second.unsettled;
   }
   members_.erase(found);
 }
@@ -36,6 +38,7 @@ void FairShare::regroup(const std::map<JobNumber, std::uint64_t>& pools) {
     const auto pool = pools.find(job);
     member.pool = pool == pools.end() ? 0 : pool->second;
     member.time = 0;
+    member.unsettled = 0;
     Tier& tier = tiers_[tier_of(member)];
     tier.group_weight += member.kind == WorkKind::kPrediction ? member.priority.weight : 0;
   }
@@ -90,16 +93,20 @@ std::optional<JobNumber> FairShare::first(std::span<const JobNumber> waiting) co
 FairShare::Charge FairShare::charge(JobNumber job, const TaskCost& expected) {
   Member& member = members_.at(job);
   Tier& tier = tiers_.at(tier_of(member));
-  tier.served = std::max(tier.served, slot_time(member));
+  const bool is_training = member.kind == WorkKind::kTraining;
+  const double unsettled = is_training ? member.unsettled : tier.group_unsettled;
+  tier.served = std::max(tier.served, slot_time(member) - unsettled);
   tier.new_in_a_row = member.fresh ? std::min(tier.new_in_a_row + 1, kNewInARow) : 0;
   member.fresh = false;
-  if (member.kind == WorkKind::kTraining) {
-    const Charge charge{job, static_cast<double>(member.priority.weight), expected, grouping_};
-    member.time += expected.seconds / charge.weight;
+  const auto weight = static_cast<double>(is_training ? member.priority.weight : tier.group_weight);
+  const Charge charge{job, weight, expected, grouping_};
+  member.unsettled += expected.seconds / weight;
+  if (is_training) {
+    member.time += expected.seconds / weight;
     return charge;
   }
-  const Charge charge{job, static_cast<double>(tier.group_weight), expected, grouping_};
-  tier.group += expected.seconds / charge.weight;
+  tier.group += expected.seconds / weight;
+  tier.group_unsettled += expected.seconds / weight;
   tier.rows_served = std::max(tier.rows_served, member.time);
   member.time += expected.rows / member.priority.weight;
   return charge;
@@ -112,11 +119,14 @@ void FairShare::settle(const Charge& charge, const TaskCost& cost) {
   }
   Member& member = found->second;
   const double seconds = (cost.seconds - charge.cost.seconds) / charge.weight;
+  member.unsettled -= charge.cost.seconds / charge.weight;
   if (member.kind == WorkKind::kTraining) {
     member.time += seconds;
     return;
   }
-  tiers_.at(tier_of(member)).group += seconds;
+  Tier& tier = tiers_.at(tier_of(member));
+  tier.group += seconds;
+  tier.group_unsettled -= charge.cost.seconds / charge.weight;
   member.time += (cost.rows - charge.cost.rows) / member.priority.weight;
 }
 

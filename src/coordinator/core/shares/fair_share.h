@@ -34,7 +34,8 @@ struct TaskCost {
 ///
 /// A job has a virtual time, what it was given over its weight, and the least is served next. It
 /// neither saves up nor owes what it did not want: after a time without work it goes on
-/// at the virtual time of whoever was served last.
+/// at the virtual time of whoever was served last. Tasks that are out do not count for that, since
+/// what they are expected to cost may be wrong by far, and this time never goes back.
 ///
 /// Jobs that never want the same slots are kept in pools of their own, so that a job's time does
 /// not depend on what others are given elsewhere. Without a word from regroup() all share one.
@@ -74,14 +75,16 @@ class FairShare {
     WorkKind kind = WorkKind::kTraining;
     JobPriority priority;
     std::uint64_t pool = 0;
-    double time = 0;    // virtual: of slot time, or, of prediction jobs, of rows
-    bool fresh = true;  // nothing was given to it yet
+    double time = 0;       // virtual: of slot time, or, of prediction jobs, of rows
+    double unsettled = 0;  // what its tasks that are out have added to its slot time
+    bool fresh = true;     // nothing was given to it yet
   };
   /// The members of one pool and priority. Those of another priority are served before or after
   /// them, so that their virtual times say nothing of each other.
   struct Tier {
-    double served = 0;       // the virtual time of whoever was served last
-    double group = 0;        // that of all prediction jobs together
+    double served = 0;  // the virtual time of whoever was served last
+    double group = 0;   // that of all prediction jobs together
+    double group_unsettled = 0;
     double rows_served = 0;  // the virtual time, of rows, of the prediction job served last
     std::uint64_t group_weight = 0;
     int new_in_a_row = 0;  // of the last that were served, up to kNewInARow

@@ -1,0 +1,45 @@
+#include "coordinator/core/shares/anticipation.h"
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+namespace gradmill::coordinator {
+namespace {
+
+// A slot stays free so long at most for the next task of a job.
+constexpr std::chrono::seconds kPauseMax{1};
+// A long task takes more than this, and so many times one of the job that is expected.
+constexpr std::chrono::milliseconds kLongTask{50};
+constexpr int kTimesOfLongTask = 8;
+// Pauses of so many times the work between them make no debt.
+constexpr int kTimesOfFreePause = 3;
+
+}  // namespace
+
+void Anticipation::slot_was_kept(TimePoint now) { debt_ += now - last_result_.value_or(now); }
+
+void Anticipation::task_began(TimePoint now) {
+  pay(now - std::exchange(waits_since_, std::nullopt).value_or(now));
+}
+
+void Anticipation::task_ended(Duration taken, TimePoint now) {
+  last_result_ = now;
+  last_task_ = taken;
+  pay(kTimesOfFreePause * taken);
+}
+
+bool Anticipation::is_expected(TimePoint now) const {
+  return last_result_ && now < *last_result_ + kPauseMax;
+}
+
+bool Anticipation::outweighs(double task_seconds, TimePoint now) const {
+  const Duration pause = now - last_result_.value_or(now);
+  return is_expected(now) &&
+         std::chrono::duration<double>(task_seconds) >
+             std::max<Duration>({kLongTask, kTimesOfLongTask * last_task_, debt_ + pause});
+}
+
+void Anticipation::pay(Duration amount) { debt_ -= std::min(debt_, amount); }
+
+}  // namespace gradmill::coordinator

@@ -1,0 +1,46 @@
+// Whether to keep a slot free for tasks that have not come yet.
+//
+// Without that, a long task takes the slot between any two short rounds, whatever the priorities
+// (S. Iyer, P. Druschel: "Anticipatory Scheduling", SOSP 2001).
+#pragma once
+
+#include <chrono>
+#include <optional>
+
+namespace gradmill::coordinator {
+
+/// What the last tasks of one job say of its next ones. A pure value without a clock; not
+/// thread-safe.
+///
+/// A kept slot works for nobody, so the job runs up a debt: the pauses in which one stood empty for
+/// it, less three times its work and the time that it waited for slots. No task that is shorter
+/// than the debt stands back. So a job that is mostly busy elsewhere, as with its validation,
+/// leaves others half of the time, however urgent it is.
+class Anticipation {
+ public:
+  using TimePoint = std::chrono::steady_clock::time_point;
+  using Duration = std::chrono::steady_clock::duration;
+
+  /// A slot has stood empty for the job from its last result until now.
+  void slot_was_kept(TimePoint now);
+  /// The job had no task that waits, and has some now.
+  void tasks_came(TimePoint now) { waits_since_ = now; }
+  void task_began(TimePoint now);
+  void task_ended(Duration taken, TimePoint now);
+
+  /// Whether its last result is so recent that more tasks are expected.
+  [[nodiscard]] bool is_expected(TimePoint now) const;
+  /// Whether it is expected, and a task of another job that takes so long is to wait for it.
+  [[nodiscard]] bool outweighs(double task_seconds, TimePoint now) const;
+  [[nodiscard]] std::optional<TimePoint> last_result() const { return last_result_; }
+
+ private:
+  void pay(Duration amount);
+
+  std::optional<TimePoint> last_result_;
+  Duration last_task_{};
+  std::optional<TimePoint> waits_since_;  // for the first slot of the tasks that came
+  Duration debt_{};
+};
+
+}  // namespace gradmill::coordinator
