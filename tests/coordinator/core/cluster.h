@@ -80,6 +80,7 @@ class Cluster {
   void set_scheduling(SchedulingMode mode);
   void end(const std::string& job, JobState state);
   void remove(const std::string& job);
+  void take_result(const std::string& job) { scheduler_.result_taken(job); }
 
   /// Answers to offers. accept() may be said of any offer, also twice or much too late; the others
   /// end the offer.
@@ -129,6 +130,8 @@ class Cluster {
 
   /// Lets time pass, with a tick at every wake-up on the way.
   void pass(Duration duration);
+  /// A tick that no wake-up asked for, as the coordinator's clock gives them now and then.
+  void pulse() { absorb(scheduler_.tick(now_)); }
   /// Lets time pass without a tick, as when an event comes before the clock does.
   void jump(Duration duration) { now_ += duration; }
   /// Ticks at the next wake-up, if there is one within `limit`.

@@ -1,4 +1,4 @@
-// More jobs than places, than memory for their data, or than nodes that are large enough.
+// More jobs than there are places, memory, room in the history, or nodes that are large enough.
 #include <chrono>
 #include <map>
 #include <string>
@@ -283,6 +283,29 @@ TEST(SchedulerRoom, IsGivenUpAtOnceByWhoIsLessUrgent) {
   EXPECT_EQ(cluster.state("runs"), JobState::kPending);
   cluster.bring_data("large");
   EXPECT_EQ(cluster.state("runs"), JobState::kRunning);
+}
+
+TEST(SchedulerRetention, LetsNoResultGoForAJobWhoseOwnIsAboutToBeTaken) {
+  SchedulerOptions options = side_by_side();
+  options.retention.jobs = 1;
+  Cluster cluster("load-balancing", options);
+  cluster.add_node();
+  const auto run = [&](const std::string& job) {
+    cluster.submit(job, 1);
+    share_step(cluster, 10ms);
+  };
+  const auto kept_later = [&] {
+    cluster.pass(2min);
+    cluster.pulse();
+    return cluster.scheduler().jobs().ended();
+  };
+  run("unread");
+  EXPECT_THAT(kept_later(), testing::ElementsAre("unread"));
+  run("taken");
+  cluster.take_result("taken");
+  EXPECT_THAT(kept_later(), testing::ElementsAre("unread"));
+  run("unread too");
+  EXPECT_THAT(kept_later(), testing::ElementsAre("unread too"));
 }
 
 TEST(SmallNode, WorksForOthersWhileTheJobThatIsTooLargeFails) {

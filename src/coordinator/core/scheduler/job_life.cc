@@ -193,11 +193,15 @@ bool JobLife::is_forgettable(const Job& job) const {
 
 void JobLife::forget_old_jobs(TimePoint now, Actions& actions) {
   const std::int64_t now_ms = options_.wall_ms_at(now);
-  const auto may_go = [&](const Job& job) {
+  const auto is_followed = [&](const std::string& id) {
     // One that ended in the future ended before a restart and before the clock was set back.
-    const bool is_followed =
-        job.ended_ms <= now_ms && now_ms - job.ended_ms < kFollowersWait.count();
-    return is_forgettable(job) && !is_followed;
+    const std::int64_t ended_ms = jobs_.find(id)->ended_ms;
+    return ended_ms <= now_ms && now_ms - ended_ms < kFollowersWait.count();
+  };
+  // No result goes for the sake of a job that has just ended, which may soon be the one to go.
+  const auto may_go = [&](const Job& job) {
+    return is_forgettable(job) && !is_followed(job.id) &&
+           (job.is_spent || !is_followed(jobs_.ended()[options_.retention.jobs]));
   };
   for (int n = 0; n < kForgottenAtOnce && jobs_.ended().size() > options_.retention.jobs &&
                   may_go(*jobs_.find(jobs_.first_to_go()));
