@@ -55,8 +55,7 @@ void Journal::push(Entry entry) {
                         std::holds_alternative<FitFinished>(entry.record);
   has_rounds_ = has_rounds_ || is_round;
   const bool can_wait = std::holds_alternative<JobLogged>(entry.record) ||
-                        std::holds_alternative<JobStarted>(entry.record) ||
-                        std::holds_alternative<ResultTaken>(entry.record);
+                        std::holds_alternative<JobStarted>(entry.record);
   urgent_ = urgent_ || (!is_round && !can_wait);
   entries_.push_back(std::move(entry));
   filled_.notify_one();

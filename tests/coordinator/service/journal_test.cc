@@ -173,6 +173,17 @@ TEST_F(JournalTest, LargeFilesAreWrittenWhileThoseOfAnotherJobAre) {
   EXPECT_TRUE(saves(1));
 }
 
+TEST_F(JournalTest, ThatAResultWasTakenDoesNotWaitAsEventsDo) {
+  journal_.add(1, job_called("a"));
+  EXPECT_TRUE(saves(1));
+  const auto start = std::chrono::steady_clock::now();
+  for (std::uint64_t ticket = 2; ticket < 7; ++ticket) {
+    journal_.add(ticket, ResultTaken{"a"});
+    EXPECT_TRUE(saves(ticket));
+  }
+  EXPECT_LT(std::chrono::steady_clock::now() - start, seconds(4)) << "events wait a second each";
+}
+
 TEST_F(JournalTest, ARecordThatComesBackIsBeforeThoseOfItsJobThatCameMeanwhile) {
   store_.set_large("a");
   store_.set_crowded("a");
