@@ -14,12 +14,6 @@ namespace gradmill::coordinator {
 /// What the record adds to files beside its job's blobs, but for texts.
 [[nodiscard]] std::uint64_t large_bytes(const Record& record);
 
-/// A file to come.
-struct LargeFile {
-  LargeSections large;
-  std::size_t text_bytes = 0;  ///< More than its text will have.
-};
-
 /// Of records that are of one job, in order: of its weights, the last ones.
 [[nodiscard]] std::vector<LargeFile> large_files_of(std::span<const Record> records);
 

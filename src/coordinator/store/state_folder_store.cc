@@ -191,11 +191,9 @@ class StateFolderStore final : public JobStore {
   void write_ahead(std::span<const Record> records) override {
     translated([&] {
       require_in_place();
-      for (const LargeFile& file : large_files_of(records)) {
-        if (file.large.bytes() >= kWorthwhile) {
-          write_ahead(file, records);
-        }
-      }
+      std::vector<LargeFile> files = large_files_of(records);
+      std::erase_if(files, [](const LargeFile& file) { return file.large.bytes() < kWorthwhile; });
+      write_ahead(files, records);
     });
   }
 
@@ -436,10 +434,10 @@ class StateFolderStore final : public JobStore {
     }
   }
 
-  /// The weights of a job that changes its state may take the room of its older ones.
-  void write_ahead(const LargeFile& file, std::span<const Record> records) {
+  /// The files of a job that changes its state may take the room of its older weights.
+  void write_ahead(std::span<const LargeFile> files, std::span<const Record> records) {
     try {
-      ahead_.write(file.large, file.text_bytes);
+      ahead_.write(files);
       return;
     } catch (const std::system_error& error) {
       const std::lock_guard writing(writing_);
@@ -448,7 +446,7 @@ class StateFolderStore final : public JobStore {
         throw;
       }
     }
-    ahead_.write(file.large, file.text_bytes);
+    ahead_.write(files);
   }
 
   /// Under `writing_`. Whether all are there; else notes none.

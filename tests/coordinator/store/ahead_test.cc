@@ -1,4 +1,6 @@
 // Large files are written before the commit that needs them.
+#include <filesystem>
+#include <fstream>
 #include <memory>
 #include <optional>
 #include <string>
@@ -174,6 +176,35 @@ TEST_F(StoreAhead, AFileThatGoesAwayIsWrittenWithTheCommit) {
   store_->commit(records);
   store_.reset();
   EXPECT_THAT(open_state_folder(path())->load().jobs, SizeIs(1));
+}
+
+TEST_F(StoreAhead, NoFileOfAJobStaysIfAnotherOneFails) {
+  commit({wide("a")});
+  open();
+  StateChanged success = ended("a");
+  success.version = std::make_shared<const ModelAdded>(wide_model());
+  const std::vector<Record> records = {wide_round("a", 1), success};
+  for (unsigned step = 1; step <= 4; ++step) {  // Each file is written, and then made durable.
+    files_.fail(Fault::kThrow, step);
+    EXPECT_TRUE(error_of([&] { store_->write_ahead(records); })) << step;
+    EXPECT_THAT(left_over(), IsEmpty()) << step;
+  }
+}
+
+TEST_F(StoreAhead, AModelMayTakeTheRoomOfOlderWeights) {
+  const mounts::SmallFileSystem disk(beside("disk"), "6m");
+  if (!disk.mounted()) {
+    GTEST_SKIP() << "mounting is not permitted";
+  }
+  store_ = open_state_folder(beside("disk/state"), "", files_);
+  static_cast<void>(store_->load());
+  store_->commit(std::vector<Record>{wide("a")});
+  store_->commit(std::vector<Record>{wide_round("a", 1)});
+  const std::uintmax_t free = std::filesystem::space(beside("disk")).available;
+  std::ofstream(beside("disk/filler")) << std::string(free - (3U << 19U), 'x');
+  StateChanged success = ended("a");
+  success.version = std::make_shared<const ModelAdded>(wide_model());
+  EXPECT_FALSE(error_of([&] { store_->write_ahead(std::vector<Record>{success}); }));
 }
 
 TEST_F(StoreAhead, WhatDoesNotFitTakesNoRoomFromOthersButFromOlderWeightsOfAJobThatEnds) {

@@ -109,8 +109,10 @@ bool drop_spare_generations(const StatePaths& paths,
                             StoreIndex& index) {
   bool dropped = false;
   for (const Record& record : records) {
-    const auto* const round = std::get_if<RoundFinished>(&record);
-    const auto job = round == nullptr ? index.jobs.end() : index.jobs.find(round->job);
+    const auto* const moved = std::get_if<StateChanged>(&record);
+    const bool needs_room = std::holds_alternative<RoundFinished>(record) ||
+                            (moved != nullptr && moved->version != nullptr);
+    const auto job = needs_room ? index.jobs.find(job_of(record)) : index.jobs.end();
     if (job == index.jobs.end()) {
       continue;
     }

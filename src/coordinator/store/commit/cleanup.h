@@ -29,8 +29,8 @@ void drop_some_models(const StatePaths& paths, FileSystem& files, std::set<std::
 /// which somebody else has put in its place.
 void drop_some_shards(const StatePaths& paths, FileSystem& files, StoreIndex& index);
 
-/// Makes room for the rounds in `records`: removes the weights of their jobs but the last ones.
-/// False if there are none. Throws std::system_error.
+/// Makes room for the rounds and models in `records`: removes the weights of their jobs but the
+/// last ones. False if there are none. Throws std::system_error.
 [[nodiscard]] bool drop_spare_generations(const StatePaths& paths,
                                           FileSystem& files,
                                           std::span<const Record> records,

@@ -22,6 +22,13 @@ bool is_same(std::string_view a, std::string_view b) {
   return a.size() == b.size() && (a.empty() || a.data() == b.data());
 }
 
+/// Of a file that is being written and is to have so many.
+std::uint64_t bytes_missing(const std::string& path, std::uint64_t bytes) {
+  std::error_code failure;
+  const std::uintmax_t there = std::filesystem::file_size(path, failure);
+  return failure ? bytes : bytes - std::min<std::uint64_t>(bytes, there);
+}
+
 void require_room(const std::string& folder, std::uint64_t bytes) {
   std::error_code failure;
   const auto space = std::filesystem::space(folder, failure);
@@ -39,44 +46,70 @@ std::uint64_t LargeSections::bytes() const {
       });
 }
 
-void AheadFiles::write(const LargeSections& large, std::size_t text_bytes) {
-  std::list<Ahead>::iterator ahead;
-  std::uint64_t to_come = 0;  // of all that are being written
-  {
-    const std::lock_guard lock(mutex_);
-    if (find(large.sections) != nullptr) {
-      return;
-    }
-    ahead = ahead_.emplace(ahead_.end());
-    ahead->file = std::make_shared<RestOfFile>(RestOfFile{next_path(large.kind)});
-    ahead->sections = large.sections;
-    ahead->owners.assign(large.owners.begin(), large.owners.end());
-    ahead->text_bytes = text_bytes;
-    ahead->bytes = large.bytes() + text_bytes;
-    for (const Ahead& one : ahead_) {
-      to_come += one.is_durable ? 0 : one.bytes;
-    }
-  }
-  const std::string path = ahead->file->path;
+void AheadFiles::write(std::span<const LargeFile> files) {
+  const Admitted admitted = admit(files);
   try {
-    require_room(folder_, to_come);
-    std::string gap = start_of(large.kind);  // By which the file is known as the store's.
-    gap.resize(head_bytes(large.sections.size() + 1) + text_bytes);
-    std::vector<std::string_view> parts = {gap};
-    parts.insert(parts.end(), large.sections.begin(), large.sections.end());
-    files_.write(path, parts);
-    files_.sync(std::array{path});
-    std::vector<SectionSum> sums;
-    std::transform(large.sections.begin(), large.sections.end(), std::back_inserter(sums), sum_of);
+    std::vector<std::vector<SectionSum>> sums;
+    sums.reserve(admitted.size());
+    for (const auto ahead : admitted) {
+      sums.push_back(write_file(*ahead));
+    }
     const std::lock_guard lock(mutex_);
-    ahead->sums = std::move(sums);
-    ahead->is_durable = true;
+    for (std::size_t n = 0; n < admitted.size(); ++n) {
+      admitted[n]->sums = std::move(sums[n]);
+      admitted[n]->is_durable = true;
+    }
   } catch (...) {
-    try_remove(files_, path);
-    const std::lock_guard lock(mutex_);
-    ahead_.erase(ahead);
+    for (const auto ahead : admitted) {
+      try_remove(files_, ahead->file->path);
+      const std::lock_guard lock(mutex_);
+      ahead_.erase(ahead);
+    }
     throw;
   }
+}
+
+AheadFiles::Admitted AheadFiles::admit(std::span<const LargeFile> files) {
+  const std::lock_guard lock(mutex_);
+  std::list<Ahead> missing;
+  std::uint64_t to_come = 0;
+  for (const auto& [large, text_bytes] : files) {
+    if (find(large.sections) == nullptr) {
+      Ahead& ahead = missing.emplace_back();
+      ahead.file = std::make_shared<RestOfFile>(RestOfFile{next_path(large.kind)});
+      ahead.kind = large.kind;
+      ahead.sections = large.sections;
+      ahead.owners.assign(large.owners.begin(), large.owners.end());
+      ahead.text_bytes = text_bytes;
+      ahead.bytes = large.bytes() + text_bytes;
+      to_come += ahead.bytes;
+    }
+  }
+  if (missing.empty()) {
+    return {};
+  }
+  for (const Ahead& ahead : ahead_) {
+    to_come += ahead.is_durable ? 0 : bytes_missing(ahead.file->path, ahead.bytes);
+  }
+  require_room(folder_, to_come);
+  Admitted admitted;
+  for (auto ahead = missing.begin(); ahead != missing.end(); ++ahead) {
+    admitted.push_back(ahead);
+  }
+  ahead_.splice(ahead_.end(), missing);
+  return admitted;
+}
+
+std::vector<SectionSum> AheadFiles::write_file(const Ahead& ahead) {
+  std::string gap = start_of(ahead.kind);  // By which the file is known as the store's.
+  gap.resize(head_bytes(ahead.sections.size() + 1) + ahead.text_bytes);
+  std::vector<std::string_view> parts = {gap};
+  parts.insert(parts.end(), ahead.sections.begin(), ahead.sections.end());
+  files_.write(ahead.file->path, parts);
+  files_.sync(std::array{ahead.file->path});
+  std::vector<SectionSum> sums;
+  std::transform(ahead.sections.begin(), ahead.sections.end(), std::back_inserter(sums), sum_of);
+  return sums;
 }
 
 std::string AheadFiles::next_path(FileKind kind) {

@@ -26,6 +26,12 @@ struct LargeSections {
   [[nodiscard]] std::uint64_t bytes() const;
 };
 
+/// A file to come.
+struct LargeFile {
+  LargeSections large;
+  std::size_t text_bytes = 0;  ///< More than its text will have.
+};
+
 /// Writes them to temporary files with a gap at the front. A commit then fills the gap and gives
 /// the file its name, which takes no time. Sections are known by where they lie in memory; what
 /// nobody holds any more is removed. write() for any thread, the others for one at a time.
@@ -33,9 +39,10 @@ class AheadFiles {
  public:
   AheadFiles(std::string folder, FileSystem& files) : folder_(std::move(folder)), files_(files) {}
 
-  /// Makes the sections durable, unless they are. `text_bytes` is the room for the text. Throws
-  /// std::system_error, also if others would be left without room on the disk.
-  void write(const LargeSections& large, std::size_t text_bytes);
+  /// Makes the sections of those durable that are not: of all or of none, since some alone would
+  /// take room and serve nobody. Throws std::system_error, also if others would be left without
+  /// room on the disk.
+  void write(std::span<const LargeFile> files);
   /// As the function of this name does, with what is there of the file.
   [[nodiscard]] FileContent seal(FileKind kind,
                                  std::uint64_t commit,
@@ -51,6 +58,7 @@ class AheadFiles {
  private:
   struct Ahead {
     std::shared_ptr<RestOfFile> file;  // Changed by commits, once it is durable.
+    FileKind kind = FileKind::kWeights;
     std::vector<std::string_view> sections;
     std::vector<SectionSum> sums;
     std::vector<std::weak_ptr<const void>> owners;
@@ -61,6 +69,13 @@ class AheadFiles {
     [[nodiscard]] bool is_needless() const;
   };
 
+  using Admitted = std::vector<std::list<Ahead>::iterator>;
+
+  /// Enters those that are not there, if the disk has room for them and for all that are being
+  /// written.
+  [[nodiscard]] Admitted admit(std::span<const LargeFile> files);
+  /// Returns the sums of its sections.
+  [[nodiscard]] std::vector<SectionSum> write_file(const Ahead& ahead);
   [[nodiscard]] const Ahead* find(std::span<const std::string_view> sections) const;
   /// A name that is free.
   [[nodiscard]] std::string next_path(FileKind kind);
