@@ -153,6 +153,24 @@ TEST_F(StoreThreads, WhatIsCommittedWhileGarbageIsListedIsNone) {
   lister.join();
 }
 
+TEST_F(StoreThreads, GarbageIsListedWhileJobsComeAndGo) {
+  const auto store = open_state_folder(path());
+  static_cast<void>(store->load());
+  std::atomic<bool> done = false;
+  std::thread lister([&] {
+    while (!done) {
+      EXPECT_FALSE(error_of([&] { static_cast<void>(store->list_garbage({})); }));
+    }
+  });
+  for (int n = 0; n < 150; ++n) {
+    const std::string name = "j" + std::to_string(n);
+    store->commit(std::vector<Record>{added(name), ended(name), registered(name, 1)});
+    store->commit(std::vector<Record>{JobRemoved{name}, ModelRemoved{name}});
+  }
+  done = true;
+  lister.join();
+}
+
 TEST_F(StoreThreads, ShardsAreWrittenAheadWhileGarbageIsCollected) {
   const auto store = open_state_folder(path());
   static_cast<void>(store->load());

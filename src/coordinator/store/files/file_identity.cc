@@ -59,8 +59,12 @@ bool is_file_of(const std::string& path, std::uint64_t bytes) {
 std::vector<std::string> names_below(const std::string& folder) {
   std::vector<std::string> names;
   if (is_real_folder(folder)) {
-    for (const auto& entry : std::filesystem::directory_iterator(folder)) {
+    std::error_code failure;
+    for (const auto& entry : std::filesystem::directory_iterator(folder, failure)) {
       names.push_back(entry.path().filename());
+    }
+    if (failure && failure != std::errc::no_such_file_or_directory) {  // Else it has just gone.
+      throw std::system_error(failure);
     }
   }
   return names;
