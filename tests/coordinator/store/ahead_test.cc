@@ -191,15 +191,30 @@ TEST_F(StoreAhead, NoFileOfAJobStaysIfAnotherOneFails) {
   }
 }
 
-TEST_F(StoreAhead, AModelMayTakeTheRoomOfOlderWeights) {
-  const mounts::SmallFileSystem disk(beside("disk"), "6m");
-  if (!disk.mounted()) {
-    GTEST_SKIP() << "mounting is not permitted";
+/// Has a job "a" with two generations of weights on a disk of 6 MiB.
+class StoreAheadOnASmallDisk : public StoreAhead {
+ protected:
+  void SetUp() override {
+    StoreAhead::SetUp();
+    if (!disk_.emplace(beside("disk"), "6m").mounted()) {
+      GTEST_SKIP() << "mounting is not permitted";
+    }
+    store_ = open_state_folder(beside("disk/state"), "", files_);
+    static_cast<void>(store_->load());
+    store_->commit(std::vector<Record>{wide("a")});
+    store_->commit(std::vector<Record>{wide_round("a", 1)});
   }
-  store_ = open_state_folder(beside("disk/state"), "", files_);
-  static_cast<void>(store_->load());
-  store_->commit(std::vector<Record>{wide("a")});
-  store_->commit(std::vector<Record>{wide_round("a", 1)});
+  void TearDown() override {
+    store_.reset();  // Its open files would keep the disk mounted.
+    disk_.reset();
+    StoreAhead::TearDown();
+  }
+
+ private:
+  std::optional<mounts::SmallFileSystem> disk_;
+};
+
+TEST_F(StoreAheadOnASmallDisk, AModelMayTakeTheRoomOfOlderWeights) {
   const std::uintmax_t free = std::filesystem::space(beside("disk")).available;
   std::ofstream(beside("disk/filler")) << std::string(free - (3U << 19U), 'x');
   StateChanged success = ended("a");
@@ -207,15 +222,8 @@ TEST_F(StoreAhead, AModelMayTakeTheRoomOfOlderWeights) {
   EXPECT_FALSE(error_of([&] { store_->write_ahead(std::vector<Record>{success}); }));
 }
 
-TEST_F(StoreAhead, WhatDoesNotFitTakesNoRoomFromOthersButFromOlderWeightsOfAJobThatEnds) {
-  const mounts::SmallFileSystem disk(beside("disk"), "6m");
-  if (!disk.mounted()) {
-    GTEST_SKIP() << "mounting is not permitted";
-  }
-  store_ = open_state_folder(beside("disk/state"), "", files_);
-  static_cast<void>(store_->load());
-  store_->commit(std::vector<Record>{wide("a")});
-  store_->commit(std::vector<Record>{wide_round("a", 1)});
+TEST_F(StoreAheadOnASmallDisk,
+       WhatDoesNotFitTakesNoRoomFromOthersButFromOlderWeightsOfAJobThatEnds) {
   const std::uint64_t written = files_.written_bytes();
   std::vector<Record> records = {wide_round("a", 2)};
   const auto error = error_of([&] { store_->write_ahead(records); });
