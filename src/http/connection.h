@@ -38,7 +38,8 @@ class Exchange {
   virtual void give_way_if_abandoned() = 0;
 
   /// The whole body, for which it takes room, `factor` times its size, once it has come. Until then
-  /// a large one waits on disk, so that a slow sender holds nothing that others need.
+  /// a large one waits on disk, so that a slow sender holds no memory that others need; what is
+  /// beyond his share of the disk takes room as it comes.
   [[nodiscard]] std::string read_all(std::uint64_t bytes_max, std::uint64_t factor = 2);
 
  private:

@@ -26,9 +26,9 @@ namespace gradmill::coordinator {
 /// waits until some time after the one before.
 ///
 /// A record with large files, or one that could not be written, leaves this queue for one of its
-/// job alone, and so does what comes behind it. A thread for that job writes the large files
-/// ahead, and then gives the records back. So no job waits for the files of another, nor for its
-/// lack of room. Thread-safe.
+/// job alone, and so does what comes behind it. A thread for that job, one of 16 at most, writes
+/// the large files ahead, and then gives the records back. So no job waits for the files of
+/// another, nor for its lack of room. Thread-safe.
 class Journal {
  public:
   /// What the owner does, without a lock of the journal's held.
