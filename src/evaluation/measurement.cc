@@ -67,7 +67,7 @@ bool Measurement::advance() {
     begin();
   }
   if (part_ == parts_.size()) {
-    return false;
+    return scores_->rank();
   }
   Part& part = parts_[part_];
   if (!predictor_) {

@@ -28,30 +28,6 @@ struct Mean {
   }
 };
 
-/// As std::lower_bound() on one value or more, without its branches, which no processor
-/// predicts: Khuong and Morin, Array Layouts for Comparison-Based Searching, 2017.
-std::size_t count_below(std::span<const float> sorted, float value) {
-  std::size_t first = 0;
-  for (std::size_t left = sorted.size(); left > 1; left -= left / 2) {
-    first += left / 2 * static_cast<std::size_t>(sorted[first + left / 2] < value);
-  }
-  return first + static_cast<std::size_t>(sorted[first] < value);
-}
-
-/// The share of all pairs in which `own` is the larger, ties counting half: Mann and Whitney's U.
-double area_under_roc(std::vector<float> own, const std::vector<float>& others) {
-  std::sort(own.begin(), own.end());
-  double pairs = 0;
-  for (const float other : others) {
-    const std::size_t below = other <= own.front() ? 0 : count_below(own, other);
-    const auto first = own.begin() + static_cast<std::ptrdiff_t>(below);
-    const auto above =
-        first != own.end() && *first == other ? std::upper_bound(first, own.end(), other) : first;
-    pairs += static_cast<double>((own.end() - first) + (own.end() - above)) / 2;
-  }
-  return pairs / static_cast<double>(own.size()) / static_cast<double>(others.size());
-}
-
 Metrics finite_ones(Metrics metrics) {
   std::erase_if(metrics, [](const auto& one) { return !std::isfinite(one.second); });
   return metrics;
@@ -85,9 +61,10 @@ void Scores::add(std::uint32_t label, std::uint32_t answer, std::span<const doub
   const bool is_sampled = rows_with_probabilities_++ % sampled_every_ == 0;
   log_loss_ -= ml::exact_log(is_known ? std::max(probabilities[label], kLeast) : kLeast);
   for (std::size_t k = 0; k < classes_.size(); ++k) {
-    if (k == label || is_sampled) {
-      (k == label ? classes_[k].own : classes_[k].others)
-          .push_back(static_cast<float>(probabilities[k]));
+    if (k == label) {
+      classes_[k].roc.add_own(static_cast<float>(probabilities[k]));
+    } else if (is_sampled) {
+      classes_[k].roc.add_other(static_cast<float>(probabilities[k]));
     }
   }
 }
@@ -106,6 +83,13 @@ void Scores::add(std::span<const double> targets, std::span<const double> amount
     sums.squares += (amounts[k] - target) * (amounts[k] - target);
     sums.distances += std::abs(amounts[k] - target);
   }
+}
+
+bool Scores::rank() {
+  if (ranked_ < classes_.size() && !classes_[ranked_].roc.advance()) {
+    ++ranked_;
+  }
+  return ranked_ < classes_.size();
 }
 
 Metrics Scores::metrics() const {
@@ -131,8 +115,8 @@ Metrics Scores::of_classes() const {
         all[std::string(kF1Of) + labels_[k]] = own_f1;
       }
     }
-    if (!one.own.empty() && !one.others.empty()) {
-      auc.add(area_under_roc(one.own, one.others));
+    if (const std::optional<double> area = one.roc.value()) {
+      auc.add(*area);
     }
   }
   const auto rows = static_cast<double>(rows_);

@@ -1,6 +1,7 @@
 // From answers and what is true to metrics, as scikit-learn defines them.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <map>
 #include <span>
@@ -8,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include "evaluation/roc_area.h"
 #include "protocol/metric.h"
 
 namespace gradmill::evaluation {
@@ -27,6 +29,11 @@ class Scores {
   void add(std::uint32_t label, std::uint32_t answer, std::span<const double> probabilities);
   void add(std::span<const double> targets, std::span<const double> amounts);
 
+  /// For who must not be busy for long: after the last row, does a part of what would take
+  /// metrics() long. A part sorts half a million probabilities at most. Whether there is more to
+  /// do.
+  [[nodiscard]] bool rank();
+
   [[nodiscard]] std::uint64_t rows() const { return rows_; }
   [[nodiscard]] const Confusions& confusions() const { return confusions_; }
 
@@ -45,8 +52,7 @@ class Scores {
     double rows = 0;
     double answers = 0;
     double right = 0;
-    std::vector<float> own;     // its probability in its rows
-    std::vector<float> others;  // and in the others
+    RocArea roc;  // by its probability
   };
   /// The square of a double may be too large for one.
   struct OfTarget {
@@ -66,6 +72,7 @@ class Scores {
   std::uint64_t rows_with_probabilities_ = 0;
   double log_loss_ = 0;
   std::vector<OfClass> classes_;
+  std::size_t ranked_ = 0;  // classes
   std::vector<OfTarget> targets_;
   Confusions confusions_;
   std::vector<std::pair<double, double>> examples_;

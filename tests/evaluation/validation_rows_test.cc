@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cmath>
 #include <cstdint>
+#include <ctime>
 #include <memory>
 #include <string>
 #include <vector>
@@ -85,6 +86,27 @@ TEST_F(ValidationRowsTest, PiecesHaveTheErrorsOfTheWhole) {
       EXPECT_EQ(validator.result().error, expected) << bytes;
     }
   }
+}
+
+TEST(ValidatorTest, LeavesNothingLongForItsResult) {
+  const Blob shard = shard_of(1'000'000, 0);
+  BlobCache blobs(kPlenty);
+  blobs.put(shard);
+  auto job = std::make_shared<JobSpecification>();
+  job->training().rule.topology.units = {3, 3};
+  job->training().rounds = 1;
+  job->training().metric = "auc";
+  job->training().validation = {shard.ref};
+  RowRoom room(kPlenty);
+  Validator validator(1,
+                      make_blob(ml::initial_parameter_bytes(job->training().rule)),
+                      std::make_shared<ValidationRows>(job, blobs, room));
+  const std::clock_t start = std::clock();
+  while (validator.advance()) {
+  }
+  const std::clock_t end = std::clock();
+  EXPECT_TRUE(validator.result().cost);
+  EXPECT_LT((std::clock() - end) * 25, end - start);
 }
 
 // y = 2x, which no float holds for the second row, as it holds no target of the third one.
