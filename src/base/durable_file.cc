@@ -30,6 +30,15 @@ constexpr const char* kAccessList = "system.posix_acl_access";
 
 std::string reason() { return std::generic_category().message(errno); }
 
+/// The failure that errno tells of. A disk that is full or broken is no mistake of who named
+/// `path`.
+Error failure_at(const std::string& path, const char* what) {
+  const int number = errno;
+  const bool is_of_disk = number == ENOSPC || number == EDQUOT || number == EFBIG || number == EIO;
+  return {is_of_disk ? ErrorCode::kFailed : ErrorCode::kInvalidInput,
+          path + ": " + what + ": " + std::generic_category().message(number)};
+}
+
 bool write_all(int fd, std::string_view data) {
   while (!data.empty()) {
     const ssize_t written = ::write(fd, data.data(), data.size());
@@ -176,12 +185,13 @@ void write_file_durably(const std::string& name, std::span<const std::string_vie
   // One that takes the place of another is its owner's alone until it is as open as that.
   Descriptor file(make_beside(path, old ? old->st_mode & S_IRWXU : kReadAndWrite, temporary));
   if (file.get() < 0) {
-    throw invalid_input(path + ": cannot be written: " + reason());
+    throw failure_at(path, "cannot be written");
   }
   const auto give_up = [&] {
-    const std::string why = reason();
+    const int why = errno;
     static_cast<void>(::unlink(temporary.c_str()));
-    throw invalid_input(path + ": cannot be written: " + why);
+    errno = why;
+    throw failure_at(path, "cannot be written");
   };
   for (const std::string_view part : parts) {
     if (!write_all(file.get(), part)) {
@@ -194,7 +204,7 @@ void write_file_durably(const std::string& name, std::span<const std::string_vie
   }
   const Descriptor folder(::open(folder_of(path).c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
   if (folder.get() < 0 || ::fsync(folder.get()) != 0) {
-    throw invalid_input(path + ": its folder cannot be synced: " + reason());
+    throw failure_at(path, "its folder cannot be synced");
   }
 }
 

@@ -18,8 +18,8 @@ namespace gradmill {
 /// Writes `parts`, one after the other, to the file `name`: temporary file in the same folder,
 /// fsync, rename, fsync of the folder. A symbolic link stays one. A new file is open to others as
 /// far as the umask lets it; one that was there keeps its mode and, as far as we may, its owner.
-/// Throws Error (kInvalidInput, naming the file) and leaves whatever was there as it was when any
-/// step fails.
+/// When any step fails it leaves whatever was there as it was, and throws an Error that names the
+/// file: kFailed if the disk is full or broken, else kInvalidInput.
 void write_file_durably(const std::string& name, std::span<const std::string_view> parts);
 
 /// Why write_file_durably() could not write to `name` now; empty if it could. Tries what it does,

@@ -27,6 +27,7 @@
 
 #include "base/descriptor.h"
 #include "base/error.h"
+#include "base/file_limit.h"
 
 namespace gradmill {
 namespace {
@@ -278,6 +279,18 @@ TEST_F(DurableFile, GivesOthersNothingThatAnAccessListDeniesALostGroup) {
   ASSERT_EQ(::waitpid(child, &status, 0), child);
   EXPECT_EQ(status_of(at("model")).st_gid, kNobody);
   EXPECT_EQ(mode_of(at("model")), 0600U);
+}
+
+TEST_F(DurableFile, WantOfRoomIsAFailureAndNoBadInput) {
+  put(at("model"), "old");
+  const FileLimit limit(10);
+  try {
+    write(at("model"), "more than ten bytes");
+    ADD_FAILURE() << "written";
+  } catch (const Error& error) {
+    EXPECT_EQ(error.code(), ErrorCode::kFailed);
+  }
+  EXPECT_EQ(read_file(at("model"), 100), "old");
 }
 
 /// Writes more than a process may, which is killed for it in the middle.

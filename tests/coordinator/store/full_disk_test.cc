@@ -6,6 +6,7 @@
 
 #include <sys/resource.h>
 
+#include "base/file_limit.h"
 #include "coordinator/store/account_files.h"
 #include "coordinator/store/state_folder_store.h"
 #include "coordinator/store/support.h"
@@ -141,26 +142,6 @@ TEST_F(FullDisk, PredictionsWaitForRoomAndTheirJobMayStillBePausedAndGo) {
 }
 
 class StoreInPlace : public StateFolder {};
-
-/// Bounds the files that this process writes, as `ulimit -S -f` does, while it lives.
-class FileLimit {
- public:
-  explicit FileLimit(rlim_t bytes) : handler_(std::signal(SIGXFSZ, SIG_IGN)) {
-    EXPECT_EQ(::getrlimit(RLIMIT_FSIZE, &before_), 0);
-    const rlimit limit{std::min(bytes, before_.rlim_max), before_.rlim_max};
-    EXPECT_EQ(::setrlimit(RLIMIT_FSIZE, &limit), 0);
-  }
-  FileLimit(const FileLimit&) = delete;
-  FileLimit& operator=(const FileLimit&) = delete;
-  ~FileLimit() {
-    EXPECT_EQ(::setrlimit(RLIMIT_FSIZE, &before_), 0);
-    static_cast<void>(std::signal(SIGXFSZ, handler_));
-  }
-
- private:
-  void (*handler_)(int);
-  rlimit before_{};
-};
 
 TEST_F(StoreInPlace, AFileLimitThatTheDatabaseMeetsIsToldAsOne) {
   const auto store = open_state_folder(path());
