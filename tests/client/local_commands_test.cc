@@ -79,6 +79,43 @@ TEST_F(LocalCommandsTest, LearnsATableAndPredictsByItsFile) {
   EXPECT_EQ(line, "kind,probability of ash,probability of elm");
 }
 
+/// Removes a folder as soon as anything is written.
+class FolderRemover : public std::streambuf {
+ public:
+  explicit FolderRemover(std::string folder) : folder_(std::move(folder)) {}
+
+ private:
+  int overflow(int character) override {
+    std::filesystem::remove(folder_);
+    return character;
+  }
+  std::string folder_;
+};
+
+TEST_F(LocalCommandsTest, KeepsAModelThatCannotBeWrittenWhereItShould) {
+  std::filesystem::create_directory(path("out"));
+  FolderRemover remover(path("out"));
+  std::ostream progress(&remover);
+  const auto request =
+      parse_request({"train", path("trees.csv"), "--hidden", "16", "--output", path("out/m")});
+  std::string said;
+  try {
+    static_cast<void>(client::run(*request, link_.client(), {out_, progress, 0, interrupted_}));
+  } catch (const Error& error) {
+    EXPECT_EQ(error.code(), ErrorCode::kFailed);
+    said = error.what();
+  }
+  const std::string lead = "; the model is kept in ";
+  ASSERT_THAT(said, HasSubstr(lead));
+  const std::filesystem::path kept = said.substr(said.find(lead) + lead.size());
+  EXPECT_EQ(std::filesystem::status(kept.parent_path()).permissions(),
+            std::filesystem::perms::owner_all);
+  EXPECT_EQ(run({"predict", kept, "--row", "10.3"}), 0);
+  EXPECT_THAT(out_.str(), StartsWith("0 ash 0."));
+  std::filesystem::remove(kept);
+  std::filesystem::remove(kept.parent_path());
+}
+
 TEST_F(LocalCommandsTest, ShowsAndExportsAFileAndTakesAThreshold) {
   ASSERT_EQ(run({"train", path("trees.csv"), "--output", path("m.npz")}), 0);
   EXPECT_EQ(run({"model", "show", path("m")}), 0);

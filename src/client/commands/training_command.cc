@@ -176,6 +176,20 @@ engine::LocalResult follow_here(engine::TrainingJob& job,
   return result;
 }
 
+/// Writes a model that nobody else has. If that fails it is kept elsewhere, and the error says
+/// where.
+void write_only_copy(const std::filesystem::path& path,
+                     const JobSpecification& specification,
+                     const FollowedJob& job,
+                     const Blob& weights) try {
+  write_model(path, specification, job, weights);
+} catch (const Error& error) {
+  const std::optional<std::filesystem::path> kept = keep_model(specification, job, weights);
+  throw Error(ErrorCode::kFailed,
+              error.what() + (kept ? "; the model is kept in " + kept->string()
+                                   : "; nor could the model be kept in TMPDIR or /tmp"));
+}
+
 int train_here(const TrainRequest& request, engine::TrainingJob& job, const Console& console) {
   write_summary(console.err, job.schema);
   FollowedJob followed;
@@ -192,13 +206,13 @@ int train_here(const TrainRequest& request, engine::TrainingJob& job, const Cons
                 "ended before anything was learned; " + request.output + " is not written");
   }
   if (!console.interrupted) {
-    write_model(request.output, job.specification, followed, result.weights);
+    write_only_copy(request.output, job.specification, followed, result.weights);
     followed.output = request.output;
     add_what_was_submitted(followed, job);
     return show_end(followed, request.format, progress, console);
   }
   const std::filesystem::path path = place_of_partial(request.output);
-  write_model(path, job.specification, followed, result.weights);
+  write_only_copy(path, job.specification, followed, result.weights);
   console.err << program_name() << ": ended early; " << path.string() << " has the model after "
               << followed.step() << ' ' << result.outcome.round << " of " << followed.status.rounds
               << ": " << metrics_text(result.outcome.metrics) << '\n'

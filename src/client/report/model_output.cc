@@ -1,6 +1,9 @@
 #include "client/report/model_output.h"
 
+#include <unistd.h>
+
 #include <cstdint>
+#include <cstdlib>
 #include <filesystem>
 #include <string_view>
 #include <utility>
@@ -67,6 +70,24 @@ void write_model(const std::string& path,
       evaluation::model_frame(specification, {job.status.job_id, round, error, job.status.metrics});
   model.parameters = evaluation::trained_part(specification.training(), round, *parameters.bytes);
   exchange::write_model_file(path, model);
+}
+
+std::optional<std::filesystem::path> keep_model(const JobSpecification& specification,
+                                                const FollowedJob& job,
+                                                const Blob& parameters) {
+  std::error_code failure;
+  std::string folder = std::filesystem::temp_directory_path(failure) / "gradmill-model-XXXXXX";
+  if (failure || ::mkdtemp(folder.data()) == nullptr) {
+    return std::nullopt;
+  }
+  const std::string path = folder + "/model.safetensors";
+  try {
+    write_model(path, specification, job, parameters);
+    return path;
+  } catch (const Error&) {
+    static_cast<void>(::rmdir(folder.c_str()));
+    return std::nullopt;
+  }
 }
 
 }  // namespace gradmill::client

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <filesystem>
+#include <optional>
 #include <string>
 
 #include "base/blob.h"
@@ -28,5 +29,11 @@ void write_model(const std::string& path,
                  const JobSpecification& specification,
                  const FollowedJob& job,
                  const Blob& parameters);
+
+/// As write_model(), but into a new folder among the temporary files, which is this user's alone.
+/// Returns the file; nothing if that cannot be written.
+[[nodiscard]] std::optional<std::filesystem::path> keep_model(const JobSpecification& specification,
+                                                              const FollowedJob& job,
+                                                              const Blob& parameters);
 
 }  // namespace gradmill::client
