@@ -378,6 +378,12 @@ TEST_F(PredictionJobTest, PredictionsOfAnotherJobWithItsIdAreNotTaken) {
         return run({"job", "output", "j"});
       }),
       std::pair(ErrorCode::kNotFound, std::string("job j is gone; another one has its id now")));
+
+  write_rows("1,2\n1,2\n1,2\n");
+  link_.predicted = {first, other};
+  EXPECT_EQ(submit({"--output", output_}), program::kJobFailed);
+  EXPECT_NE(err_.str().find("another one has its id now\n"), std::string::npos)
+      << "no advice to fetch them later: " << err_.str();
 }
 
 }  // namespace

@@ -144,7 +144,9 @@ bool tell_of_failure(const std::function<void()>& write,
     if (console.interrupted) {
       throw;
     }
-    console.err << program_name() << ": " << error.what() << "; " << advice << '\n' << std::flush;
+    const bool is_gone = error.code() == ErrorCode::kNotFound;
+    console.err << program_name() << ": " << error.what() << (is_gone ? "" : "; " + advice) << '\n'
+                << std::flush;
     return false;
   }
 }
