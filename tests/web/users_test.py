@@ -163,6 +163,13 @@ class OtherMachines(Case):
         self.assertEqual([entry["user"] for entry in entries[-2:]], ["admin", "operator"])
         self.refused(403, "--http-hosts", "GET /", None, {"Host": "other.example"})
 
+    def test_a_list_of_certificates_closes_the_page_on_loopback_too(self):
+        subprocess.run([ROOT / "scripts/make-certs", self.folder / "certs"], check=True, capture_output=True)
+        self.start("--tls-cert", "certs/coordinator.crt", "--tls-key", "certs/coordinator.key", "--tls-ca", "certs/ca.crt",
+                   "--tls-users", "admin=admin,viewer=viewer", nodes=0)
+        self.tls = ssl.create_default_context(cafile=self.folder / "certs/ca.crt")
+        self.refused(401, "gradmill user add", "GET data")
+
     def test_cannot_leave_the_page_without_an_admin(self):
         self.start("--insecure", nodes=0)
         self.refused(400, "first user is an admin", "POST users", {"name": "eve", "password": PASSWORD, "role": "viewer"})

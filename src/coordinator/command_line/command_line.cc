@@ -168,8 +168,10 @@ std::optional<web::SiteOptions> read_http_options(const program::Arguments& argu
                         ", which takes TLS and a user; give --tls-cert, --tls-key and --tls-ca, or "
                         "--insecure on a network that you trust");
   }
-  // Where a proxy lets strangers in, loopback proves nothing.
-  http.is_open_without_users = arguments.flag("--insecure") || (is_trusted && http.hosts.empty());
+  // Where a proxy lets strangers in, loopback proves nothing. Nor may the page give those whom
+  // --tls-users names, or leaves out, more than that list does.
+  http.is_open_without_users = arguments.flag("--insecure") ||
+                               (is_trusted && http.hosts.empty() && !arguments.given(kUsersOption));
   http.clients_max = static_cast<int>(arguments.integer("--max-http-clients", 2, 100'000));
   http.table_bytes_max = arguments.integer("--max-table-bytes", 1, INT64_MAX);
   return http;
