@@ -387,7 +387,8 @@ struct CollectGarbageResponse {
   4: i64 more_jobs,       // removed, which the answer could not hold
   5: i64 more_files,      // removed, which the answer could not hold
   6: bool dry_run,        // echo: nothing was removed
-  7: i64 folder_bytes     // what the state folder took before
+  7: i64 folder_bytes,    // what the state folder took before
+  8: bool unfinished      // time ran out, or something could not be removed: call again
 }
 
 /** A number or choice of a recipe of training. */

@@ -329,7 +329,8 @@ TEST_F(JobCommandsTest, GarbageIsListedAndSummedUp) {
                             {"bytes", 1234},
                             {"more_jobs", 0},
                             {"more_files", 0},
-                            {"folder_bytes", 5'600'000}}));
+                            {"folder_bytes", 5'600'000},
+                            {"unfinished", false}}));
 }
 
 wire::JobEvent event(std::int64_t sequence) {

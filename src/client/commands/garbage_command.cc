@@ -10,6 +10,7 @@
 #include "base/plain_text.h"
 #include "client/report/figures.h"
 #include "client/report/json_output.h"
+#include "client/request/program_name.h"
 #include "program/exit_code.h"
 #include "wire/garbage_convert.h"
 #include "wire/json.h"
@@ -20,6 +21,9 @@ int run(const CollectGarbageRequest& request, CoordinatorClient& link, const Con
   const wire::CollectGarbageResponse garbage = link.call(&Service::collectGarbage, [&](auto& ask) {
     ask = wire::to_wire(request.dry_run, request.rule);
   });
+  if (garbage.unfinished) {
+    console.err << program_name() << ": more is left to delete; run this once more\n" << std::flush;
+  }
   if (request.format == Format::kJson) {
     write_json(console.out, wire::to_json(garbage));
     return program::kSucceeded;

@@ -50,7 +50,7 @@ void JobRemoval::remove(const std::string& id, const std::string& call) {
     std::unique_lock lock = scheduler_.lock();
     if (!calls_.made(call)) {
       lock.unlock();
-      static_cast<void>(remove_stored({&chosen, 1}, made_now));
+      remove_stored(forgettable({&chosen, 1}), made_now);
     }
   });
   try {
@@ -63,20 +63,21 @@ void JobRemoval::remove(const std::string& id, const std::string& call) {
   }
 }
 
-std::vector<std::string> JobRemoval::remove_stored(std::span<const Chosen> jobs,
-                                                   const CallMade& call) {
-  std::vector<std::string> removed;
-  {
-    const std::unique_lock lock = scheduler_.lock();
-    for (const auto& [id, number] : jobs) {
-      const Job* const job = scheduler_->find(id);
-      if (job != nullptr && job->number == number && scheduler_->is_forgettable(*job)) {
-        removed.push_back(id);
-      }
+std::vector<std::string> JobRemoval::forgettable(std::span<const Chosen> jobs) {
+  std::vector<std::string> found;
+  const std::unique_lock lock = scheduler_.lock();
+  for (const auto& [id, number] : jobs) {
+    const Job* const job = scheduler_->find(id);
+    if (job != nullptr && job->number == number && scheduler_->is_forgettable(*job)) {
+      found.push_back(id);
     }
   }
+  return found;
+}
+
+void JobRemoval::remove_stored(std::span<const std::string> removed, const CallMade& call) {
   if (removed.empty()) {
-    return removed;
+    return;
   }
   std::vector<Record> records;
   records.reserve(removed.size() + 1);
@@ -96,7 +97,6 @@ std::vector<std::string> JobRemoval::remove_stored(std::span<const Chosen> jobs,
     }
     scheduler_.tell_of_change();
   }
-  return removed;
 }
 
 wire::CollectGarbageResponse JobRemoval::collect_garbage(bool dry_run,
@@ -127,6 +127,7 @@ wire::CollectGarbageResponse JobRemoval::collect_garbage(bool dry_run,
       throw;
     }
     // What is gone is gone: that is the answer, and the next call goes on.
+    garbage.unfinished = true;
     log_event({.level = LogLevel::kWarning,
                .event = "garbage_left",
                .message = "not all garbage was removed: " + error.log_message()});
@@ -148,14 +149,20 @@ void JobRemoval::collect(std::span<const Chosen> old, wire::CollectGarbageRespon
       const Clock::time_point turn_end = Clock::now() + kRemovalTurn;
       while (!old.empty() && Clock::now() < turn_end) {
         const std::size_t count = std::min(old.size(), kRemovedAtOnce);
-        std::vector<std::string> removed = remove_stored(old.first(count), {});
+        std::vector<std::string> removed = forgettable(old.first(count));
+        Garbage files = store_.files_of(removed);
+        remove_stored(removed, {});
+        add(std::move(files), garbage);
         std::move(removed.begin(), removed.end(), std::back_inserter(garbage.jobs));
         old = old.subspan(count);
       }
     });
   }
-  while (Clock::now() < end && remove_files()) {
+  bool has_more = true;
+  while (has_more && Clock::now() < end) {
+    has_more = remove_files();
   }
+  garbage.unfinished = has_more;
 }
 
 }  // namespace gradmill::coordinator

@@ -46,9 +46,10 @@ class JobRemoval {
     JobNumber number = 0;
   };
 
-  /// Makes the removal of ended jobs durable and then forgets them; returns those that may go. In
-  /// the journal's thread, without the lock.
-  std::vector<std::string> remove_stored(std::span<const Chosen> jobs, const CallMade& call);
+  /// The ids of those that may go. In the journal's thread, without the lock, as the next one.
+  [[nodiscard]] std::vector<std::string> forgettable(std::span<const Chosen> jobs);
+  /// Makes the removal of such jobs durable and then forgets them.
+  void remove_stored(std::span<const std::string> removed, const CallMade& call);
   /// Removes jobs and files by turns, for some time, and adds them to `garbage` as they go.
   void collect(std::span<const Chosen> old, wire::CollectGarbageResponse& garbage);
 

@@ -314,6 +314,16 @@ class StateFolderStore final : public JobStore {
     });
   }
 
+  [[nodiscard]] Garbage files_of(std::span<const std::string> jobs) override {
+    std::vector<std::string> folders;
+    for (const std::string& job : jobs) {
+      if (const auto entry = find(job)) {
+        folders.push_back(paths_.job_folder(*entry->definition));
+      }
+    }
+    return translated([&] { return garbage_of(find_in_folders(paths_, folders)); });
+  }
+
   [[nodiscard]] std::uint64_t bytes() override { return size_.bytes(); }
 
  private:

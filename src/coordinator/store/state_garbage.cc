@@ -114,11 +114,8 @@ void find_in_jobs(const StatePaths& paths,
       }
     }
   }
-  for (const std::string& folder : find_unfinished_jobs(paths)) {
-    for (const std::string& name : own_files_in(folder)) {
-      add(files, paths, folder.substr(paths.at("").size()) + "/" + name);
-    }
-  }
+  const std::vector<UnneededFile> unfinished = find_in_folders(paths, find_unfinished_jobs(paths));
+  files.insert(files.end(), unfinished.begin(), unfinished.end());
 }
 
 }  // namespace
@@ -162,6 +159,17 @@ std::vector<UnneededFile> find_unneeded(const StatePaths& paths, const Needed& n
   std::sort(files.begin(), files.end(), [](const UnneededFile& a, const UnneededFile& b) {
     return a.name < b.name;
   });
+  return files;
+}
+
+std::vector<UnneededFile> find_in_folders(const StatePaths& paths,
+                                          std::span<const std::string> folders) {
+  std::vector<UnneededFile> files;
+  for (const std::string& folder : folders) {
+    for (const std::string& name : own_files_in(folder)) {
+      add(files, paths, folder.substr(paths.at("").size()) + "/" + name);
+    }
+  }
   return files;
 }
 

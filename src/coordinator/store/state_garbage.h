@@ -45,6 +45,10 @@ struct Needed {
                                                       const Needed& needed,
                                                       bool some);
 
+/// What the store wrote into these folders of jobs, given by their paths. Throws std::system_error.
+[[nodiscard]] std::vector<UnneededFile> find_in_folders(const StatePaths& paths,
+                                                        std::span<const std::string> folders);
+
 /// Of what find_unneeded() found while others committed, takes out what was theirs. `needed` is as
 /// of now, when nobody commits. Looks at no file of the jobs that are about to go.
 void spare_committed(const StatePaths& paths,

@@ -98,6 +98,9 @@ class MemoryStore final : public JobStore {
   }
   [[nodiscard]] Garbage collect() override;
   [[nodiscard]] Garbage list_garbage(std::span<const std::string> jobs) override;
+  [[nodiscard]] Garbage files_of(std::span<const std::string> jobs) override {
+    return list_garbage(jobs);
+  }
   [[nodiscard]] std::uint64_t bytes() override { return 1'000'000; }
 
  private:

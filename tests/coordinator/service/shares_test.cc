@@ -124,7 +124,8 @@ TEST_F(SharesTest, ChangesAreDurableWhileManyJobsAreDeleted) {
   EXPECT_GT(coordinator_->jobs().list(0).size(), kJobs / 3);
   const wire::CollectGarbageResponse removed = garbage.get();
   EXPECT_THAT(removed.jobs, SizeIs(kJobs)) << "one answer for all";
-  EXPECT_THAT(removed.files, SizeIs(3));
+  EXPECT_THAT(removed.files, SizeIs(kJobs + 3));
+  EXPECT_FALSE(removed.unfinished);
 }
 
 TEST_F(SharesTest, GarbageThatIsGoneIsToldThoughTheRestCannotGo) {
@@ -139,6 +140,7 @@ TEST_F(SharesTest, GarbageThatIsGoneIsToldThoughTheRestCannotGo) {
   const wire::CollectGarbageResponse removed = coordinator_->removal().collect_garbage(false, none);
   EXPECT_THAT(removed.files, SizeIs(1));
   EXPECT_THAT(removed.jobs, IsEmpty());
+  EXPECT_TRUE(removed.unfinished);
   EXPECT_THAT(coordinator_->jobs().list(0), SizeIs(1));
 }
 

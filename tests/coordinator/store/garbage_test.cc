@@ -79,6 +79,20 @@ TEST_F(StoreGarbage, DryRunNamesWhatRemovingJobsWouldFree) {
   EXPECT_EQ(names_in(job_folder("a")).size(), 3U);
 }
 
+TEST_F(StoreGarbage, WhatIsToldAsRemovedIsWhatADryRunNames) {
+  commit({added("a"), ended("a")});
+  const auto store = open_state_folder(path());
+  static_cast<void>(store->load());
+  const std::vector<std::string> jobs = {"a"};
+  const Garbage expected = store->list_garbage(jobs);
+  Garbage told = store->files_of(jobs);
+  store->commit(std::vector<Record>{JobRemoved{"a"}});
+  const Garbage data = store->collect();
+  told.files.insert(told.files.end(), data.files.begin(), data.files.end());
+  EXPECT_THAT(told.files, testing::UnorderedElementsAreArray(expected.files));
+  EXPECT_EQ(told.bytes + data.bytes, expected.bytes);
+}
+
 TEST_F(StoreGarbage, ShardsOfRemovedJobsGoOnceNoOtherJobHasThem) {
   commit({added("a"), ended("a"), added("b"), ended("b")});
   const auto store = open_state_folder(path());
