@@ -5,6 +5,41 @@
 #include "table/cell_text.h"
 
 namespace gradmill::table {
+namespace {
+
+// Of fractions with up to three places a tenth have fewer. Far fewer are slips.
+constexpr std::int64_t kUnsureOfSlip = 30;
+
+/// The votes that count, of all columns of numbers.
+struct Tally {
+  std::int64_t commas = 0;
+  std::int64_t points = 0;
+  std::int64_t unsure_points = 0;
+  std::int64_t unsure_commas = 0;
+  std::int64_t three_places = 0;
+};
+
+Tally tally_of(std::span<const Votes> columns, std::size_t rows, char delimiter) {
+  Tally all;
+  for (const Votes& votes : columns) {
+    if (!votes.are_of_numbers(rows)) {
+      continue;
+    }
+    if (!votes.are_slips(Vote::kComma, Vote::kUnsurePoint)) {
+      all.commas += votes[Vote::kComma];
+      all.three_places += votes.three_places();
+    }
+    // Only between semicolons is 1,234 a fraction by itself.
+    if (delimiter != ';' || !votes.are_slips(Vote::kPoint, Vote::kUnsureComma)) {
+      all.points += votes[Vote::kPoint];
+    }
+    all.unsure_points += votes[Vote::kUnsurePoint];
+    all.unsure_commas += votes[Vote::kUnsureComma];
+  }
+  return all;
+}
+
+}  // namespace
 
 Vote vote_of(std::string_view field) {
   const auto points = std::count(field.begin(), field.end(), '.');
@@ -28,40 +63,55 @@ bool Votes::has_three_places(std::string_view field) {
   return std::min(field.size(), field.find_first_not_of("0123456789")) == 3;
 }
 
+bool Votes::has_groups(std::string_view field) {
+  return field.find_first_of(".,") != field.find_last_of(".,");
+}
+
+bool Votes::are_slips(Vote sure, Vote unsure) const {
+  return grouped_ == 0 && (*this)[unsure] > kUnsureOfSlip * (*this)[sure];
+}
+
 bool Votes::are_of_numbers(std::size_t rows) const {
   const std::int64_t words = (*this)[Vote::kWord];
   return static_cast<std::int64_t>(rows) - (*this)[Vote::kGap] - words >= words - 1;
 }
 
 std::optional<char> decimal_by(std::span<const Votes> columns, std::size_t rows, char delimiter) {
-  std::int64_t commas = 0;
-  std::int64_t points = 0;
-  std::int64_t unsure_points = 0;
-  std::int64_t unsure_commas = 0;
-  std::int64_t three_places = 0;
-  for (const Votes& votes : columns) {
-    if (votes.are_of_numbers(rows)) {
-      commas += votes[Vote::kComma];
-      points += votes[Vote::kPoint];
-      unsure_points += votes[Vote::kUnsurePoint];
-      unsure_commas += votes[Vote::kUnsureComma];
-      three_places += votes.three_places();
-    }
-  }
+  const auto [commas, points, unsure_points, unsure_commas, three_places] =
+      tally_of(columns, rows, delimiter);
   // Between commas "1,2" may be a list or a slip, so that a single point outweighs it, and so do
   // many that might stand between thousands.
   constexpr std::int64_t kUnsureOfOne = 10;
   if (delimiter == ',' && (points > 0 || unsure_points > kUnsureOfOne * (commas + 1))) {
     return '.';
   }
-  // Of fractions with up to three places a tenth have fewer. Far fewer are slips among thousands,
-  // which these would be without them.
-  constexpr std::int64_t kThousandsOfOne = 30;
+  // A few commas are slips among thousands, which these would be without them.
   if (delimiter != ';' && commas > 0 && three_places == 0 &&
-      unsure_commas > kThousandsOfOne * commas) {
+      unsure_commas > kUnsureOfSlip * commas) {
     return '.';
   }
   return commas + points == 0 ? std::nullopt : std::optional(commas > points ? ',' : '.');
+}
+
+std::string doubt_about_decimal(std::span<const Votes> columns, std::size_t rows, char delimiter) {
+  const Tally all = tally_of(columns, rows, delimiter);
+  const std::optional<char> decimal = decimal_by(columns, rows, delimiter);
+  const std::int64_t sure = decimal == ',' ? all.commas : all.points;
+  const auto by_few = [&](std::int64_t unsure, const std::string& reading) {
+    return unsure <= kUnsureOfSlip * sure
+               ? ""
+               : std::to_string(unsure) + " numbers such as " + reading + ", since " +
+                     std::to_string(sure) + (sure == 1 ? " other fits" : " others fit") +
+                     " only a decimal " + (decimal == ',' ? "comma" : "point") +
+                     "; if that is a slip, correct it";
+  };
+  if (decimal == ',' && delimiter != ';' && all.unsure_commas > all.unsure_points) {
+    return by_few(all.unsure_commas, "1,234 are read as 1.234");
+  }
+  if (decimal == ',') {
+    return by_few(all.unsure_points, "1.234 are read as 1234");
+  }
+  return decimal && delimiter == ';' ? by_few(all.unsure_commas, "1,234 are read as 1234") : "";
 }
 
 }  // namespace gradmill::table

@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <optional>
 #include <span>
+#include <string>
 #include <string_view>
 
 namespace gradmill::table {
@@ -24,9 +25,14 @@ class Votes {
   void add(Vote vote, std::string_view field, std::int64_t times) {
     counts_[static_cast<std::size_t>(vote)] += times;
     three_places_ += vote == Vote::kComma && has_three_places(field) ? times : 0;
+    grouped_ += (vote == Vote::kComma || vote == Vote::kPoint) && has_groups(field) ? times : 0;
   }
   /// Sure commas with as many digits behind them as the unsure ones have: 0,068.
   [[nodiscard]] std::int64_t three_places() const { return three_places_; }
+
+  /// Whether the few fields that say `sure` are slips among many that say `unsure`, as 2,5 is among
+  /// numbers like 7.492. With groups of digits, as in 1.200.000, they are the column's largest.
+  [[nodiscard]] bool are_slips(Vote sure, Vote unsure) const;
 
   /// Whether half of so many fields are numbers, gaps and a name aside. Other columns say nothing
   /// of the decimal sign: "1,2" in a remark is no fraction.
@@ -34,14 +40,22 @@ class Votes {
 
  private:
   [[nodiscard]] static bool has_three_places(std::string_view field);
+  [[nodiscard]] static bool has_groups(std::string_view field);
 
   std::array<std::int64_t, static_cast<std::size_t>(Vote::kGap) + 1> counts_{};
   std::int64_t three_places_ = 0;
+  std::int64_t grouped_ = 0;
 };
 
 /// The sign of most numbers that show one, in columns of numbers: a point, or a comma.
 [[nodiscard]] std::optional<char> decimal_by(std::span<const Votes> columns,
                                              std::size_t rows,
                                              char delimiter);
+
+/// A sentence for people if a few numbers alone make many others a thousand times larger or
+/// smaller than they would be without them; else empty.
+[[nodiscard]] std::string doubt_about_decimal(std::span<const Votes> columns,
+                                              std::size_t rows,
+                                              char delimiter);
 
 }  // namespace gradmill::table

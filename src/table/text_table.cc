@@ -106,6 +106,11 @@ class TextReader {
     if (is_guessing_ && !settle_decimal()) {
       return std::nullopt;
     }
+    if (const std::string doubt =
+            doubt_about_decimal(votes_, file_.table.rows(), dialect_.delimiter);
+        !doubt.empty()) {
+      file_.table.notes.push_back(file_.name + ": " + doubt);
+    }
     return std::move(file_);
   }
 

@@ -407,7 +407,8 @@ TEST(ReadTable, FindsTheDecimalSignInAnyRow) {
   for (int n = 0; n < 300; ++n) {
     text += "1.234;7\n";
   }
-  EXPECT_EQ(words_of(table_of(text + "0,5;7\n"), 0).front(), "1234");
+  EXPECT_EQ(words_of(table_of(text + "1.000,5;7\n"), 0).front(), "1234");
+  EXPECT_EQ(words_of(table_of(text + "7;0,5\n"), 0).front(), "1234");
   EXPECT_EQ(words_of(table_of(text + "0.5;7\n"), 0).front(), "1.234");
   EXPECT_THAT(table_of("1,234;1\n5,678;0\n").notes, ElementsAre(EndsWith("is read as 1.234")));
 }
@@ -456,6 +457,34 @@ std::string repeated(const std::string& row, std::size_t times) {
     text += row;
   }
   return text;
+}
+
+TEST(ReadTable, TakesAnotherSignAmongThreePlacesForASlip) {
+  for (const auto& [row, odd] : {std::pair("7.492\tok\n", "2,5\tok\n"),
+                                 std::pair("7.492|ok\n", "2,5|ok\n"),
+                                 std::pair("7.492;ok\n", "2,5;ok\n"),
+                                 std::pair("7,492;ok\n", "2.5;ok\n")}) {
+    for (const std::size_t before : {3U, 100'000U}) {
+      const std::string text = repeated(row, before) + odd + repeated(row, 100);
+      const auto words = words_of(table_of(text), 0);
+      EXPECT_EQ(words.front(), "7.492") << odd << before;
+      EXPECT_EQ(words.back(), "7.492") << odd << before;
+    }
+  }
+}
+
+TEST(ReadTable, SaysIfAFewCellsDecideWhatManyAre) {
+  for (const auto& [row, odd, value, note] :
+       {std::tuple("250.000;3\n", "1.200.000;3\n", "250000", "1.234 are read as 1234"),
+        std::tuple("250.000;3\n", "310.000;3,5\n", "250000", "1.234 are read as 1234"),
+        std::tuple("7,492;3\n", "7,492;3.5\n", "7492", "1,234 are read as 1234"),
+        std::tuple("7,492\t3\n", "0,123\t3\n", "7.492", "1,234 are read as 1.234")}) {
+    const Table table = table_of(repeated(row, 100) + odd);
+    EXPECT_EQ(words_of(table, 0).front(), value) << odd;
+    EXPECT_THAT(table.notes, testing::Contains(testing::HasSubstr(note))) << odd;
+    EXPECT_THAT(table_of(repeated(row, 100) + repeated(odd, 10)).notes,
+                testing::Not(testing::Contains(testing::HasSubstr(note))));
+  }
 }
 
 TEST(ReadTable, ReadsMixedDecimalSignsAlikeInAnyOrder) {
