@@ -6,8 +6,12 @@
 #include <cstddef>
 #include <cstdint>
 #include <deque>
+#include <iterator>
 #include <list>
+#include <map>
 #include <memory>
+#include <string>
+#include <utility>
 #include <vector>
 
 #include "protocol/prediction.h"
@@ -19,6 +23,7 @@ struct QueuedRows {
   std::shared_ptr<const ServedModel> model;
   RawRows rows;
   std::chrono::steady_clock::time_point arrived{};
+  std::string caller{};  ///< Those without a name are one.
 };
 
 /// Whether both can go to a node in one call.
@@ -26,9 +31,10 @@ struct QueuedRows {
   return one.rows.elements == other.rows.elements && one.model->file == other.model->file;
 }
 
-/// Requests that leave in batches of one model, within bounds. The models take turns, so that
-/// nobody waits for a crowd that asks another one; those of one model go in order of arrival.
-/// `Request` is a QueuedRows. A single-threaded value.
+/// Requests that leave in batches of one model, within bounds. Callers take turns, and so do the
+/// models of each, so that nobody waits for a crowd that asks others, be it each one of its own
+/// that a node has to be sent. A caller's small models have a turn beside his large ones. Requests
+/// for one model go in order of arrival. `Request` is a QueuedRows. A single-threaded value.
 template <class Request>
 class BatchQueue {
  public:
@@ -57,15 +63,23 @@ class BatchQueue {
 
   [[nodiscard]] bool empty() const { return lines_.empty(); }
   /// Makes the model next whose turn comes first of those that `suits` accepts by their next
-  /// request; false if it accepts none.
+  /// request: the last that it accepts. False if it accepts none.
   template <class Suits>
   [[nodiscard]] bool bring_forward(const Suits& suits) {
-    const auto line = std::find_if(
+    auto next = std::find_if(
         lines_.begin(), lines_.end(), [&](const Line& one) { return suits(*one.waiting.front()); });
-    if (line == lines_.end()) {
+    if (next == lines_.end()) {
       return false;
     }
-    lines_.splice(lines_.begin(), lines_, line);
+    std::uint64_t earliest = lines_.size() > 1 ? last_turn_of(*next) : 0;
+    for (auto line = std::next(next); line != lines_.end() && earliest > 0; ++line) {
+      const std::uint64_t turn = last_turn_of(*line);
+      if (turn < earliest && suits(*line->waiting.front())) {
+        next = line;
+        earliest = turn;
+      }
+    }
+    lines_.splice(lines_.begin(), lines_, next);
     return true;
   }
   /// The request that is next.
@@ -103,13 +117,15 @@ class BatchQueue {
         rest.push_back(std::move(request));
       }
     }
+    count_turn(batch);
     if (!rest.empty()) {
       lines_.push_back({std::move(rest), line.rows - size.rows});
     }
     return batch;
   }
 
-  /// A batch that came to nothing waits again, before all others, whatever the bounds.
+  /// A batch that came to nothing waits again, before all others of its callers, whatever the
+  /// bounds.
   void put_back(const Batch& batch) {
     if (batch.empty()) {
       return;
@@ -160,6 +176,39 @@ class BatchQueue {
     });
   }
 
+  /// A caller, and whether for models that are sent to a node in about the time of a call.
+  using Party = std::pair<std::string, bool>;
+
+  [[nodiscard]] static Party party_of(const Request& request) {
+    constexpr std::uint64_t kSmallModel = 1U << 20U;
+    return {request.caller, request.model->file.bytes < kSmallModel};
+  }
+
+  /// Of those who wait in it, the one whose last turn is longest ago; 0 if one has had none.
+  [[nodiscard]] std::uint64_t last_turn_of(const Line& line) const {
+    std::uint64_t earliest = turns_;
+    for (const Pointer& request : line.waiting) {
+      const auto last = last_turns_.find(party_of(*request));
+      earliest = std::min(earliest, last == last_turns_.end() ? 0 : last->second);
+    }
+    return earliest;
+  }
+
+  void count_turn(const Batch& batch) {
+    if (lines_.empty()) {
+      return;  // Nobody has waited for it.
+    }
+    // To forget gives each of those who wait one more turn at most.
+    constexpr std::size_t kPartiesKept = 4096;
+    if (last_turns_.size() >= kPartiesKept) {
+      last_turns_.clear();
+    }
+    ++turns_;
+    for (const Pointer& request : batch) {
+      last_turns_[party_of(*request)] = turns_;
+    }
+  }
+
   [[nodiscard]] std::uint64_t batch_rows_of(const Request& first) const {
     return std::min<std::uint64_t>(batch_rows_, rows_at_once(*first.model));
   }
@@ -167,7 +216,9 @@ class BatchQueue {
   std::size_t requests_max_;
   std::uint64_t rows_max_;
   std::uint64_t batch_rows_;
-  std::list<Line> lines_;  // in the order of their turns
+  std::list<Line> lines_;  // those of one party in the order of their turns
+  std::uint64_t turns_ = 0;
+  std::map<Party, std::uint64_t> last_turns_;
 };
 
 }  // namespace gradmill::coordinator

@@ -125,13 +125,14 @@ void RemotePredictor::stop() {
   }
 }
 
-std::shared_ptr<void> RemotePredictor::admit(const Request& request, const std::string& caller) {
+std::shared_ptr<void> RemotePredictor::admit(const Request& request) {
   std::unique_lock lock(mutex_);
   // Enough to keep all nodes busy, and as many again that wait.
   const std::uint64_t calls =
       std::uint64_t{2} * options_.calls_per_node * std::max<std::size_t>(1, nodes_.size());
   lock.unlock();
-  return caller_rows_.admit(caller, {request.rows.rows, rows_at_once(*request.model)}, calls);
+  return caller_rows_.admit(
+      request.caller, {request.rows.rows, rows_at_once(*request.model)}, calls);
 }
 
 void RemotePredictor::await_answer(const std::shared_ptr<Request>& self) {
@@ -191,13 +192,14 @@ ModelPredictions RemotePredictor::predict(std::shared_ptr<const ServedModel> ser
   const auto self = std::make_shared<Request>();
   self->model = std::move(served);
   self->rows = rows;
+  self->caller = caller;
   self->arrived = Clock::now();
   const ServedModel& model = *self->model;
   if (listener_ != nullptr) {
     listener_->asked(model);
   }
   try {
-    const std::shared_ptr<void> under_way = caller.empty() ? nullptr : admit(*self, caller);
+    const std::shared_ptr<void> under_way = caller.empty() ? nullptr : admit(*self);
     await_answer(self);
   } catch (const Error& error) {
     if (listener_ != nullptr) {
@@ -492,8 +494,9 @@ RemotePredictor::Batch RemotePredictor::serve_waiting() {
   while (!queue_.empty()) {
     std::optional<NodeId> node;
     const bool has_room = queue_.bring_forward([&](const Request& next) {
-      node = choice_.choose(next.model->file.digest, Clock::now(), next.failed_by);
-      return node.has_value();
+      const auto found = choice_.choose(next.model->file.digest, Clock::now(), next.failed_by);
+      node = found ? found : node;
+      return found.has_value();
     });
     if (!has_room && !choice_.has_calls() && !choice_.has_node()) {
       Batch lost = queue_.take_all();

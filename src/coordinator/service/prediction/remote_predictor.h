@@ -120,7 +120,7 @@ class RemotePredictor final : public NodeListener {
   };
 
   /// Waits for the caller's turn. The rows count as under way until the result goes.
-  [[nodiscard]] std::shared_ptr<void> admit(const Request& request, const std::string& caller);
+  [[nodiscard]] std::shared_ptr<void> admit(const Request& request);
   /// Returns once the request has its answer; throws as predict().
   void await_answer(const std::shared_ptr<Request>& self);
   void lead(const std::shared_ptr<Request>& self);

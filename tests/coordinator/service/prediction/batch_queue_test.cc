@@ -166,6 +166,33 @@ TEST_F(BatchQueueTest, AModelThatCannotBeServedKeepsItsTurn) {
   EXPECT_EQ(queue.take().front()->model->model, "a");
 }
 
+TEST_F(BatchQueueTest, ACrowdOfModelsHasOneTurnAndSmallOnesAnother) {
+  constexpr std::uint64_t kLarge = 30'000'000;
+  const auto asked = [&](const std::string& caller, const std::string& name, std::uint64_t bytes) {
+    return std::make_shared<QueuedRows>(
+        QueuedRows{.model = std::make_shared<const ServedModel>(
+                       ServedModel{name, 1, {sha256(name), bytes}, 1, {"0"}}),
+                   .rows = {ElementType::kByte, 1, 1, {}},
+                   .caller = caller});
+  };
+  Queue queue(100, 100, 10);
+  const auto next = [&] {
+    EXPECT_TRUE(queue.bring_forward([](const QueuedRows& /*next*/) { return true; }));
+    return queue.take();
+  };
+  for (int version = 0; version < 20; ++version) {
+    ASSERT_TRUE(queue.add(asked("crowd", std::to_string(version), kLarge)));
+  }
+  const Queue::Batch first = next();
+  ASSERT_TRUE(queue.add(asked("other", "own", kLarge)));
+  ASSERT_TRUE(queue.add(asked("crowd", "tiny", 1000)));
+  ASSERT_TRUE(queue.add(asked("third", "15", kLarge)));
+  queue.put_back(first);
+  for (const char* const name : {"15", "own", "tiny", "0", "1"}) {
+    EXPECT_EQ(next().front()->model->model, name);
+  }
+}
+
 TEST_F(BatchQueueTest, WhatComesBackIsFirst) {
   Queue queue(2, 5, 4);
   ASSERT_TRUE(queue.add(request(1)));
