@@ -9,6 +9,7 @@
 
 #include "base/check.h"
 #include "base/error.h"
+#include "coordinator/store/ahead_shards.h"
 #include "coordinator/store/commit/cleanup.h"
 #include "coordinator/store/commit/commit_plan.h"
 #include "coordinator/store/files/file_batch.h"
@@ -36,7 +37,7 @@ namespace {
 constexpr std::uint64_t kBesideBlobs = std::uint64_t{256} << 10U;
 // Less than this, in few files, is written with the commit in no time.
 constexpr std::uint64_t kWorthwhile = std::uint64_t{1} << 20U;
-constexpr std::size_t kBlobsAtOnce = 16;
+constexpr std::size_t kFewBlobs = 16;
 
 template <class Kind>
 bool has(std::span<const Record> records) {
@@ -162,25 +163,13 @@ class StateFolderStore final : public JobStore {
     for (const Blob& blob : blobs) {
       bytes += blob.ref.bytes;
     }
-    if (bytes < kWorthwhile && blobs.size() <= kBlobsAtOnce) {
+    if (bytes < kWorthwhile && blobs.size() <= kFewBlobs) {
       return;
     }
-    const std::lock_guard putting(putting_);
-    for (; !blobs.empty(); blobs = blobs.subspan(std::min(kBlobsAtOnce, blobs.size()))) {
-      const std::span<const Blob> some = blobs.first(std::min(kBlobsAtOnce, blobs.size()));
-      try {
-        if (!write_ahead(some)) {
-          static_cast<void>(write_ahead(some));
-        }
-      } catch (const std::system_error& error) {
-        if (is_no_room(error.code())) {
-          throw failed(without_room(error.code()));
-        }
-        // Garbage is being collected, perhaps: the commit writes them, or says what is wrong.
-      } catch (const Error&) {
-        // A blob that is there cannot be read: the commit writes it, or says what is wrong.
-        static_cast<void>(0);
-      }
+    try {
+      shards_.write(blobs);
+    } catch (const std::system_error& error) {
+      throw failed(without_room(error.code()));
     }
   }
 
@@ -407,43 +396,6 @@ class StateFolderStore final : public JobStore {
     }
   }
 
-  /// Writes those of `blobs` that are not there as they should be. False if others have gone since
-  /// they were found, with the last job that had them.
-  [[nodiscard]] bool write_ahead(std::span<const Blob> blobs) {
-    std::vector<std::string> temporary;
-    std::vector<std::string> shards;
-    std::vector<std::optional<FileIdentity>> found;  // In their place.
-    try {
-      for (const Blob& blob : blobs) {
-        const std::string shard = paths_.shard(blob.ref.digest);
-        const bool is_new = std::find(shards.begin(), shards.end(), shard) == shards.end();
-        const std::optional<FileIdentity> there = identity_of(shard);
-        if (is_new && !is_stored(paths_, blob)) {
-          shards.push_back(shard);
-          found.push_back(there);
-          temporary.push_back(shard + std::string(kAheadSuffix));
-          const std::string_view content = *blob.bytes;
-          files_.write(temporary.back(), {&content, 1});
-        }
-      }
-      files_.sync(temporary);
-      const std::lock_guard writing(writing_);  // Nobody collects garbage meanwhile.
-      for (std::size_t i = 0; i < shards.size(); ++i) {
-        if (identity_of(shards[i]) == found[i]) {
-          put_in_place(files_, temporary[i], shards[i]);
-        } else {  // A commit has put the same there meanwhile.
-          files_.rename(temporary[i], shards[i]);
-        }
-      }
-      return note_ahead(blobs);
-    } catch (...) {
-      for (const std::string& path : temporary) {
-        try_remove(files_, path);
-      }
-      throw;
-    }
-  }
-
   /// The files of a job that changes its state may take the room of its older weights.
   void write_ahead(std::span<const LargeFile> files, std::span<const Record> records) {
     try {
@@ -459,18 +411,12 @@ class StateFolderStore final : public JobStore {
     ahead_.write(files);
   }
 
-  /// Under `writing_`. Whether all are there; else notes none.
-  [[nodiscard]] bool note_ahead(std::span<const Blob> blobs) {
-    const bool are_there = std::all_of(blobs.begin(), blobs.end(), [&](const Blob& blob) {
-      return is_real_file(paths_.shard(blob.ref.digest));
-    });
-    if (are_there) {
-      const std::lock_guard reading(reading_);
-      for (const Blob& blob : blobs) {
-        index_.ahead.insert(blob.ref.digest);
-      }
+  /// Under `writing_`.
+  void note_ahead(std::span<const Blob> blobs) {
+    const std::lock_guard reading(reading_);
+    for (const Blob& blob : blobs) {
+      index_.ahead.insert(blob.ref.digest);
     }
-    return are_there;
   }
 
   void commit_with_room(std::span<const Record> records) {
@@ -596,8 +542,8 @@ class StateFolderStore final : public JobStore {
   ScratchFiles scratch_;
   FolderSize size_;
 
-  std::mutex putting_;  // Some blobs at a time; taken before the others.
   std::mutex writing_;
+  AheadShards shards_{paths_, files_, writing_, [this](auto blobs) { note_ahead(blobs); }};
   RoomReserve reserve_;
   bool loaded_ = false;
   std::unique_ptr<Database> database_;

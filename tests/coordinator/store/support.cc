@@ -345,6 +345,9 @@ void FaultyFileSystem::make_folder(const std::string& path) {
 }
 
 void FaultyFileSystem::write(const std::string& path, std::span<const std::string_view> parts) {
+  if (before_write) {
+    std::exchange(before_write, nullptr)();
+  }
   const bool before = failed_;
   try {
     step();

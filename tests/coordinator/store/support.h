@@ -109,6 +109,9 @@ class FaultyFileSystem final : public FileSystem {
   /// To all files so far.
   [[nodiscard]] std::uint64_t written_bytes() const { return written_bytes_; }
 
+  /// Called once, before the next file is written.
+  std::function<void()> before_write;
+
   void make_folder(const std::string& path) override;
   void write(const std::string& path, std::span<const std::string_view> parts) override;
   void write_front(const std::string& path, std::span<const std::string_view> parts) override;

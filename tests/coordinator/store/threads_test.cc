@@ -1,8 +1,10 @@
 // One thread writes, as others read.
 #include <atomic>
+#include <chrono>
 #include <cstdint>
 #include <filesystem>
 #include <fstream>
+#include <future>
 #include <memory>
 #include <string>
 #include <system_error>
@@ -189,6 +191,38 @@ TEST_F(StoreThreads, ShardsAreWrittenAheadWhileGarbageIsCollected) {
   done = true;
   collector.join();
   EXPECT_THAT(store->collect().files, IsEmpty());
+}
+
+TEST_F(StoreThreads, TheDataOfAJobWaitForThoseOfNoOther) {
+  FaultyFileSystem files;
+  const auto store = open_state_folder(path(), "", files);
+  static_cast<void>(store->load());
+  const JobAdded slow = large("slow", 'a');
+  const JobAdded other = large("other", 'b');
+  std::future<void> written;
+  files.before_write = [&] {
+    written = std::async(std::launch::async, [&] { store->put_ahead(other.blobs); });
+    EXPECT_EQ(written.wait_for(std::chrono::seconds(20)), std::future_status::ready);
+  };
+  store->put_ahead(slow.blobs);
+  written.get();
+  EXPECT_TRUE(store->blob(slow.blobs[0].ref) && store->blob(other.blobs[0].ref));
+}
+
+TEST_F(StoreThreads, TheSameDataAreWrittenAheadByMany) {
+  const auto store = open_state_folder(path());
+  static_cast<void>(store->load());
+  for (char byte = 'a'; byte <= 'h'; ++byte) {
+    const JobAdded job = large("job", byte);
+    std::vector<std::jthread> writers;
+    for (int n = 0; n < 4; ++n) {
+      writers.emplace_back([&] {
+        store->put_ahead(job.blobs);
+        EXPECT_TRUE(store->blob(job.blobs[0].ref));
+      });
+    }
+  }
+  EXPECT_EQ(names_in(at("shards")).size(), 8U);
 }
 
 TEST_F(StoreThreads, LargeFilesAreWrittenAheadWhileOthersAreCommitted) {

@@ -1,0 +1,101 @@
+#include "coordinator/store/ahead_shards.h"
+
+#include <algorithm>
+#include <cstddef>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <system_error>
+#include <vector>
+
+#include "base/error.h"
+#include "coordinator/store/files/file_batch.h"
+#include "coordinator/store/files/file_identity.h"
+#include "coordinator/store/files/own_file.h"
+#include "coordinator/store/files/room_reserve.h"
+
+namespace gradmill::coordinator {
+
+void AheadShards::write(std::span<const Blob> blobs) {
+  constexpr std::size_t kAtOnce = 16;
+  for (; !blobs.empty(); blobs = blobs.subspan(std::min(kAtOnce, blobs.size()))) {
+    const std::span<const Blob> some = blobs.first(std::min(kAtOnce, blobs.size()));
+    const std::shared_ptr<void> claimed = claim(some);
+    try {
+      if (!write_missing(some)) {
+        static_cast<void>(write_missing(some));
+      }
+    } catch (const std::system_error& error) {
+      if (is_no_room(error.code())) {  // Else garbage is being collected, perhaps.
+        throw;
+      }
+    } catch (const Error&) {
+      continue;  // A blob that is there cannot be read.
+    }
+  }
+}
+
+std::shared_ptr<void> AheadShards::claim(std::span<const Blob> blobs) {
+  std::set<Digest> own;
+  for (const Blob& blob : blobs) {
+    own.insert(blob.ref.digest);
+  }
+  {
+    std::unique_lock lock(mutex_);
+    released_.wait(lock, [&] {
+      return std::none_of(
+          own.begin(), own.end(), [&](const Digest& one) { return claimed_.contains(one); });
+    });
+    claimed_.merge(own);
+  }
+  return {nullptr, [this, blobs](void*) {
+            const std::lock_guard lock(mutex_);
+            for (const Blob& blob : blobs) {
+              claimed_.erase(blob.ref.digest);
+            }
+            released_.notify_all();
+          }};
+}
+
+bool AheadShards::write_missing(std::span<const Blob> blobs) {
+  std::vector<std::string> temporary;
+  std::vector<std::string> shards;
+  std::vector<std::optional<FileIdentity>> found;  // In their place.
+  try {
+    for (const Blob& blob : blobs) {
+      const std::string shard = paths_.shard(blob.ref.digest);
+      const bool is_new = std::find(shards.begin(), shards.end(), shard) == shards.end();
+      const std::optional<FileIdentity> there = identity_of(shard);
+      if (is_new && !is_stored(paths_, blob)) {
+        shards.push_back(shard);
+        found.push_back(there);
+        temporary.push_back(shard + std::string(kAheadSuffix));
+        const std::string_view content = *blob.bytes;
+        files_.write(temporary.back(), {&content, 1});
+      }
+    }
+    files_.sync(temporary);
+    const std::lock_guard writing(writing_);  // Nobody collects garbage meanwhile.
+    for (std::size_t i = 0; i < shards.size(); ++i) {
+      if (identity_of(shards[i]) == found[i]) {
+        put_in_place(files_, temporary[i], shards[i]);
+      } else {  // A commit has put the same there meanwhile.
+        files_.rename(temporary[i], shards[i]);
+      }
+    }
+    const bool are_there = std::all_of(blobs.begin(), blobs.end(), [&](const Blob& blob) {
+      return is_real_file(paths_.shard(blob.ref.digest));
+    });
+    if (are_there) {
+      note_(blobs);
+    }
+    return are_there;
+  } catch (...) {
+    for (const std::string& path : temporary) {
+      try_remove(files_, path);
+    }
+    throw;
+  }
+}
+
+}  // namespace gradmill::coordinator

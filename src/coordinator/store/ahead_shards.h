@@ -1,0 +1,50 @@
+// The data of jobs, written before the commits that add them.
+#pragma once
+
+#include <condition_variable>
+#include <functional>
+#include <memory>
+#include <mutex>
+#include <set>
+#include <span>
+#include <utility>
+
+#include "base/blob.h"
+#include "coordinator/store/files/file_system.h"
+#include "coordinator/store/job_files.h"
+
+namespace gradmill::coordinator {
+
+/// Writes blobs among the shards, a few at a time, while others commit. Thread-safe: a caller waits
+/// for another one only while that writes one of the same blobs.
+class AheadShards {
+ public:
+  using Note = std::function<void(std::span<const Blob>)>;
+
+  /// Files get their names under `writing`, which whoever commits or removes garbage holds; `note`
+  /// is told of blobs that are there before it is let go. All but `note` must outlive this.
+  AheadShards(const StatePaths& paths, FileSystem& files, std::mutex& writing, Note note)
+      : paths_(paths), files_(files), writing_(writing), note_(std::move(note)) {}
+
+  /// Throws std::system_error if there is no room. What cannot be written for another reason is
+  /// left to the commit, which writes it or says what is wrong.
+  void write(std::span<const Blob> blobs);
+
+ private:
+  /// Waits until nobody writes any of them. They are the caller's until the result goes.
+  [[nodiscard]] std::shared_ptr<void> claim(std::span<const Blob> blobs);
+  /// Writes those that are not there as they should be. False if others have gone since they were
+  /// found, with the last job that had them.
+  [[nodiscard]] bool write_missing(std::span<const Blob> blobs);
+
+  const StatePaths& paths_;
+  FileSystem& files_;
+  std::mutex& writing_;
+  const Note note_;
+
+  std::mutex mutex_;
+  std::condition_variable released_;
+  std::set<Digest> claimed_;  // guarded by mutex_
+};
+
+}  // namespace gradmill::coordinator
