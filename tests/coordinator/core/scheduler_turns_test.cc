@@ -308,6 +308,22 @@ TEST(SchedulerRetention, LetsNoResultGoForAJobWhoseOwnIsAboutToBeTaken) {
   EXPECT_THAT(kept_later(), testing::ElementsAre("unread too"));
 }
 
+TEST(SchedulerRetention, KeepsWhatACancelledJobHasLearnedAsAnyResult) {
+  SchedulerOptions options = side_by_side();
+  options.retention.jobs = 1;
+  Cluster cluster("load-balancing", options);
+  cluster.add_node();
+  cluster.submit("old", 1);
+  share_step(cluster, 10ms);
+  cluster.submit("cancelled", 1, 100);
+  share_step(cluster, 10ms);
+  cluster.cancel("cancelled");
+  answer_cancelled(cluster);
+  cluster.pass(2min);
+  cluster.pulse();
+  EXPECT_THAT(cluster.scheduler().jobs().ended(), testing::ElementsAre("cancelled"));
+}
+
 TEST(SmallNode, WorksForOthersWhileTheJobThatIsTooLargeFails) {
   Cluster cluster("load-balancing", side_by_side(2));
   cluster.add_node();

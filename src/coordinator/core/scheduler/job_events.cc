@@ -72,7 +72,7 @@ Actions Scheduler::restore(std::vector<StoredJob> jobs,
   }
   jobs_.sort_ended();
   for (const std::string& id : jobs_.ended()) {
-    if (Job& job = *jobs_.find(id); taken.contains(id) || !has_result(job)) {
+    if (Job& job = *jobs_.find(id); taken.contains(id) || !job.work->has_result()) {
       jobs_.spend(job);
     }
   }

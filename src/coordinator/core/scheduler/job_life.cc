@@ -147,7 +147,7 @@ void JobLife::finish_move_if_settled(Job& job, TimePoint now, Actions& actions) 
   }
   job.ended_ms = move.ended_ms;
   actions.emplace_back(ReleaseJob{job.id, job.specification, job.work->release(), job.number});
-  if (!has_result(job)) {
+  if (!job.work->has_result()) {
     jobs_.spend(job);
   }
   forget_old_jobs(now, actions);

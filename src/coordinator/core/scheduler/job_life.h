@@ -99,9 +99,4 @@ class JobLife final : public WorkHost {
   SaveTickets tickets_;
 };
 
-/// Whether the job, which has ended, leaves anything that somebody is likely to fetch.
-[[nodiscard]] inline bool has_result(const Job& job) {
-  return job.state != JobState::kCancelled && job.work->has_result();
-}
-
 }  // namespace gradmill::coordinator
