@@ -61,6 +61,18 @@ class Submissions(Case):
         self.ok("POST predictions?model=fruit", fruit(100), {"Content-Type": "text/csv"}, source="127.0.0.2")
         self.assertLess(len(select.select(peers, [], [], 0)[0]), 12)
 
+    def test_a_crowd_of_questions_of_one_caller_holds_up_no_other_one(self):
+        self.start(nodes=0)
+        draw = random.Random(1)
+        rows = [[f"c{n}" for n in range(3000)]] + [[f"{draw.random():.6f}" for _ in range(3000)] for _ in range(60)]
+        self.ok("POST jobs", {"data_id": self.upload("\n".join(map(",".join, rows)).encode()), "job_id": "wide"})
+        peers = [self.connect(b"GET /api/v1/jobs/wide/specification HTTP/1.1\r\nHost: localhost\r\n") for _ in range(100)]
+        for peer in peers:
+            peer.sendall(b"\r\n")
+        select.select(peers, [], [])  # All stand in line once the first has its answer.
+        self.ok("GET jobs/wide/specification", source="127.0.0.2")
+        self.assertLess(len(select.select(peers, [], [], 0)[0]), 50)
+
     def test_one_logistic_output_means_two_classes_by_every_way_in(self):
         self.start()
         shapes = {"layers.0.weight": ([1, 1], 0), "layers.0.bias": ([1], 4), "layers.1.weight": ([1, 1], 8), "layers.1.bias": ([1], 12)}

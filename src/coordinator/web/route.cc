@@ -40,6 +40,18 @@ std::string Call::read_change(std::uint64_t bytes_max) {
   return body;
 }
 
+std::shared_ptr<void> Call::await_turn() const {
+  if (route->method != "GET" || route->right == Right::kNone) {
+    return nullptr;
+  }
+  std::shared_ptr<void> turn = backend.questions.await_turn(
+      {caller(), route->path}, FairLine::Clock::now() + std::chrono::seconds(30));
+  if (turn == nullptr) {
+    throw http::Refusal(503, "too many requests of yours wait for this operation; try again");
+  }
+  return turn;
+}
+
 void Call::check_right() const {
   const bool is_by_password = !principal.user.empty() && principal.token_id.empty();
   Gate& gate = backend.gate;
@@ -90,6 +102,11 @@ Route&& Route::needing(std::string_view field) && {
 
 Route&& Route::reading() && {
   changes = false;
+  return std::move(*this);
+}
+
+Route&& Route::waiting() && {
+  waits = true;
   return std::move(*this);
 }
 

@@ -10,6 +10,7 @@
 #include <wire/CoordinatorService.h>
 #include <wire/web_types.h>
 
+#include "base/keyed_lines.h"
 #include "coordinator/adapter/coordinator_handler.h"
 #include "coordinator/web/fair_places.h"
 #include "coordinator/web/gate.h"
@@ -41,6 +42,7 @@ struct Backend : CoordinatorParts {
   EventFeed events;
   Timeline timeline{};
   ClusterMetrics metrics{};
+  KeyedLines<std::pair<std::string, std::string_view>> questions{};  ///< By caller and path.
 };
 
 struct Route;
@@ -64,6 +66,11 @@ struct Call {
 
   /// The whole body of a change. Then as check_right().
   [[nodiscard]] std::string read_change(std::uint64_t bytes_max);
+
+  /// A caller's GETs of one operation are answered one after the other, so that a crowd of them
+  /// takes one processor, and the memory of one. Null for other requests, and for those that
+  /// strangers may make, which cost next to nothing. Throws http::Refusal if the wait is too long.
+  [[nodiscard]] std::shared_ptr<void> await_turn() const;
 
   /// Refuses a caller who has lost the right while the body was held back.
   void check_right() const;
@@ -105,6 +112,8 @@ struct Route {
   [[nodiscard]] Route&& needing(std::string_view field) &&;
   /// It is no GET, and yet changes nothing.
   Route&& reading() &&;
+  /// It may wait for news or for nodes, and has its turn only then, to write the answer.
+  Route&& waiting() &&;
   /// It also takes Basic authentication.
   Route&& by_password() &&;
 
@@ -117,6 +126,7 @@ struct Route {
   Right right;
   bool changes;  ///< So that it is audited.
   bool takes_password = false;
+  bool waits = false;
   std::function<http::Response(Call&)> run;
 
   const wire::StructDescription* request = nullptr;
@@ -182,12 +192,19 @@ template <class Response, class Request, class Function>
     const auto request = wire::from_json<Request>(with_own_call_id(call, fields));
     call.check_needs(fields);
     call.subject = subject_of(request);
+    std::shared_ptr<void> turn = call.route->waits ? nullptr : call.await_turn();
+    const auto as_json = [&](const auto& answer) {
+      if (call.route->waits) {
+        turn = call.await_turn();
+      }
+      return json_response(wire::to_json(answer));
+    };
     if constexpr (std::is_member_function_pointer_v<Function>) {
-      return json_response(wire::to_json(call.ask(function, request)));
+      return as_json(call.ask(function, request));
     } else if constexpr (kIsRaw) {
       return function(call, request);
     } else {
-      return json_response(wire::to_json(function(call, request)));
+      return as_json(function(call, request));
     }
   });
   if constexpr (!kIsRaw) {

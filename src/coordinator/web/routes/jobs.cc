@@ -87,13 +87,13 @@ Routes job_routes() {
       route("GET /api/v1/jobs/{job_id}",
             "followJob",
             "How a job stands, and its rounds.",
-            &Service::followJob),
+            &Service::followJob)
+          .waiting(),
       route(
           "GET /api/v1/jobs/{job_id}/specification", "getJob", "What a job is.", &Service::getJob),
-      route("GET /api/v1/jobs/{job_id}/logs",
-            "jobLogs",
-            "What happened to a job.",
-            &Service::jobLogs),
+      route(
+          "GET /api/v1/jobs/{job_id}/logs", "jobLogs", "What happened to a job.", &Service::jobLogs)
+          .waiting(),
       route("GET /api/v1/jobs/{job_id}/explanation",
             "explainJob",
             "Which node has what of a job, and why the others do not.",

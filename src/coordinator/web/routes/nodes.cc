@@ -67,7 +67,8 @@ Routes node_routes() {
       route("GET /api/v1/faults",
             "listFaults",
             "The faults that are set, and how often each struck.",
-            &Service::listFaults),
+            &Service::listFaults)
+          .waiting(),
       route(
           "PUT /api/v1/faults", "setFaults", "Makes nodes break on purpose.", &Service::setFaults),
       route("POST /api/v1/faults:preset",
