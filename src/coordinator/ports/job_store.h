@@ -100,7 +100,8 @@ class JobStore {
   /// All that collect() would remove if `jobs` were removed first. Takes as long as that takes,
   /// while others commit.
   [[nodiscard]] virtual Garbage list_garbage(std::span<const std::string> jobs) = 0;
-  /// The files that go with the commit that removes `jobs`; their data is left for collect().
+  /// The files that go with the commit that removes `jobs`; their data, and folders that are
+  /// large, are left for collect().
   [[nodiscard]] virtual Garbage files_of(std::span<const std::string> jobs) = 0;
   /// What all of its files take, those of others in its folder among them, as of some seconds ago
   /// if there are very many. Holds nobody else up.

@@ -113,7 +113,8 @@ class StateFolderStore final : public JobStore {
 
   [[nodiscard]] bool tidy() override {
     const std::lock_guard writing(writing_);
-    const bool has_files = !left_models_.empty() || !index_.left_shards.empty();
+    const bool has_files =
+        !left_models_.empty() || !index_.left_shards.empty() || !index_.left_folders.empty();
     if (!has_files && left_behind_.empty() && models_removed_to_ == 0) {
       return false;
     }
@@ -121,6 +122,7 @@ class StateFolderStore final : public JobStore {
       require_in_place();
       if (has_files) {
         drop_some_models(paths_, files_, left_models_);
+        drop_some_of_jobs(files_, index_);
         drop_some_shards(paths_, files_, index_);
         reserve_.grow();
         return true;
@@ -310,7 +312,10 @@ class StateFolderStore final : public JobStore {
         folders.push_back(paths_.job_folder(*entry->definition));
       }
     }
-    return translated([&] { return garbage_of(find_in_folders(paths_, folders)); });
+    return translated([&] {
+      std::erase_if(folders, is_removed_in_parts);
+      return garbage_of(find_in_folders(paths_, folders));
+    });
   }
 
   [[nodiscard]] std::uint64_t bytes() override { return size_.bytes(); }

@@ -38,6 +38,16 @@ void add(std::vector<UnneededFile>& files, const StatePaths& paths, const std::s
   }
 }
 
+/// `folder` is a whole path.
+void add_from(std::vector<UnneededFile>& files,
+              const StatePaths& paths,
+              const std::string& folder,
+              std::span<const std::string> names) {
+  for (const std::string& name : names) {
+    add(files, paths, folder.substr(paths.at("").size()) + "/" + name);
+  }
+}
+
 /// The name of the database itself, of which the others tell nothing.
 std::string without_end(const std::string& name) {
   return name.ends_with("-wal") || name.ends_with("-shm") ? name.substr(0, name.size() - 4) : name;
@@ -114,8 +124,11 @@ void find_in_jobs(const StatePaths& paths,
       }
     }
   }
-  const std::vector<UnneededFile> unfinished = find_in_folders(paths, find_unfinished_jobs(paths));
-  files.insert(files.end(), unfinished.begin(), unfinished.end());
+  for (const std::string& folder : find_unfinished_jobs(paths)) {
+    if (!some || !is_enough(files)) {
+      add_from(files, paths, folder, some ? some_own_files_in(folder) : own_files_in(folder));
+    }
+  }
 }
 
 }  // namespace
@@ -166,9 +179,7 @@ std::vector<UnneededFile> find_in_folders(const StatePaths& paths,
                                           std::span<const std::string> folders) {
   std::vector<UnneededFile> files;
   for (const std::string& folder : folders) {
-    for (const std::string& name : own_files_in(folder)) {
-      add(files, paths, folder.substr(paths.at("").size()) + "/" + name);
-    }
+    add_from(files, paths, folder, own_files_in(folder));
   }
   return files;
 }

@@ -39,8 +39,8 @@ struct Needed {
 
 /// All that is not needed, by name: shards, models, files of jobs, temporary files and databases
 /// that were moved aside; but nothing that the store did not write, and no job or model that
-/// another one did. With `some`, as many as can be removed in a moment, and of a job's folder all
-/// or none. Throws std::system_error.
+/// another one did. With `some`, as many as can be removed in a moment, and of a job's folder that
+/// is not hidden all or none. Throws std::system_error.
 [[nodiscard]] std::vector<UnneededFile> find_unneeded(const StatePaths& paths,
                                                       const Needed& needed,
                                                       bool some);

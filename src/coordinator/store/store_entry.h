@@ -8,6 +8,7 @@
 #include <string>
 #include <unordered_map>
 #include <utility>
+#include <vector>
 
 #include "base/digest.h"
 #include "coordinator/store/json/stored_texts.h"
@@ -42,6 +43,8 @@ struct StoreIndex {
   std::unordered_map<Digest, std::uint64_t> uses;
   /// Bytes of the shards that jobs had and that none has now; their files may still be there.
   std::map<Digest, std::uint64_t> left_shards;
+  /// Paths of the hidden folders of removed jobs that were too large to go at once.
+  std::vector<std::string> left_folders;
 };
 
 }  // namespace gradmill::coordinator

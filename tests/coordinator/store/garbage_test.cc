@@ -93,6 +93,39 @@ TEST_F(StoreGarbage, WhatIsToldAsRemovedIsWhatADryRunNames) {
   EXPECT_EQ(told.bytes + data.bytes, expected.bytes);
 }
 
+TEST_F(StoreGarbage, ALargeFolderOfAJobGoesInPartsAndIsNoJobMeanwhile) {
+  const auto remove_large = [&](JobStore& store) {
+    std::vector<Record> records = {predicting("p")};
+    for (std::uint64_t row = 0; row < 30; row += 10) {
+      RowsPredicted range = predicted("p", row, 10);
+      range.range.predictions = make_blob(std::string(std::size_t{40} << 20U, 'a'));
+      records.emplace_back(std::move(range));
+    }
+    store.commit(records);
+    const std::vector<std::string> jobs = {"p"};
+    EXPECT_THAT(store.files_of(jobs).files, IsEmpty());
+    store.commit(std::vector<Record>{JobRemoved{"p"}});
+    EXPECT_THAT(names_in(at("jobs")), ElementsAre(testing::StartsWith("gradmill.new-")));
+  };
+  auto store = open_state_folder(path());
+  static_cast<void>(store->load());
+  remove_large(*store);
+  EXPECT_TRUE(store->tidy());
+  EXPECT_EQ(names_in(at("jobs")).size(), 1U);
+  tidy_all(*store);
+  EXPECT_THAT(names_in(at("jobs")), IsEmpty());
+
+  remove_large(*store);
+  EXPECT_LT(store->collect().bytes, std::uint64_t{100} << 20U);
+  EXPECT_GT(store->collect().bytes, std::uint64_t{40} << 20U);
+  EXPECT_THAT(names_in(at("jobs")), IsEmpty());
+
+  remove_large(*store);
+  store.reset();
+  EXPECT_THAT(open_state_folder(path())->load().jobs, IsEmpty());
+  EXPECT_THAT(names_in(at("jobs")), IsEmpty());
+}
+
 TEST_F(StoreGarbage, ShardsOfRemovedJobsGoOnceNoOtherJobHasThem) {
   commit({added("a"), ended("a"), added("b"), ended("b")});
   const auto store = open_state_folder(path());

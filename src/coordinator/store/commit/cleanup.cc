@@ -63,13 +63,33 @@ void drop_needless(const StatePaths& paths,
     }
     for (const Definition& definition : plan.removed()) {
       const std::string folder = paths.job_folder(definition);
-      remove_from(folder, own_files_in(folder), files);
+      if (is_removed_in_parts(folder)) {
+        index.left_folders.push_back(hide(folder, files));
+      } else {
+        remove_from(folder, own_files_in(folder), files);
+      }
     }
     for (const std::string& file : plan.models().needless()) {
       drop(files, file);
     }
   } catch (const std::system_error&) {
     return;  // The folder is sound, and client gc finds what is left.
+  }
+}
+
+void drop_some_of_jobs(FileSystem& files, StoreIndex& index) {
+  if (index.left_folders.empty()) {
+    return;
+  }
+  try {
+    const std::string& folder = index.left_folders.back();
+    const std::vector<std::string> names = some_own_files_in(folder);
+    remove_from(folder, names, files);
+    if (names.empty()) {
+      index.left_folders.pop_back();
+    }
+  } catch (const std::system_error&) {
+    index.left_folders.pop_back();  // The folder is sound, and client gc finds what is left.
   }
 }
 

@@ -20,6 +20,9 @@ void drop_needless(const StatePaths& paths,
                    const CommitPlan& plan,
                    StoreIndex& index);
 
+/// Removes some files of the large folders that drop_needless() has left in `index.left_folders`.
+void drop_some_of_jobs(FileSystem& files, StoreIndex& index);
+
 /// Removes the files of some deleted versions of models, and takes their numbers out of `numbers`:
 /// a model may have more than can be removed while others wait.
 void drop_some_models(const StatePaths& paths, FileSystem& files, std::set<std::uint64_t>& numbers);

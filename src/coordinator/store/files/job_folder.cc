@@ -1,6 +1,9 @@
 #include "coordinator/store/files/job_folder.h"
 
 #include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <filesystem>
 #include <system_error>
 
 #include "coordinator/store/files/file_identity.h"
@@ -11,6 +14,33 @@ namespace {
 
 // Names of folders of jobs begin with numbers.
 constexpr std::string_view kUnfinishedPrefix = "gradmill.new-";
+constexpr std::size_t kFilesOfRemoval = 200;
+
+std::vector<std::string> first_own_files(const std::string& folder, std::size_t count) {
+  std::vector<std::string> names = names_below(folder);
+  std::stable_partition(
+      names.begin(), names.end(), [](const std::string& name) { return name != kDefinitionName; });
+  std::vector<std::string> own;
+  for (auto name = names.begin(); name != names.end() && own.size() < count; ++name) {
+    if (is_own_file(folder + "/" + *name)) {
+      own.push_back(*name);
+    }
+  }
+  return own;
+}
+
+/// How many of the first files can be removed in a moment; one at least.
+std::size_t count_at_once(const std::string& folder, std::span<const std::string> names) {
+  constexpr std::uintmax_t kBytes = std::uintmax_t{64} << 20U;
+  std::size_t count = 0;
+  for (std::uintmax_t bytes = 0; count < std::min(names.size(), kFilesOfRemoval) && bytes < kBytes;
+       ++count) {
+    std::error_code gone;
+    const std::uintmax_t size = std::filesystem::file_size(folder + "/" + names[count], gone);
+    bytes += gone ? 0 : size;
+  }
+  return count;
+}
 
 }  // namespace
 
@@ -27,18 +57,30 @@ bool is_unfinished(const std::string& folder) {
 }
 
 std::vector<std::string> own_files_in(const std::string& folder) {
-  std::vector<std::string> names = names_below(folder);
-  std::erase_if(names, [&](const std::string& name) { return !is_own_file(folder + "/" + name); });
-  std::stable_partition(
-      names.begin(), names.end(), [](const std::string& name) { return name != kDefinitionName; });
+  return first_own_files(folder, SIZE_MAX);
+}
+
+bool is_removed_in_parts(const std::string& folder) {
+  const std::vector<std::string> names = names_below(folder);
+  return count_at_once(folder, names) < names.size() && own_files_in(folder).size() == names.size();
+}
+
+std::string hide(const std::string& folder, FileSystem& files) {
+  std::string hidden = unfinished_name(folder);
+  files.rename(folder, hidden);
+  return hidden;
+}
+
+std::vector<std::string> some_own_files_in(const std::string& folder) {
+  std::vector<std::string> names = first_own_files(folder, kFilesOfRemoval);
+  names.resize(count_at_once(folder, names));
   return names;
 }
 
 void remove_from(const std::string& folder, std::span<const std::string> names, FileSystem& files) {
   std::string now = folder;
   if (!is_unfinished(folder) && !names.empty() && names_below(folder).size() == names.size()) {
-    now = unfinished_name(folder);
-    files.rename(folder, now);
+    now = hide(folder, files);
   }
   const std::string start = now + "/";
   for (const std::string& name : names) {
