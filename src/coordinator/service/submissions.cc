@@ -1,6 +1,7 @@
 #include "coordinator/service/submissions.h"
 
 #include <algorithm>
+#include <numeric>
 #include <set>
 #include <tuple>
 #include <utility>
@@ -101,6 +102,13 @@ std::vector<Digest> Submissions::submit(const std::string& id,
     JobSubmission submission = admit(id, shared);
     submission.model = options.model;
     submission.priority = options.priority;
+    if (const PredictionPlan* const plan = specification.prediction()) {
+      // Of a model with many classes they are far larger than the rows, and would fill the disk for
+      // all.
+      const std::uint64_t rows =
+          std::reduce(submission.shard_rows.begin(), submission.shard_rows.end());
+      store_.check_room(blobs, rows * plan->model.layout.row_bytes());
+    }
     store_.put_ahead(submission.blobs);
     lock = scheduler_.lock_running();
     if (submitted()) {

@@ -237,8 +237,8 @@ void MemoryStore::keep(const ModelRemoved& record) {
   }
 }
 
-void MemoryStore::check_room(std::span<const BlobRef> /*blobs*/, std::uint64_t /*more*/) {
-  if (full) {
+void MemoryStore::check_room(std::span<const BlobRef> /*blobs*/, std::uint64_t more) {
+  if (full || more > room) {
     throw Error(ErrorCode::kFailed, "the state folder: No space left on device");
   }
 }

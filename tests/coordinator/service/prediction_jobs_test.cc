@@ -85,6 +85,16 @@ class PredictionJobs : public ServiceTest {
   JobSpecification job_;
 };
 
+TEST_F(PredictionJobs, AreRefusedIfTheirPredictionsWouldFillTheDisk) {
+  start("load-balancing", {{0, Fault::kNone}});
+  const Predictions all = expected();
+  store_->room = all.classes.size() + all.values.size() - 1;
+  EXPECT_THROW(predict("large"), Error);
+  ++store_->room;
+  predict("fits");
+  EXPECT_EQ(finish("fits").state, wire::JobState::SUCCEEDED);
+}
+
 TEST_F(PredictionJobs, GiveEachRowInItsPlace) {
   for (const char* const policy : {"random", "round-robin", "load-balancing"}) {
     start(policy, {{0, Fault::kNone}, {0.3, Fault::kNone}});
