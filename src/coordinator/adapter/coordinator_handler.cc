@@ -442,7 +442,9 @@ class CoordinatorHandler final : public wire::CoordinatorServiceIf {
         return;
       }
       if (!wanted_ || wanted_->ref != ref) {
-        wanted_ = coordinator_.results().get_blob(ref);
+        wanted_.reset();
+        wanted_ = coordinator_.results().lend_blob(
+            ref, caller_.name.empty() ? '@' + caller_.address.value_or("") : caller_.name);
       }
       wire::fill_piece(response, request, *wanted_);
       if (static_cast<std::uint64_t>(response.offset) + response.data.size() >= ref.bytes) {

@@ -1,6 +1,7 @@
 #include "coordinator/service/job_results.h"
 
 #include <algorithm>
+#include <chrono>
 #include <utility>
 
 #include "base/error.h"
@@ -16,12 +17,39 @@ Blob JobResults::get_blob(const BlobRef& ref) {
     return *std::move(file);
   }
   const std::string owner = job_with_result(ref);
-  const std::optional<Blob> weights = owner.empty() ? store_.blob(ref) : store_.weights(owner);
-  if (!weights || weights->ref != ref) {
+  const std::optional<Blob> weights = read_.find(ref, [&] {
+    std::optional<Blob> found = owner.empty() ? store_.blob(ref) : store_.weights(owner);
+    return found && found->ref == ref ? found : std::nullopt;
+  });
+  if (!weights) {
     throw Error(ErrorCode::kNotFound,
                 "the blob " + ref.digest.hex() + " is not (or no longer) here");
   }
   return *weights;
+}
+
+Blob JobResults::lend_blob(const BlobRef& ref, const std::string& caller) {
+  // What goes in a piece or two is not held for long, and shall not wait for what is.
+  constexpr std::uint64_t kSmall = 2U << 20U;
+  if (ref.bytes <= kSmall || blobs_.find(ref.digest)) {
+    return get_blob(ref);
+  }
+  struct Counted {
+    explicit Counted(std::shared_ptr<ByteBudget> room) : share(std::move(room)) {}
+    ByteShare share;
+    Blob blob;
+  };
+  const auto deadline = ByteBudget::Clock::now() + std::chrono::seconds(2);
+  const auto read = [&] {
+    const auto counted = std::make_shared<Counted>(room_);
+    counted->share.set_caller(caller);
+    if (!counted->share.take(std::min(ref.bytes, kFetchedBytesMax / 2), deadline)) {
+      throw Error(ErrorCode::kUnavailable, "too many large files are being fetched; try again");
+    }
+    counted->blob = get_blob(ref);
+    return Blob{ref, {counted, counted->blob.bytes.get()}};
+  };
+  return fetched_.find(ref, read).value();
 }
 
 bool JobResults::is_result(const BlobRef& ref) {

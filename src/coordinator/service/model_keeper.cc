@@ -57,14 +57,7 @@ std::optional<Blob> ModelKeeper::file(const BlobRef& ref) {
   if (version == nullptr) {
     return std::nullopt;
   }
-  {
-    const std::lock_guard lock(mutex_);
-    std::erase_if(lent_, [](const auto& one) { return one.second.expired(); });
-    if (auto bytes = lent_[ref.digest].lock()) {
-      return Blob{ref, std::move(bytes)};
-    }
-  }
-  std::optional<Blob> file = store_.model(*version);
+  std::optional<Blob> file = lent_.find(ref, [&] { return store_.model(*version); });
   if (!file && !has_file(ref)) {
     return std::nullopt;  // It was deleted meanwhile.
   }
@@ -73,8 +66,6 @@ std::optional<Blob> ModelKeeper::file(const BlobRef& ref) {
                 "the file of version " + std::to_string(version->version) + " of the model " +
                     version->model + " is damaged in the state folder");
   }
-  const std::lock_guard lock(mutex_);
-  lent_[ref.digest] = file->bytes;
   return file;
 }
 

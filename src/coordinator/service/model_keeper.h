@@ -15,6 +15,7 @@
 #include "base/event_log.h"
 #include "coordinator/core/models/model_registry.h"
 #include "coordinator/ports/job_store.h"
+#include "coordinator/service/lent_blobs.h"
 
 namespace gradmill::coordinator {
 
@@ -75,8 +76,8 @@ class ModelKeeper {
   // guarded by mutex_, as the next ones
   std::shared_ptr<const ModelRegistry> durable_ = std::make_shared<ModelRegistry>();
   std::map<std::string, std::shared_ptr<const ModelAdded>> made_;  // by job
-  // Files that somebody has in memory: many jobs of one model share one copy.
-  std::map<Digest, std::weak_ptr<const std::string>> lent_;
+
+  LentBlobs lent_;  // Many jobs of one model share one copy of its file.
 };
 
 }  // namespace gradmill::coordinator

@@ -94,6 +94,9 @@ TEST_F(DurabilityTest, AJobGoesOnAfterARestartWithTheSameBits) {
   EXPECT_EQ(coordinator_->results().get_blob(result_of(status)).ref, expected);
   start_coordinator("load-balancing", both_);
   EXPECT_EQ(coordinator_->results().get_blob(expected).ref, expected) << "from the store";
+  EXPECT_EQ(coordinator_->results().get_blob(expected).bytes,
+            coordinator_->results().get_blob(expected).bytes)
+      << "one copy for all";
   EXPECT_EQ(result_of(finish("job")), expected);
 }
 
