@@ -10,9 +10,8 @@ namespace gradmill::node {
 
 std::list<SampleCache::Entry>::iterator SampleCache::locate(const Digest& shard,
                                                             std::string_view key) {
-  return std::find_if(entries_.begin(), entries_.end(), [&](const Entry& entry) {
-    return entry.shard == shard && entry.key == key;
-  });
+  const auto found = index_.find({shard, key});
+  return found == index_.end() ? entries_.end() : found->second;
 }
 
 std::shared_ptr<const PreparedShard> SampleCache::find(const Digest& shard,
@@ -38,8 +37,10 @@ bool SampleCache::put(const Digest& shard,
   if (prepared->bytes > bytes_free_of_others()) {
     return false;
   }
-  bytes_ += prepared->bytes;
-  entries_.push_front({shard, std::move(key), std::move(prepared)});
+  std::list<Entry> entry = {{shard, std::move(key), std::move(prepared)}};
+  index_[{shard, entry.front().key}] = entry.begin();
+  bytes_ += entry.front().prepared->bytes;
+  entries_.splice(entries_.begin(), entry);
   shrink();
   return true;
 }
@@ -57,6 +58,7 @@ std::uint64_t SampleCache::bytes_free_of_others() const {
 void SampleCache::shrink() {
   while (bytes_ > bytes_free_of_others()) {
     bytes_ -= entries_.back().prepared->bytes;
+    index_.erase({entries_.back().shard, entries_.back().key});
     entries_.pop_back();
   }
 }

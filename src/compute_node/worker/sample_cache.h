@@ -3,10 +3,12 @@
 
 #include <cstdint>
 #include <list>
+#include <map>
 #include <memory>
 #include <mutex>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include "base/digest.h"
 #include "ml/train_shard.h"
@@ -54,6 +56,8 @@ class SampleCache {
   std::uint64_t others_ = 0;  // bytes
   mutable std::mutex mutex_;
   std::list<Entry> entries_;  // most recently used first
+  // A job may have tens of thousands of shards. The views are of the entries' keys.
+  std::map<std::pair<Digest, std::string_view>, std::list<Entry>::iterator> index_;
   std::uint64_t bytes_ = 0;
 };
 
