@@ -1,8 +1,10 @@
 #include <atomic>
 #include <filesystem>
 #include <fstream>
+#include <functional>
 #include <sstream>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include <gmock/gmock.h>
@@ -79,41 +81,59 @@ TEST_F(LocalCommandsTest, LearnsATableAndPredictsByItsFile) {
   EXPECT_EQ(line, "kind,probability of ash,probability of elm");
 }
 
-/// Removes a folder as soon as anything is written.
-class FolderRemover : public std::streambuf {
+/// Acts when the first character is written.
+class OnOutput : public std::streambuf {
  public:
-  explicit FolderRemover(std::string folder) : folder_(std::move(folder)) {}
+  explicit OnOutput(std::function<void()> act) : act_(std::move(act)) {}
 
  private:
   int overflow(int character) override {
-    std::filesystem::remove(folder_);
+    std::exchange(act_, [] {})();
     return character;
   }
-  std::string folder_;
+  std::function<void()> act_;
 };
 
-TEST_F(LocalCommandsTest, KeepsAModelThatCannotBeWrittenWhereItShould) {
-  std::filesystem::create_directory(path("out"));
-  FolderRemover remover(path("out"));
-  std::ostream progress(&remover);
-  const auto request =
-      parse_request({"train", path("trees.csv"), "--hidden", "16", "--output", path("out/m")});
-  std::string said;
-  try {
-    static_cast<void>(client::run(*request, link_.client(), {out_, progress, 0, interrupted_}));
-  } catch (const Error& error) {
-    EXPECT_EQ(error.code(), ErrorCode::kFailed);
-    said = error.what();
+class LocalOutputTest : public LocalCommandsTest {
+ protected:
+  /// Trains while `disturb` spoils the place of the output.
+  void expect_model_elsewhere(std::vector<std::string> words,
+                              const std::function<void()>& disturb) {
+    words.insert(words.begin(), {"train", path("trees.csv"), "--hidden", "16"});
+    OnOutput buffer(disturb);
+    std::ostream progress(&buffer);
+    std::string said;
+    try {
+      static_cast<void>(
+          client::run(*parse_request(words), link_.client(), {out_, progress, 0, interrupted_}));
+    } catch (const Error& error) {
+      EXPECT_EQ(error.code(), ErrorCode::kFailed);
+      said = error.what();
+    }
+    const std::string lead = "; the model is kept in ";
+    ASSERT_THAT(said, HasSubstr(lead));
+    const std::filesystem::path kept = said.substr(said.find(lead) + lead.size());
+    EXPECT_EQ(std::filesystem::status(kept.parent_path()).permissions(),
+              std::filesystem::perms::owner_all);
+    EXPECT_EQ(run({"predict", kept, "--row", "10.3"}), 0);
+    EXPECT_THAT(out_.str(), StartsWith("0 ash 0."));
+    std::filesystem::remove(kept);
+    std::filesystem::remove(kept.parent_path());
   }
-  const std::string lead = "; the model is kept in ";
-  ASSERT_THAT(said, HasSubstr(lead));
-  const std::filesystem::path kept = said.substr(said.find(lead) + lead.size());
-  EXPECT_EQ(std::filesystem::status(kept.parent_path()).permissions(),
-            std::filesystem::perms::owner_all);
-  EXPECT_EQ(run({"predict", kept, "--row", "10.3"}), 0);
-  EXPECT_THAT(out_.str(), StartsWith("0 ash 0."));
-  std::filesystem::remove(kept);
-  std::filesystem::remove(kept.parent_path());
+};
+
+TEST_F(LocalOutputTest, KeepsAModelThatCannotBeWrittenWhereItShould) {
+  std::filesystem::create_directory(path("out"));
+  expect_model_elsewhere({"--output", path("out/m")},
+                         [&] { std::filesystem::remove(path("out")); });
+}
+
+TEST_F(LocalOutputTest, LeavesAFileAloneThatHasTakenTheDefaultNameMeanwhile) {
+  const std::filesystem::path before = std::filesystem::current_path();
+  std::filesystem::current_path(folder_);
+  expect_model_elsewhere({}, [&] { std::ofstream(path("trees.safetensors")) << "mine"; });
+  std::filesystem::current_path(before);
+  EXPECT_EQ(std::filesystem::file_size(path("trees.safetensors")), 4U);
 }
 
 TEST_F(LocalCommandsTest, ShowsAndExportsAFileAndTakesAThreshold) {

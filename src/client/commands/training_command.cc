@@ -176,12 +176,22 @@ engine::LocalResult follow_here(engine::TrainingJob& job,
   return result;
 }
 
+/// Before the training, and again after it: somebody may have taken the name meanwhile.
+void check_output(const TrainRequest& request) {
+  request.output_is_guarded ? check_guarded_output(request.output)
+                            : check_model_output(request.output);
+}
+
 /// Writes a model that nobody else has. If that fails it is kept elsewhere, and the error says
 /// where.
-void write_only_copy(const std::filesystem::path& path,
+void write_only_copy(const TrainRequest& request,
+                     const std::filesystem::path& path,
                      const JobSpecification& specification,
                      const FollowedJob& job,
                      const Blob& weights) try {
+  if (path == request.output) {
+    check_output(request);
+  }
   write_model(path, specification, job, weights);
 } catch (const Error& error) {
   const std::optional<std::filesystem::path> kept = keep_model(specification, job, weights);
@@ -206,13 +216,13 @@ int train_here(const TrainRequest& request, engine::TrainingJob& job, const Cons
                 "ended before anything was learned; " + request.output + " is not written");
   }
   if (!console.interrupted) {
-    write_only_copy(request.output, job.specification, followed, result.weights);
+    write_only_copy(request, request.output, job.specification, followed, result.weights);
     followed.output = request.output;
     add_what_was_submitted(followed, job);
     return show_end(followed, request.format, progress, console);
   }
   const std::filesystem::path path = place_of_partial(request.output);
-  write_only_copy(path, job.specification, followed, result.weights);
+  write_only_copy(request, path, job.specification, followed, result.weights);
   console.err << program_name() << ": ended early; " << path.string() << " has the model after "
               << followed.step() << ' ' << result.outcome.round << " of " << followed.status.rounds
               << ": " << metrics_text(result.outcome.metrics) << '\n'
@@ -262,6 +272,7 @@ int train_there(const TrainRequest& request,
     const bool has_model = tell_of_failure(
         [&] {
           const Blob weights = find_weights(link, job->status);
+          check_output(request);
           write_model(request.output, submission.specification, *job, weights);
           confirm_weights(link, weights.ref);
         },
@@ -290,8 +301,7 @@ int train_there(const TrainRequest& request,
 }  // namespace
 
 int run(const TrainRequest& request, CoordinatorClient& link, const Console& console) {
-  request.output_is_guarded ? check_guarded_output(request.output)
-                            : check_model_output(request.output);
+  check_output(request);
   check_writable("--timing", request.timing);
   check_job_id(request.job);
   const engine::DataFiles files = engine::find_data_files(request.tables, request.validation);
