@@ -114,7 +114,7 @@ class FewThreads : public testing::Test {
 TEST_F(FewThreads, AreEnoughForJobsAndComeBack) {
   Cluster::Options options;
   options.load = {"0"};
-  options.node_options = {"--threads", "4"};
+  options.node_options = {"--threads", "4", "--slots", "1"};
   options.node_limits = with_threads(16);
   options.coordinator_limits = with_threads(16);
   Cluster cluster(options);
@@ -161,6 +161,18 @@ TEST_F(FewThreads, EndAServerThatNeedsMoreInOneLineAtItsStart) {
             "reached\n");
 }
 
+TEST(Limits, ThreadsOfATaskTakeNoSlotsAway) {
+  const auto slots_with = [](const std::string& threads) {
+    Cluster::Options options;
+    options.load = {"0"};
+    options.node_options = {"--threads", threads};
+    Cluster cluster(options);
+    EXPECT_TRUE(cluster.coordinator().says("node_alive", seconds(20)));
+    return cluster.standing(0).at("slots").get<int>();
+  };
+  EXPECT_EQ(slots_with("2"), slots_with("1"));
+}
+
 #ifndef __SANITIZE_ADDRESS__  // Which needs address space without limit.
 
 TEST(Limits, AddressSpaceSuffices) {
@@ -186,7 +198,7 @@ TEST(Limits, AddressSpaceSuffices) {
 TEST(Limits, ATaskThatDoesNotFitFailsAndTheNodeGoesOn) {
   Cluster::Options options;
   options.load = {"0"};
-  options.node_options = {"--threads", "2"};
+  options.node_options = {"--threads", "2", "--slots", "1"};
   options.node_limits = "ulimit -v 400000";
   Cluster cluster(options);
   const std::string right = hash_of(cluster.train(short_job()));

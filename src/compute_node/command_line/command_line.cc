@@ -22,7 +22,7 @@ program::CommandLine command_line() {
       .option("--slots",
               "N",
               std::nullopt,
-              "tasks trained at a time (default: its processors / --threads)")
+              "tasks trained at a time (default: as many as it has processors)")
       .option("--load-delay", "TIME", "3s", "how long simulated load delays a task")
       .option("--seed", "N", "1", "of the simulated load and of injected faults")
       .option("--cache-bytes",
@@ -86,10 +86,14 @@ int read_clients_max(const program::Arguments& arguments, std::uint32_t slots) {
   return static_cast<int>(clients_max);
 }
 
-/// Unless told, as many as keep the processors busy, and no more than a quarter of the connections.
+/// Unless told, one for each processor, also with --threads: small batches gain little from a
+/// second thread, and a task's helpers stand back where other tasks have the processors. No more
+/// than a quarter of the connections, and few enough for the usual limits of threads.
 std::uint32_t read_slots(const program::Arguments& arguments, int threads) {
   constexpr std::uint64_t kMost = 64;
-  const std::uint64_t suited = std::min(static_cast<std::uint64_t>(usable_processors() / threads),
+  constexpr int kThreadsOfAllSlots = 512;
+  const int processors = std::min(usable_processors(), kThreadsOfAllSlots / threads);
+  const std::uint64_t suited = std::min(static_cast<std::uint64_t>(processors),
                                         arguments.integer("--max-clients", 1, 100'000) / 4);
   return static_cast<std::uint32_t>(arguments.given("--slots")
                                         ? arguments.integer("--slots", 1, kMost)
