@@ -114,7 +114,7 @@ class FewThreads : public testing::Test {
 TEST_F(FewThreads, AreEnoughForJobsAndComeBack) {
   Cluster::Options options;
   options.load = {"0"};
-  options.node_options = {"--threads", "4", "--slots", "1"};
+  options.node_options = {"--threads", "4"};
   options.node_limits = with_threads(16);
   options.coordinator_limits = with_threads(16);
   Cluster cluster(options);
@@ -164,11 +164,18 @@ TEST_F(FewThreads, EndAServerThatNeedsMoreInOneLineAtItsStart) {
 TEST(Limits, ThreadsOfATaskTakeNoSlotsAway) {
   const auto slots_with = [](const std::string& threads) {
     Cluster::Options options;
-    options.load = {"0"};
-    options.node_options = {"--threads", threads};
+    options.load = {};
     Cluster cluster(options);
+    // Not by command(), which gives each node one slot.
+    const Process node({std::string(GRADMILL_BIN) + "/compute_node",
+                        "0",
+                        "0",
+                        "--threads",
+                        threads,
+                        "--join",
+                        "127.0.0.1:" + std::to_string(cluster.port())});
     EXPECT_TRUE(cluster.coordinator().says("node_alive", seconds(20)));
-    return cluster.standing(0).at("slots").get<int>();
+    return cluster.ask({"node", "list"}).at(0).at("slots").get<int>();
   };
   EXPECT_EQ(slots_with("2"), slots_with("1"));
 }
@@ -198,7 +205,7 @@ TEST(Limits, AddressSpaceSuffices) {
 TEST(Limits, ATaskThatDoesNotFitFailsAndTheNodeGoesOn) {
   Cluster::Options options;
   options.load = {"0"};
-  options.node_options = {"--threads", "2", "--slots", "1"};
+  options.node_options = {"--threads", "2"};
   options.node_limits = "ulimit -v 400000";
   Cluster cluster(options);
   const std::string right = hash_of(cluster.train(short_job()));

@@ -253,7 +253,14 @@ std::optional<Blob> MemoryStore::blob(const BlobRef& ref) {
 std::optional<Blob> MemoryStore::weights(const std::string& job) {
   const std::lock_guard lock(mutex_);
   const StoredJob* const stored = find(job);
-  return stored == nullptr ? std::nullopt : std::optional(stored->checkpoint.result());
+  if (stored == nullptr) {
+    return std::nullopt;
+  }
+  Blob read = stored->checkpoint.result();
+  if (read.bytes != nullptr) {  // A copy, as from a disk.
+    read.bytes = std::make_shared<const std::string>(*read.bytes);
+  }
+  return read;
 }
 
 std::optional<Blob> MemoryStore::predictions(const std::string& job, std::uint64_t first_row) {
