@@ -47,7 +47,7 @@ int serve(const std::vector<std::string>& words) {
                            return CoordinatorParts{
                                *coordinator, no_faults, *predictor, users.accounts, users.audit};
                          },
-                         rpc::waiting_calls_max(options.clients_max)));
+                         options.clients_max));
   coordinator.emplace(CoordinatorOptions{},
                       make_policy(words.at(1), 1),
                       list.nodes,

@@ -251,9 +251,8 @@ int serve(const std::vector<std::string>& words) {
        .tls = protection.context,
        .clients_max = request->clients_max,
        .faults = request->fault_injection ? call_faults(injector) : rpc::CallFaults()},
-      make_coordinator_handlers([&] { return services->parts(); },
-                                rpc::waiting_calls_max(request->clients_max),
-                                protection.access));
+      make_coordinator_handlers(
+          [&] { return services->parts(); }, request->clients_max, protection.access));
   const std::unique_ptr<rpc::Server> page =
       request->http ? make_page_server(*request->http, protection, services) : nullptr;
   const Address address{request->listen.host, server.port()};

@@ -395,10 +395,12 @@ bool Server::State::wait_for_end(std::chrono::milliseconds timeout) {
   return changed.wait_for(lock, timeout, [this] { return ended; });
 }
 
-std::ptrdiff_t waiting_calls_max(int clients_max) {
-  const auto most = std::min<std::uint64_t>(clients_max, descriptors_for_connections());
-  return static_cast<std::ptrdiff_t>(most * 3 / 4);
+std::ptrdiff_t connections_max(int clients_max) {
+  return static_cast<std::ptrdiff_t>(
+      std::min<std::uint64_t>(clients_max, descriptors_for_connections()));
 }
+
+std::ptrdiff_t waiting_calls_max(int clients_max) { return connections_max(clients_max) * 3 / 4; }
 
 std::optional<PeerIdentity> peer_of(const apache::thrift::TConnectionInfo& connection) {
   const auto socket = std::dynamic_pointer_cast<Socket>(connection.transport);

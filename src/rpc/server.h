@@ -55,6 +55,9 @@ struct ServerOptions {
   CallFaults faults{};                                      ///< Calls to fail on purpose.
 };
 
+/// How many a server has at a time, as far as its file descriptors go.
+[[nodiscard]] std::ptrdiff_t connections_max(int clients_max);
+
 /// How many of a server's connections may have calls that only wait for news, so that those who
 /// watch keep nobody from acting: others take the place of a connection that is idle.
 [[nodiscard]] std::ptrdiff_t waiting_calls_max(int clients_max);

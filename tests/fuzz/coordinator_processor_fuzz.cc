@@ -101,7 +101,7 @@ bool leaves_all_as_it_was(const fuzz::Answer& answer) {
 
 void check_input(std::string_view input) {
   static std::unique_ptr<World> world;
-  static const auto handlers = make_coordinator_handlers([] { return world->parts(); }, 1);
+  static const auto handlers = make_coordinator_handlers([] { return world->parts(); }, 2);
   if (world == nullptr) {
     spdlog::set_level(spdlog::level::off);
     world = std::make_unique<World>();

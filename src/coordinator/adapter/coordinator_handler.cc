@@ -6,6 +6,7 @@
 
 #include <wire/CoordinatorService.h>
 
+#include "base/fair_places.h"
 #include "rpc/blob_transfer.h"
 #include "rpc/server.h"
 #include "wire/answer_room.h"
@@ -60,6 +61,12 @@ struct Caller {
   std::string name;
   std::shared_ptr<const AccessList> access;
   std::optional<std::string> address;  ///< None: what he does is audited elsewhere.
+
+  /// By whom shares go: the name. Without one a host may be many people, who are told apart by what
+  /// they call.
+  [[nodiscard]] std::string party_of(const std::string& call) const {
+    return name.empty() ? call + '@' + address.value_or("") : name;
+  }
 };
 
 /// One connection of one client: decodes, asks the coordinator, encodes.
@@ -76,6 +83,7 @@ class CoordinatorHandler final : public wire::CoordinatorServiceIf {
         receiver_(parts.coordinator.data().bytes_max(), &parts.coordinator.data()),
         held_(parts.coordinator.data().held_blobs()) {}
 
+  [[nodiscard]] const Caller& caller() const { return caller_; }
   /// Throws InvalidRequest or NotAllowed unless the peer may make the call now.
   void check(const CallRule& rule) const {
     if (rule.right != Right::kConnect) {
@@ -443,8 +451,7 @@ class CoordinatorHandler final : public wire::CoordinatorServiceIf {
       }
       if (!wanted_ || wanted_->ref != ref) {
         wanted_.reset();
-        wanted_ = coordinator_.results().lend_blob(
-            ref, caller_.name.empty() ? '@' + caller_.address.value_or("") : caller_.name);
+        wanted_ = coordinator_.results().lend_blob(ref, caller_.party_of("getBlob"));
       }
       wire::fill_piece(response, request, *wanted_);
       if (static_cast<std::uint64_t>(response.offset) + response.data.size() >= ref.bytes) {
@@ -492,11 +499,12 @@ class CoordinatorHandler final : public wire::CoordinatorServiceIf {
   HeldBlobs held_;              // what this client has put, until it has submitted what that is for
 };
 
-/// Asks the table of calls before a call reaches the handler.
+/// Asks the table of calls before a call reaches the handler. A connection with a call under way
+/// gives way to no other, so the call also needs a place.
 class CheckingProcessor final : public wire::CoordinatorServiceProcessor {
  public:
-  explicit CheckingProcessor(const std::shared_ptr<CoordinatorHandler>& handler)
-      : CoordinatorServiceProcessor(handler), handler_(*handler) {}
+  CheckingProcessor(const std::shared_ptr<CoordinatorHandler>& handler, FairPlaces& calls)
+      : CoordinatorServiceProcessor(handler), handler_(*handler), calls_(calls) {}
 
  private:
   bool dispatchCall(TProtocol* in,
@@ -510,7 +518,12 @@ class CheckingProcessor final : public wire::CoordinatorServiceProcessor {
     }
     wire::CoordinatorService_hello_result refusal;
     if (may_call(*rule, refusal)) {
-      return CoordinatorServiceProcessor::dispatchCall(in, out, method, sequence, context);
+      if (const std::shared_ptr<void> place = calls_.take(handler_.caller().party_of(method))) {
+        return CoordinatorServiceProcessor::dispatchCall(in, out, method, sequence, context);
+      }
+      refusal.unavailable.message =
+          "too many calls of yours are under way (the coordinator's --max-clients); try again";
+      refusal.__isset.unavailable = true;
     }
     in->skip(apache::thrift::protocol::T_STRUCT);
     in->readMessageEnd();
@@ -541,26 +554,31 @@ class CheckingProcessor final : public wire::CoordinatorServiceProcessor {
   }
 
   const CoordinatorHandler& handler_;
+  FairPlaces& calls_;
 };
 
 class ProcessorFactory final : public apache::thrift::TProcessorFactory {
  public:
   ProcessorFactory(std::function<CoordinatorParts()> parts,
-                   std::ptrdiff_t waits_max,
+                   int clients_max,
                    std::shared_ptr<const AccessList> access)
-      : parts_(std::move(parts)), waits_(waits_max), access_(std::move(access)) {}
+      : parts_(std::move(parts)),
+        waits_(rpc::waiting_calls_max(clients_max)),
+        calls_(rpc::connections_max(clients_max)),
+        access_(std::move(access)) {}
   std::shared_ptr<apache::thrift::TProcessor> getProcessor(
       const apache::thrift::TConnectionInfo& connection) override {
     Caller caller{rpc::peer_of(connection).value_or(rpc::PeerIdentity{}).name,
                   access_,
                   parse_address(connection.transport->getOrigin()).value_or(Address()).host};
     return std::make_shared<CheckingProcessor>(
-        std::make_shared<CoordinatorHandler>(parts_(), waits_, std::move(caller)));
+        std::make_shared<CoordinatorHandler>(parts_(), waits_, std::move(caller)), calls_);
   }
 
  private:
   const std::function<CoordinatorParts()> parts_;
   WaitPlaces waits_;
+  FairPlaces calls_;
   const std::shared_ptr<const AccessList> access_;
 };
 
@@ -568,9 +586,9 @@ class ProcessorFactory final : public apache::thrift::TProcessorFactory {
 
 std::shared_ptr<apache::thrift::TProcessorFactory> make_coordinator_handlers(
     std::function<CoordinatorParts()> parts,
-    std::ptrdiff_t waits_max,
+    int clients_max,
     std::shared_ptr<const AccessList> access) {
-  return std::make_shared<ProcessorFactory>(std::move(parts), waits_max, std::move(access));
+  return std::make_shared<ProcessorFactory>(std::move(parts), clients_max, std::move(access));
 }
 
 std::unique_ptr<wire::CoordinatorServiceIf> make_coordinator_service(const CoordinatorParts& parts,

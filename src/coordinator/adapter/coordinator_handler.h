@@ -39,11 +39,12 @@ using WaitPlaces = std::counting_semaphore<>;
     const CoordinatorParts& parts, WaitPlaces& waits);
 
 /// Makes a handler for each connection, over what `parts` returns then; that must outlive all of
-/// them. At most `waits_max` calls wait for news at a time; the others are answered at once. With
-/// `access`, for a server with TLS, peers may do what it says, else everything.
+/// them. Of the server's `clients_max` connections no caller keeps all busy, and only some wait for
+/// news; the others are answered at once. With `access`, for a server with TLS, peers may do what
+/// it says, else everything.
 [[nodiscard]] std::shared_ptr<apache::thrift::TProcessorFactory> make_coordinator_handlers(
     std::function<CoordinatorParts()> parts,
-    std::ptrdiff_t waits_max,
+    int clients_max,
     std::shared_ptr<const AccessList> access = nullptr);
 
 }  // namespace gradmill::coordinator

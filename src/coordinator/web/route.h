@@ -10,9 +10,9 @@
 #include <wire/CoordinatorService.h>
 #include <wire/web_types.h>
 
+#include "base/fair_places.h"
 #include "base/keyed_lines.h"
 #include "coordinator/adapter/coordinator_handler.h"
-#include "coordinator/web/fair_places.h"
 #include "coordinator/web/gate.h"
 #include "coordinator/web/live/event_feed.h"
 #include "coordinator/web/live/metrics.h"

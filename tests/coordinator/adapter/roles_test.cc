@@ -1,9 +1,11 @@
 // Every call of the coordinator's service, made by every kind of caller over mutual TLS.
 #include <algorithm>
 #include <chrono>
+#include <future>
 #include <map>
 #include <memory>
 #include <optional>
+#include <semaphore>
 #include <set>
 #include <string>
 #include <utility>
@@ -127,6 +129,8 @@ bool is_refused(wire::CoordinatorServiceClient& client, const std::string& call)
 
 class Roles : public ServiceTest {
  protected:
+  static constexpr int kClients = 16;
+
   Roles() {
     certificates_.add_user("stranger");
     start("random", {{0, Fault::kNone}});
@@ -148,6 +152,7 @@ class Roles : public ServiceTest {
     options.name = "test";
     options.address = {"127.0.0.1", 0};
     options.tls = std::move(tls);
+    options.clients_max = kClients;
     auto server = std::make_unique<rpc::Server>(
         options,
         make_coordinator_handlers(
@@ -155,7 +160,7 @@ class Roles : public ServiceTest {
               return CoordinatorParts{
                   *coordinator_, *relay_, *predictor_, users_.accounts, users_.audit};
             },
-            1,
+            kClients,
             std::move(access)));
     server->start();
     return server;
@@ -267,6 +272,29 @@ TEST_F(Roles, AViewerGetsModelsAndResultsAndNoData) {
     EXPECT_EQ(fetch(viewer, ref), refusal) << "nor is a viewer told what is here";
     EXPECT_EQ(fetch(operator_of_it, ref), "");
   }
+}
+
+TEST_F(Roles, NobodyKeepsAllConnectionsBusy) {
+  store_->held_blobs = true;
+  std::counting_semaphore<> refusals(0);
+  std::vector<std::future<void>> calls;
+  for (int n = 0; n < kClients; ++n) {
+    calls.push_back(std::async(std::launch::async, [&, n] {
+      CallerConnection caller = as("operator");
+      try {
+        static_cast<void>(fetch(caller, {sha256(std::to_string(n)), 1}));
+      } catch (const wire::Unavailable&) {
+        refusals.release();
+      }
+    }));
+  }
+  for (int n = 0; n < kClients / 8; ++n) {
+    EXPECT_TRUE(refusals.try_acquire_for(std::chrono::seconds(5)));
+  }
+  CallerConnection viewer = as("viewer");
+  EXPECT_NO_THROW(EXPECT_TRUE(is_served(viewer, "listJobs")));
+  store_->held_blobs = false;
+  store_->held_blobs.notify_all();
 }
 
 TEST_F(Roles, WhatAViewerReadsIsKeptForItsOwner) {

@@ -7,10 +7,10 @@
 #include <mutex>
 #include <string>
 
-namespace gradmill::coordinator::web {
+namespace gradmill {
 
 /// Hands out places, for streams or for requests under way. The last eighth is for callers who have
-/// few, so that nobody can take the page away from the others. Thread-safe.
+/// few, so that nobody can take a server away from the others. Thread-safe.
 class FairPlaces {
  public:
   explicit FairPlaces(std::ptrdiff_t count) : count_(count), for_anybody_(count - count / 8) {}
@@ -52,4 +52,4 @@ class FairPlaces {
   std::map<std::string, int> by_caller_;
 };
 
-}  // namespace gradmill::coordinator::web
+}  // namespace gradmill
