@@ -64,8 +64,9 @@ class JobStore {
   /// Throws if there is no room for those blobs that are not there yet, and `more` bytes.
   virtual void check_room(std::span<const BlobRef> blobs, std::uint64_t more) = 0;
   /// Writes the blobs of a job that is about to be added, if they are many or large, so that the
-  /// commit, which all others wait for, is short. Throws if there is no room.
-  virtual void put_ahead(std::span<const Blob> blobs) = 0;
+  /// commit, which all others wait for, is short. They are no garbage for as long as the caller
+  /// keeps the result. Throws if there is no room.
+  virtual std::shared_ptr<void> put_ahead(std::span<const Blob> blobs) = 0;
   /// Keeps bytes outside of memory for as long as somebody has what it returns; no crash leaves
   /// anything of them. Throws if there is no room that records to come could do without.
   [[nodiscard]] virtual std::shared_ptr<const StoredBytes> set_aside(std::string_view bytes) = 0;

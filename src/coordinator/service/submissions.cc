@@ -97,6 +97,7 @@ std::vector<Digest> Submissions::submit(const std::string& id,
     data_.prepare_room(blobs, options.priority);
     return missing;
   }
+  std::shared_ptr<void> written;  // is spared by a gc that comes before the commit
   SharedScheduler::Lock lock;
   try {
     JobSubmission submission = admit(id, shared);
@@ -109,7 +110,7 @@ std::vector<Digest> Submissions::submit(const std::string& id,
           std::reduce(submission.shard_rows.begin(), submission.shard_rows.end());
       store_.check_room(blobs, rows * plan->model.layout.row_bytes());
     }
-    store_.put_ahead(submission.blobs);
+    written = store_.put_ahead(submission.blobs);
     lock = scheduler_.lock_running();
     if (submitted()) {
       data_.blobs().unpin(blobs);

@@ -16,7 +16,16 @@
 
 namespace gradmill::coordinator {
 
-void AheadShards::write(std::span<const Blob> blobs) {
+std::shared_ptr<void> AheadShards::write(std::span<const Blob> blobs) {
+  auto digests = std::make_shared<std::vector<Digest>>();
+  for (const Blob& blob : blobs) {
+    digests->push_back(blob.ref.digest);
+  }
+  {
+    const std::lock_guard lock(mutex_);
+    std::erase_if(awaited_, [](const auto& some) { return some.expired(); });
+    awaited_.emplace_back(digests);
+  }
   constexpr std::size_t kAtOnce = 16;
   for (; !blobs.empty(); blobs = blobs.subspan(std::min(kAtOnce, blobs.size()))) {
     const std::span<const Blob> some = blobs.first(std::min(kAtOnce, blobs.size()));
@@ -26,13 +35,25 @@ void AheadShards::write(std::span<const Blob> blobs) {
         static_cast<void>(write_missing(some));
       }
     } catch (const std::system_error& error) {
-      if (is_no_room(error.code())) {  // Else garbage is being collected, perhaps.
+      if (is_no_room(error.code())) {
         throw;
       }
     } catch (const Error&) {
       continue;  // A blob that is there cannot be read.
     }
   }
+  return digests;
+}
+
+std::set<Digest> AheadShards::awaited() const {
+  std::set<Digest> all;
+  const std::lock_guard lock(mutex_);
+  for (const auto& some : awaited_) {
+    if (const auto digests = some.lock()) {
+      all.insert(digests->begin(), digests->end());
+    }
+  }
+  return all;
 }
 
 std::shared_ptr<void> AheadShards::claim(std::span<const Blob> blobs) {

@@ -8,6 +8,7 @@
 #include <set>
 #include <span>
 #include <utility>
+#include <vector>
 
 #include "base/blob.h"
 #include "coordinator/store/files/file_system.h"
@@ -26,9 +27,12 @@ class AheadShards {
   AheadShards(const StatePaths& paths, FileSystem& files, std::mutex& writing, Note note)
       : paths_(paths), files_(files), writing_(writing), note_(std::move(note)) {}
 
-  /// Throws std::system_error if there is no room. What cannot be written for another reason is
+  /// They are awaited() for as long as the caller keeps the result. Throws
+  /// std::system_error if there is no room. What cannot be written for another reason is
   /// left to the commit, which writes it or says what is wrong.
-  void write(std::span<const Blob> blobs);
+  [[nodiscard]] std::shared_ptr<void> write(std::span<const Blob> blobs);
+  /// The blobs that commits to come will need, written or not.
+  [[nodiscard]] std::set<Digest> awaited() const;
 
  private:
   /// Waits until nobody writes any of them. They are the caller's until the result goes.
@@ -42,9 +46,10 @@ class AheadShards {
   std::mutex& writing_;
   const Note note_;
 
-  std::mutex mutex_;
+  mutable std::mutex mutex_;
   std::condition_variable released_;
-  std::set<Digest> claimed_;  // guarded by mutex_
+  std::set<Digest> claimed_;  // guarded by mutex_, as the next one
+  std::vector<std::weak_ptr<const std::vector<Digest>>> awaited_;
 };
 
 }  // namespace gradmill::coordinator

@@ -160,16 +160,16 @@ class StateFolderStore final : public JobStore {
     }
   }
 
-  void put_ahead(std::span<const Blob> blobs) override {
+  std::shared_ptr<void> put_ahead(std::span<const Blob> blobs) override {
     std::uint64_t bytes = 0;
     for (const Blob& blob : blobs) {
       bytes += blob.ref.bytes;
     }
     if (bytes < kWorthwhile && blobs.size() <= kFewBlobs) {
-      return;
+      return nullptr;
     }
     try {
-      shards_.write(blobs);
+      return shards_.write(blobs);
     } catch (const std::system_error& error) {
       throw failed(without_room(error.code()));
     }
@@ -519,6 +519,7 @@ class StateFolderStore final : public JobStore {
     GRADMILL_CHECK(loaded_);
     require_in_place();
     Needed needed = needed_by(index_, without);
+    needed.submitted = shards_.awaited();
     needed.known_shards.insert(identified_.begin(), identified_.end());
     needed.files = find_moved_databases(paths_);
     for (const std::string& old : before_) {

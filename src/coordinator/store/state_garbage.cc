@@ -62,13 +62,18 @@ void find_in_root(const StatePaths& paths, const Needed& needed, std::vector<Unn
   }
 }
 
+bool is_needed_shard(const Needed& needed, const std::string& name) {
+  const bool is_being_written = name.ends_with(kAheadSuffix);
+  const std::optional<Digest> digest =
+      digest_in(is_being_written ? name.substr(0, name.size() - kAheadSuffix.size()) : name);
+  return digest && (needed.submitted.contains(*digest) ||
+                    (!is_being_written && needed.shards.contains(*digest)));
+}
+
 /// Names of what is among the shards and not needed.
 std::vector<std::string> unneeded_shards(const StatePaths& paths, const Needed& needed) {
   std::vector<std::string> names = names_below(paths.shards());
-  std::erase_if(names, [&](const std::string& name) {
-    const std::optional<Digest> digest = digest_in(name);
-    return digest && needed.shards.contains(*digest);
-  });
+  std::erase_if(names, [&](const std::string& name) { return is_needed_shard(needed, name); });
   return names;
 }
 
@@ -194,10 +199,11 @@ void spare_committed(const StatePaths& paths,
     if (needed.removed.contains(folder)) {
       return false;
     }
-    if (const auto digest = folder == "shards" ? digest_in(name) : std::nullopt) {
-      return needed.shards.contains(*digest);
+    if (folder == "shards" && digest_in(name)) {
+      return is_needed_shard(needed, name);
     }
-    return (needed.jobs.contains(folder) && !is_temporary_name(name)) ||
+    return (folder == "shards" && is_needed_shard(needed, name)) ||
+           (needed.jobs.contains(folder) && !is_temporary_name(name)) ||
            (folder == "models" && needed.models.contains(name)) || !is_there(paths.at(file.name));
   });
 }

@@ -27,6 +27,7 @@ struct Needed {
   std::set<std::string> jobs;     ///< Names of folders.
   std::set<std::string> removed;  ///< Names of folders of jobs that are about to go.
   std::set<Digest> shards;
+  std::set<Digest> submitted;  ///< Shards of jobs to come, also while they are being written.
   /// Others that the store is known to have written: their bytes, by names of files.
   std::map<std::string, std::uint64_t> known_shards;
   std::set<std::string> models;  ///< Names of files.

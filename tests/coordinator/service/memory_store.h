@@ -74,7 +74,7 @@ class MemoryStore final : public JobStore {
   [[nodiscard]] bool has_large_files(const Record& record) const override;
   void write_ahead(std::span<const Record> records) override;
   [[nodiscard]] bool tidy() override { return false; }
-  void put_ahead(std::span<const Blob> /*blobs*/) override {}
+  std::shared_ptr<void> put_ahead(std::span<const Blob> /*blobs*/) override { return nullptr; }
   /// Fails while `full` is set.
   [[nodiscard]] std::shared_ptr<const StoredBytes> set_aside(std::string_view bytes) override;
   /// How many bytes were set aside so far, and how many somebody still has.

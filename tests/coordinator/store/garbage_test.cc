@@ -307,6 +307,25 @@ TEST_F(StoreGarbage, AShardWrittenAheadIsWrittenOnceForAllJobs) {
   EXPECT_TRUE(store->blob(blobs[0].ref));
 }
 
+TEST_F(StoreGarbage, TheDataOfAJobThatIsBeingSubmittedAreNone) {
+  FaultyFileSystem files;
+  const auto store = open_state_folder(path(), "", files);
+  static_cast<void>(store->load());
+  const JobAdded job = large("a");
+  const std::string temporary =
+      at("shards/" + job.blobs[0].ref.digest.hex() + ".ahead.gradmill.new");
+  files.before_write = [&] {
+    put(temporary, job.blobs[0].bytes->substr(0, 100));
+    EXPECT_THAT(store->list_garbage({}).files, IsEmpty());
+    std::filesystem::remove(temporary);
+  };
+  std::shared_ptr<void> written = store->put_ahead(job.blobs);
+  EXPECT_THAT(store->list_garbage({}).files, IsEmpty());
+  EXPECT_THAT(store->collect().files, IsEmpty());
+  written.reset();
+  EXPECT_EQ(store->collect().files.size(), 1U);
+}
+
 TEST_F(StoreGarbage, WhatAFailedCollectionTookIsWrittenAgain) {
   FaultyFileSystem files;
   const auto store = open_state_folder(path(), "", files);
