@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "base/error.h"
+#include "coordinator/core/kinds/prediction.h"
 #include "coordinator/service/job_intake.h"
 #include "ml/server_optimizer.h"
 #include "ml/topology.h"
@@ -103,14 +104,10 @@ std::vector<Digest> Submissions::submit(const std::string& id,
     JobSubmission submission = admit(id, shared);
     submission.model = options.model;
     submission.priority = options.priority;
-    if (const PredictionPlan* const plan = specification.prediction()) {
-      // Of a model with many classes they are far larger than the rows, and would fill the disk for
-      // all.
-      const std::uint64_t rows =
-          std::reduce(submission.shard_rows.begin(), submission.shard_rows.end());
-      store_.check_room(blobs, rows * plan->model.layout.row_bytes());
-    }
+    check_room_for_predictions(submission, blobs);
     written = store_.put_ahead(submission.blobs);
+    const std::lock_guard admitting(admitting_);
+    check_room_for_predictions(submission, {});  // Others may have come meanwhile.
     lock = scheduler_.lock_running();
     if (submitted()) {
       data_.blobs().unpin(blobs);
@@ -125,6 +122,37 @@ std::vector<Digest> Submissions::submit(const std::string& id,
   }
   calls_.await_durable(lock, id);
   return {};
+}
+
+void Submissions::check_room_for_predictions(const JobSubmission& submission,
+                                             std::span<const BlobRef> blobs) {
+  const PredictionPlan* const plan = submission.specification->prediction();
+  if (plan == nullptr) {
+    return;
+  }
+  std::uint64_t of_others = 0;
+  {
+    const std::unique_lock lock = scheduler_.lock();
+    for (const std::string& id : scheduler_->jobs().all()) {
+      const Job& job = scheduler_.job_at(id);
+      const PredictionProgress* const other = prediction_of(job);
+      if (other != nullptr && !has_ended(job.state) && id != submission.id) {
+        of_others += (other->rows - other->rows_durable) * other->layout.row_bytes();
+      }
+    }
+  }
+  const std::uint64_t rows =
+      std::reduce(submission.shard_rows.begin(), submission.shard_rows.end());
+  try {
+    store_.check_room(blobs, of_others + rows * plan->model.layout.row_bytes());
+  } catch (const Error& error) {
+    if (of_others == 0) {
+      throw;
+    }
+    throw Error(error.code(),
+                std::string(error.what()) + "; " + std::to_string(of_others) +
+                    " of those bytes are for prediction jobs that have not ended");
+  }
 }
 
 JobSubmission Submissions::admit(const std::string& id,

@@ -3,6 +3,8 @@
 
 #include <cstdint>
 #include <memory>
+#include <mutex>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -46,6 +48,9 @@ class Submissions {
                                     const std::shared_ptr<const JobSpecification>& specification);
   /// Throws Error(kUnavailable) if there are too many jobs for one more, or too many weights.
   void check_room_for_a_job(const JobSpecification& specification) const;
+  /// Throws Error(kFailed) unless the disk takes `blobs`, the job's predictions and those that
+  /// other jobs have yet to write. Of a model with many classes they are far larger than the rows.
+  void check_room_for_predictions(const JobSubmission& submission, std::span<const BlobRef> blobs);
 
   SharedScheduler& scheduler_;
   DurableCalls& calls_;
@@ -53,6 +58,8 @@ class Submissions {
   JobStore& store_;
   ModelKeeper& model_keeper_;
   const std::uint32_t jobs_max_;
+  std::mutex admitting_;  // From the last look at the room until the scheduler has the job; taken
+                          // before its lock.
 };
 
 }  // namespace gradmill::coordinator

@@ -95,6 +95,16 @@ TEST_F(PredictionJobs, AreRefusedIfTheirPredictionsWouldFillTheDisk) {
   EXPECT_EQ(finish("fits").state, wire::JobState::SUCCEEDED);
 }
 
+TEST_F(PredictionJobs, AreRefusedIfTheyWouldFillTheDiskTogether) {
+  start("load-balancing", {});
+  const Predictions all = expected();
+  store_->room = 2 * (all.classes.size() + all.values.size());
+  predict("first");
+  predict("second");
+  EXPECT_THROW(predict("third"), Error);
+  EXPECT_NO_THROW(predict("second")) << "which is there";
+}
+
 TEST_F(PredictionJobs, GiveEachRowInItsPlace) {
   for (const char* const policy : {"random", "round-robin", "load-balancing"}) {
     start(policy, {{0, Fault::kNone}, {0.3, Fault::kNone}});
