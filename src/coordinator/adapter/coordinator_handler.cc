@@ -194,7 +194,8 @@ class CoordinatorHandler final : public wire::CoordinatorServiceIf {
           request.job_id,
           wire::unsigned_from<std::uint64_t>(request.first_row, "the first row"),
           wire::rows_max_from(request.rows_max),
-          Wait(waits_, request.wait_ms).time()));
+          Wait(waits_, request.wait_ms).time(),
+          caller_.party_of("jobPredictions")));
       if (request.has_all && response.ended && may_own_results()) {
         coordinator_.results().note_taken(request.job_id);
       }

@@ -34,7 +34,8 @@ const PredictionProgress& JobService::prediction_at(const std::string& id) const
 JobPredictions JobService::predictions(const std::string& id,
                                        std::uint64_t first_row,
                                        std::uint32_t rows_max,
-                                       std::chrono::milliseconds wait) {
+                                       std::chrono::milliseconds wait,
+                                       const std::string& caller) {
   JobPredictions found;
   found.first_row = first_row;
   PredictedRange range;
@@ -59,6 +60,11 @@ JobPredictions JobService::predictions(const std::string& id,
     layout = progress.layout;
     found.ended = has_ended(scheduler_.job_at(id).state) &&
                   range.first_row + range.rows == progress.rows_durable;
+  }
+  const std::shared_ptr<void> turn =
+      readers_.await_turn(caller, FairLine::Clock::now() + std::chrono::seconds(3));
+  if (turn == nullptr) {
+    throw Error(ErrorCode::kUnavailable, "too many of your calls wait for predictions; try again");
   }
   const std::optional<Blob> blob = store_.predictions(id, range.first_row);
   if (!blob || blob->ref != range.predictions.ref) {

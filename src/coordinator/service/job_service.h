@@ -10,6 +10,7 @@
 
 #include <wire/coordinator_types.h>
 
+#include "base/keyed_lines.h"
 #include "coordinator/core/kinds/prediction.h"
 #include "coordinator/service/durable_calls.h"
 #include "coordinator/service/job_data.h"
@@ -82,11 +83,13 @@ class JobService {
                                                  std::uint32_t count);
   /// Predictions of a prediction job from `first_row` on, at most `rows_max`: once there are any,
   /// the job has ended, or after `wait`. Throws Error(kNotFound), Error(kInvalidInput) for another
-  /// kind of job or a row beyond the last one, Error(kFailed) if they can no longer be read.
+  /// kind of job or a row beyond the last one, Error(kFailed) if they can no longer be read. A
+  /// `caller`'s reads go one after the other; Error(kUnavailable) if his turn takes seconds.
   [[nodiscard]] JobPredictions predictions(const std::string& job,
                                            std::uint64_t first_row,
                                            std::uint32_t rows_max,
-                                           std::chrono::milliseconds wait);
+                                           std::chrono::milliseconds wait,
+                                           const std::string& caller = "");
   /// Batches of the prediction job that no node has yet are made anew, of so many rows. Throws
   /// Error(kNotFound), and Error(kInvalidInput) for another kind of job, one that has ended, or a
   /// size that batches cannot have.
@@ -111,6 +114,7 @@ class JobService {
   JobStore& store_;
   const ModelService& models_;
   JobRecorders& job_recorders_;
+  KeyedLines<std::string> readers_;  // of predictions, by caller
 };
 
 }  // namespace gradmill::coordinator

@@ -47,6 +47,28 @@ TEST_F(SchedulerDurability, ARoundIsFinishedOnceItIsDurable) {
   EXPECT_THAT(training_of(job())->finished(), SizeIs(1));
 }
 
+TEST_F(SchedulerDurability, PredictionsBehindALateBatchAreSavedInSmallRangesAFewAtATime) {
+  constexpr std::uint32_t kBatch = 500'000;
+  cluster_.add_node();
+  cluster_.submit_prediction("job", 20 * kBatch, kBatch);
+  const TaskId late = cluster_.wanted().front();
+  for (int n = 1; n < 20; ++n) {
+    const std::vector<TaskId> out = cluster_.wanted();
+    cluster_.complete(out.front() == late ? out.at(1) : out.front());
+  }
+  const PredictionProgress& progress = *prediction_of(job());
+  cluster_.hold_saves();
+  cluster_.complete(late);
+  EXPECT_LT(progress.rows_saved * progress.layout.row_bytes(), 24U << 20U);
+  for (int commit = 0; commit < 20; ++commit) {
+    cluster_.save_all();
+  }
+  EXPECT_EQ(job().state, JobState::kSucceeded);
+  for (const PredictedRange& range : progress.durable) {
+    EXPECT_LT(range.predictions.ref.bytes, 12U << 20U);
+  }
+}
+
 TEST_F(SchedulerDurability, RoundsAreHeldBackWhileOneIsNotDurableForTooLong) {
   cluster_.submit("job", 1, 9);
   cluster_.hold_saves();

@@ -16,7 +16,8 @@ namespace {
 // while a crash costs little of the work.
 constexpr std::chrono::milliseconds kSaveInterval{250};
 constexpr int kSavesOfAllTime = 64;
-// Once so many bytes of predictions are unsaved, they are saved at once.
+// Once so many bytes of predictions are unsaved, they are saved at once. A range ends with the
+// batch that reaches them, since whoever wants a row of it reads it all.
 constexpr std::uint64_t kSavedBytes = std::uint64_t{8} << 20U;
 // What may be held in memory behind a batch that is late, if so many batches are enough for it.
 constexpr std::uint64_t kHeldBytes = std::uint64_t{32} << 20U;
@@ -134,11 +135,18 @@ void PredictionWork::add_batches(const WorkEvent& event) {
   event.host.begin_round(job, ++progress_.rounds, batches.size(), event.now);
 }
 
-void PredictionWork::save(const WorkEvent& event) {
+void PredictionWork::stop(const WorkEvent& event) {
+  while (event.job.round && progress_.rows_saved < progress_.rows_in) {
+    save_range(event);
+  }
+}
+
+void PredictionWork::save_range(const WorkEvent& event) {
   Job& job = event.job;
-  const std::uint64_t rows = progress_.rows_in - progress_.rows_saved;
-  if (!job.round || rows == 0) {
-    return;
+  std::uint64_t rows = 0;
+  std::uint32_t end = progress_.batches_saved;
+  while (end < progress_.batches_in && rows * progress_.layout.row_bytes() < kSavedBytes) {
+    rows += progress_.batch(end++).rows.count;
   }
   const std::uint64_t first =
       planted("range-overlaps") ? progress_.rows_durable : progress_.rows_saved;
@@ -146,7 +154,7 @@ void PredictionWork::save(const WorkEvent& event) {
   Predictions all;
   all.classes.reserve(rows * progress_.layout.row_bytes());
   all.values.reserve(rows * progress_.layout.value_bytes());
-  for (; progress_.batches_saved < progress_.batches_in; ++progress_.batches_saved) {
+  for (; progress_.batches_saved < end; ++progress_.batches_saved) {
     const TaskResult& result = job.round->task(progress_.batches_saved).result;
     const PredictionsView predictions = unpacked(*result.delta.bytes, progress_.layout);
     progress_.batches.pop_front();
@@ -177,16 +185,24 @@ void PredictionWork::save_if_due(const WorkEvent& event) {
     progress_.rows_in += progress_.batch(progress_.batches_in).rows.count;
     ++progress_.batches_in;
   }
+  // What has waited behind a late batch goes bit by bit, so that no commit is long.
+  while (job.round && progress_.rows_saved < progress_.rows_in && is_save_due(event) &&
+         (progress_.rows_saved - progress_.rows_durable) * progress_.layout.row_bytes() <
+             2 * kSavedBytes) {
+    save_range(event);
+    end_if_over(event);
+  }
+}
+
+bool PredictionWork::is_save_due(const WorkEvent& event) const {
+  const Job& job = event.job;
   const bool is_window_full = progress_.batches_in - progress_.batches_saved >=
                               window(progress_, event.host.tasks_ahead()) / 2;
   const bool is_over = job.round->complete();
   const bool is_time =
       !job.unsaved_since && event.now - progress_.saved_at >= save_interval(progress_);
-  if (is_over || is_window_full || is_time ||
-      (progress_.rows_in - progress_.rows_saved) * progress_.layout.row_bytes() >= kSavedBytes) {
-    save(event);
-    end_if_over(event);
-  }
+  return is_over || is_window_full || is_time ||
+         (progress_.rows_in - progress_.rows_saved) * progress_.layout.row_bytes() >= kSavedBytes;
 }
 
 std::optional<TimePoint> PredictionWork::next_step(const Job& job) const {

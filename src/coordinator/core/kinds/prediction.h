@@ -73,7 +73,7 @@ class PredictionWork final : public Workload {
   void take(const WorkEvent& event, WorkNews news) override;
   void end_if_over(const WorkEvent& event) override;
 
-  void stop(const WorkEvent& event) override { save(event); }
+  void stop(const WorkEvent& event) override;
   void round_dropped(Job& job) override;
   void rewind() override {}
   void saved(const WorkEvent& event, std::uint64_t ticket) override;
@@ -89,8 +89,9 @@ class PredictionWork final : public Workload {
   [[nodiscard]] const PredictionPlan& plan() const { return *specification_->prediction(); }
   /// The next rows become tasks of the round, while its window has room.
   void add_batches(const WorkEvent& event);
-  /// Saves what is predicted up to the first row that is not.
-  void save(const WorkEvent& event);
+  /// Saves the first of what is predicted and unsaved, of which there is some.
+  void save_range(const WorkEvent& event);
+  [[nodiscard]] bool is_save_due(const WorkEvent& event) const;
   void save_if_due(const WorkEvent& event);
   /// Tasks that were never offered are tasks no more.
   void reclaim_batches(const WorkEvent& event);

@@ -181,7 +181,7 @@ JobPredictions known_predictions(const Call& call,
   all.first_row = first_row;
   for (bool has_more = true; has_more && all.rows < rows;) {
     const JobPredictions part = call.backend.coordinator.jobs().predictions(
-        job.job_id, first_row + all.rows, rows - all.rows, {});
+        job.job_id, first_row + all.rows, rows - all.rows, {}, call.caller());
     if (part.submitted_ms != job.submitted) {
       throw Error(ErrorCode::kNotFound,
                   "job '" + job.job_id + "' is gone; another one has its id now");
