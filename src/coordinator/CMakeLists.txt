@@ -18,7 +18,8 @@ gradmill_sources(gradmill_coordinator
           service/coordinator_events.cc service/durable_calls.cc service/event_quota.cc
           service/explanation_report.cc service/fault_relay.cc service/job_data.cc
           service/job_intake.cc service/job_predictions.cc service/job_removal.cc
-          service/job_results.cc service/job_service.cc service/journal.cc service/membership.cc
+          service/job_results.cc
+          service/downloads.cc service/job_service.cc service/journal.cc service/membership.cc
           service/model_building.cc service/model_keeper.cc service/model_report.cc
           service/model_service.cc service/node_report.cc service/node_session.cc
           service/node_sessions.cc service/note_log.cc service/prediction/node_choice.cc

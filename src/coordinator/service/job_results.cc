@@ -1,7 +1,6 @@
 #include "coordinator/service/job_results.h"
 
 #include <algorithm>
-#include <chrono>
 #include <utility>
 
 #include "base/error.h"
@@ -34,22 +33,7 @@ Blob JobResults::lend_blob(const BlobRef& ref, const std::string& caller) {
   if (ref.bytes <= kSmall || blobs_.find(ref.digest)) {
     return get_blob(ref);
   }
-  struct Counted {
-    explicit Counted(std::shared_ptr<ByteBudget> room) : share(std::move(room)) {}
-    ByteShare share;
-    Blob blob;
-  };
-  const auto deadline = ByteBudget::Clock::now() + std::chrono::seconds(2);
-  const auto read = [&] {
-    const auto counted = std::make_shared<Counted>(room_);
-    counted->share.set_caller(caller);
-    if (!counted->share.take(std::min(ref.bytes, kFetchedBytesMax / 2), deadline)) {
-      throw Error(ErrorCode::kUnavailable, "too many large files are being fetched; try again");
-    }
-    counted->blob = get_blob(ref);
-    return Blob{ref, {counted, counted->blob.bytes.get()}};
-  };
-  return fetched_.find(ref, read).value();
+  return downloads_.lend(ref, caller, [&] { return get_blob(ref); });
 }
 
 bool JobResults::is_result(const BlobRef& ref) {

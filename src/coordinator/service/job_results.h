@@ -1,13 +1,13 @@
 // Blobs that clients fetch, and the results of jobs that they have taken.
 #pragma once
 
+#include <chrono>
 #include <cstdint>
-#include <memory>
 #include <string>
 
 #include "base/blob_cache.h"
-#include "base/byte_budget.h"
 #include "coordinator/ports/job_store.h"
+#include "coordinator/service/downloads.h"
 #include "coordinator/service/journal.h"
 #include "coordinator/service/lent_blobs.h"
 #include "coordinator/service/model_keeper.h"
@@ -18,9 +18,6 @@ namespace gradmill::coordinator {
 /// Thread-safe.
 class JobResults {
  public:
-  /// Of the blobs that clients are fetching and that the cache lacks, together.
-  static constexpr std::uint64_t kFetchedBytesMax = std::uint64_t{1} << 30U;
-
   /// All must outlive it.
   JobResults(SharedScheduler& scheduler,
              Journal& journal,
@@ -35,9 +32,7 @@ class JobResults {
 
   /// Whatever is here of that name, data too. Throws Error(kNotFound).
   [[nodiscard]] Blob get_blob(const BlobRef& ref);
-  /// As get_blob(), for a client who may hold it for as long as he likes: until the last such
-  /// holder lets go, it counts against kFetchedBytesMax as the first one's. Throws
-  /// Error(kUnavailable) if there is no room within some seconds.
+  /// As get_blob(), for a client who may hold it for as long as he likes. Also throws as Downloads.
   [[nodiscard]] Blob lend_blob(const BlobRef& ref, const std::string& caller);
   /// Whether the blob is a registered model, or what a job has for a result now.
   [[nodiscard]] bool is_result(const BlobRef& ref);
@@ -59,9 +54,8 @@ class JobResults {
   BlobCache& blobs_;
   JobStore& store_;
   ModelKeeper& model_keeper_;
-  LentBlobs read_;     // weights and data from the store
-  LentBlobs fetched_;  // whatever has a share of the room
-  const std::shared_ptr<ByteBudget> room_ = std::make_shared<ByteBudget>(kFetchedBytesMax);
+  LentBlobs read_;  // weights and data from the store
+  Downloads downloads_{std::uint64_t{1} << 30U, std::chrono::seconds(2)};
 };
 
 }  // namespace gradmill::coordinator

@@ -7,6 +7,9 @@
 
 #include <gtest/gtest.h>
 
+#include "base/error.h"
+#include "coordinator/service/downloads.h"
+
 namespace gradmill::coordinator {
 namespace {
 
@@ -34,6 +37,22 @@ TEST(LentBlobs, AreReadOnceForAllWhoHaveThemAndNotKept) {
   EXPECT_EQ(reads, 1);
   EXPECT_TRUE(lent.find(ref, read));
   EXPECT_EQ(reads, 2);
+}
+
+TEST(Downloads, CountForEachCallerWhoHoldsThemAndOnlyWhileHeDoes) {
+  Downloads downloads(1000, std::chrono::milliseconds(0));
+  const auto fetch = [&](const std::string& caller, char byte) {
+    const Blob blob = make_blob(std::string(320, byte));
+    return downloads.lend(blob.ref, caller, [&] { return blob; });
+  };
+  std::vector<Blob> of_viewer = {fetch("viewer", 'a'), fetch("viewer", 'a')};
+  {
+    const Blob of_operator = fetch("operator", 'b');
+    EXPECT_THROW(of_viewer.push_back(fetch("viewer", 'b')), Error) << "more than he leaves free";
+  }
+  EXPECT_EQ(fetch("operator", 'c').bytes->front(), 'c');
+  of_viewer.clear();
+  EXPECT_EQ(fetch("viewer", 'b').bytes->front(), 'b');
 }
 
 }  // namespace
