@@ -36,12 +36,13 @@ void check_submit_options(const SubmitOptions& options, const JobSpecification& 
   }
 }
 
-/// Of a training job: so many generations of weights, each with what the server's optimiser
-/// remembers of every parameter, in double, and the best weights, and an ensemble's fits that have
-/// yet to join. The state folder holds two at most, the memory one while the job does not run.
+/// Of a prediction job its copy of the model. Of a training job: so many generations of weights,
+/// each with what the server's optimiser remembers of every parameter, in double, and the best
+/// weights, and an ensemble's fits that have yet to join. The state folder holds two at most, the
+/// memory one while the job does not run.
 std::uint64_t bytes_of_rounds(const JobSpecification& job, std::uint64_t generations) {
-  if (job.prediction() != nullptr) {
-    return 0;
+  if (const PredictionPlan* const plan = job.prediction()) {
+    return plan->model.file.bytes;
   }
   const auto& [rule, server] = std::tie(job.training().rule, job.training().server);
   const std::uint64_t weight = ml::element_bytes(rule.precision);
@@ -144,7 +145,8 @@ void Submissions::check_room_for_predictions(const JobSubmission& submission,
   const std::uint64_t rows =
       std::reduce(submission.shard_rows.begin(), submission.shard_rows.end());
   try {
-    store_.check_room(blobs, of_others + rows * plan->model.layout.row_bytes());
+    store_.check_room(blobs,
+                      of_others + plan->model.file.bytes + rows * plan->model.layout.row_bytes());
   } catch (const Error& error) {
     if (of_others == 0) {
       throw;

@@ -48,8 +48,9 @@ class Submissions {
                                     const std::shared_ptr<const JobSpecification>& specification);
   /// Throws Error(kUnavailable) if there are too many jobs for one more, or too many weights.
   void check_room_for_a_job(const JobSpecification& specification) const;
-  /// Throws Error(kFailed) unless the disk takes `blobs`, the job's predictions and those that
-  /// other jobs have yet to write. Of a model with many classes they are far larger than the rows.
+  /// Throws Error(kFailed) unless the disk takes `blobs`, the job's model and predictions, and
+  /// those that other jobs have yet to write. Of a model with many classes they are far larger than
+  /// the rows.
   void check_room_for_predictions(const JobSubmission& submission, std::span<const BlobRef> blobs);
 
   SharedScheduler& scheduler_;

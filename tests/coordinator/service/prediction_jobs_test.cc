@@ -88,7 +88,7 @@ class PredictionJobs : public ServiceTest {
 TEST_F(PredictionJobs, AreRefusedIfTheirPredictionsWouldFillTheDisk) {
   start("load-balancing", {{0, Fault::kNone}});
   const Predictions all = expected();
-  store_->room = all.classes.size() + all.values.size() - 1;
+  store_->room = file_.ref.bytes + all.classes.size() + all.values.size() - 1;
   EXPECT_THROW(predict("large"), Error);
   ++store_->room;
   predict("fits");
@@ -98,7 +98,7 @@ TEST_F(PredictionJobs, AreRefusedIfTheirPredictionsWouldFillTheDisk) {
 TEST_F(PredictionJobs, AreRefusedIfTheyWouldFillTheDiskTogether) {
   start("load-balancing", {});
   const Predictions all = expected();
-  store_->room = 2 * (all.classes.size() + all.values.size());
+  store_->room = file_.ref.bytes + 2 * (all.classes.size() + all.values.size());
   predict("first");
   predict("second");
   EXPECT_THROW(predict("third"), Error);
