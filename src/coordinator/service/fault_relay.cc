@@ -116,8 +116,16 @@ std::vector<wire::FaultReport> FaultRelay::set(const FaultTarget& target,
 }
 
 std::vector<wire::FaultReport> FaultRelay::list() const {
-  std::vector<wire::FaultReport> reports =
-      ask(addresses_of(members_()), [](NodeLink& link) { return link.faults(); });
+  const std::uint64_t begun_before = listings_begun_;
+  const std::vector<Address> nodes = addresses_of(members_());
+  const std::lock_guard lock(listing_);
+  if (last_listing_ <= begun_before) {
+    const std::uint64_t listing = ++listings_begun_;
+    listed_ = std::make_shared<const std::vector<wire::FaultReport>>(
+        ask(nodes, [](NodeLink& link) { return link.faults(); }));
+    last_listing_ = listing;
+  }
+  std::vector<wire::FaultReport> reports = *listed_;
   reports.push_back(own_report());
   return reports;
 }

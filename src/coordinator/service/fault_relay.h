@@ -1,8 +1,12 @@
 // Faults that clients have nodes, or the coordinator itself, inject.
 #pragma once
 
+#include <atomic>
 #include <cstddef>
+#include <cstdint>
 #include <functional>
+#include <memory>
+#include <mutex>
 #include <semaphore>
 #include <vector>
 
@@ -19,7 +23,7 @@ class FaultReport;
 namespace gradmill::coordinator {
 
 /// Passes on what clients say of faults: they never call nodes. Each call uses connections of its
-/// own, apart from work and heartbeats. Keeps nothing; thread-safe.
+/// own, apart from work and heartbeats. Thread-safe.
 ///
 /// Nodes are asked many at a time, since one that does not answer takes seconds: by the thread of
 /// the call, and by kHelpersMax more, which all calls share.
@@ -38,6 +42,8 @@ class FaultRelay {
   [[nodiscard]] std::vector<wire::FaultReport> set(const FaultTarget& target,
                                                    const FaultSettings& faults) const;
   /// Of all nodes, then of the coordinator. Changes nothing, so whoever may look may ask.
+  /// Calls that come while the nodes are being asked share the next answer, since each asking costs
+  /// a connection to every node.
   [[nodiscard]] std::vector<wire::FaultReport> list() const;
 
  private:
@@ -52,6 +58,11 @@ class FaultRelay {
   const NodeLinkFactory make_link_;
   faults::FaultInjector* const own_;
   mutable std::counting_semaphore<> helpers_{kHelpersMax};
+
+  mutable std::atomic<std::uint64_t> listings_begun_ = 0;
+  mutable std::mutex listing_;  // held while the nodes are asked; guards the two below
+  mutable std::uint64_t last_listing_ = 0;
+  mutable std::shared_ptr<const std::vector<wire::FaultReport>> listed_;
 };
 
 }  // namespace gradmill::coordinator

@@ -1,9 +1,11 @@
 #include "coordinator/service/fault_relay.h"
 
 #include <algorithm>
+#include <atomic>
 #include <chrono>
 #include <condition_variable>
 #include <future>
+#include <latch>
 #include <map>
 #include <memory>
 #include <mutex>
@@ -222,15 +224,40 @@ TEST_F(FaultRelayTest, AllCallsTogetherHaveSoManyThreadsMore) {
       nullptr);
   std::vector<std::future<std::vector<wire::FaultReport>>> calls;
   for (int call = 0; call < kCalls; ++call) {
-    calls.push_back(std::async(std::launch::async, [&] { return slow.list(); }));
+    calls.push_back(
+        std::async(std::launch::async, [&] { return slow.set({FaultScope::kAllNodes}, {}); }));
   }
   EXPECT_TRUE(barrier.await(kCalls + FaultRelay::kHelpersMax))
       << "each asks, and so do all of them";
   barrier.open();
   for (auto& call : calls) {
-    EXPECT_EQ(call.get().size(), 41U);
+    EXPECT_EQ(call.get().size(), 40U);
   }
   EXPECT_EQ(barrier.most(), kCalls + FaultRelay::kHelpersMax);
+}
+
+TEST_F(FaultRelayTest, ACrowdThatListsThemSharesConnections) {
+  constexpr int kCalls = 8;
+  std::latch all_have_come(kCalls);
+  std::atomic<int> connections = 0;
+  const FaultRelay relay(
+      [&] {
+        all_have_come.arrive_and_wait();
+        return std::vector{status_of(1)};
+      },
+      [&](const Address&) -> std::unique_ptr<NodeLink> {
+        ++connections;
+        throw ConnectionRefused("refused");
+      },
+      nullptr);
+  std::vector<std::future<std::vector<wire::FaultReport>>> calls(kCalls);
+  for (auto& call : calls) {
+    call = std::async(std::launch::async, [&] { return relay.list(); });
+  }
+  for (auto& call : calls) {
+    EXPECT_EQ(call.get().size(), 2U);
+  }
+  EXPECT_EQ(connections, 1);
 }
 
 TEST_F(FaultRelayTest, RefusesUnknownNodesAndWrongFaults) {
