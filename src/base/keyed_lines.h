@@ -4,13 +4,14 @@
 #include <map>
 #include <memory>
 #include <mutex>
+#include <string>
 #include <utility>
 
 #include "base/fair_line.h"
 
 namespace gradmill {
 
-/// One at a time for each key, in order of arrival. A key for which nobody waits takes no memory.
+/// One at a time for each key, as in a FairLine. A key for which nobody waits takes no memory.
 /// Thread-safe.
 template <class Key>
 class KeyedLines {
@@ -19,10 +20,12 @@ class KeyedLines {
 
   /// Null if the turn does not come before `deadline`. It ends with its last owner.
   [[nodiscard]] std::shared_ptr<void> await_turn(
-      const Key& key, Clock::time_point deadline = Clock::time_point::max()) {
+      const Key& key,
+      Clock::time_point deadline = Clock::time_point::max(),
+      const std::string& caller = "") {
     const auto held = std::make_shared<Held>();
     held->line = line_of(key);
-    held->turn = held->line->await_turn("", deadline);
+    held->turn = held->line->await_turn(caller, deadline);
     return held->turn == nullptr ? nullptr : held;
   }
 

@@ -1,6 +1,7 @@
 #include "coordinator/service/submissions.h"
 
 #include <algorithm>
+#include <chrono>
 #include <numeric>
 #include <set>
 #include <tuple>
@@ -100,8 +101,10 @@ std::vector<Digest> Submissions::submit(const std::string& id,
     return missing;
   }
   std::shared_ptr<void> written;  // is spared by a gc that comes before the commit
+  std::shared_ptr<void> turn;
   SharedScheduler::Lock lock;
   try {
+    turn = await_turn_to_copy_model(specification, options.priority);
     JobSubmission submission = admit(id, shared);
     submission.model = options.model;
     submission.priority = options.priority;
@@ -123,6 +126,23 @@ std::vector<Digest> Submissions::submit(const std::string& id,
   }
   calls_.await_durable(lock, id);
   return {};
+}
+
+std::shared_ptr<void> Submissions::await_turn_to_copy_model(const JobSpecification& specification,
+                                                            const JobPriority& priority) {
+  constexpr std::uint64_t kLargeModel = 1U << 20U;
+  // Clients wait for 30 s, of which some go for the job to become durable.
+  constexpr std::chrono::seconds kPatience{20};
+  const PredictionPlan* const plan = specification.prediction();
+  if (plan == nullptr || plan->model.file.bytes < kLargeModel) {
+    return nullptr;
+  }
+  std::shared_ptr<void> turn = model_copies_.await_turn(
+      plan->model.file.digest, FairLine::Clock::now() + kPatience, std::to_string(priority.level));
+  if (turn == nullptr) {
+    throw Error(ErrorCode::kUnavailable, "many jobs by this model are being submitted; try again");
+  }
+  return turn;
 }
 
 void Submissions::check_room_for_predictions(const JobSubmission& submission,

@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "base/keyed_lines.h"
 #include "coordinator/service/durable_calls.h"
 #include "coordinator/service/job_data.h"
 #include "coordinator/service/model_keeper.h"
@@ -48,6 +49,11 @@ class Submissions {
                                     const std::shared_ptr<const JobSpecification>& specification);
   /// Throws Error(kUnavailable) if there are too many jobs for one more, or too many weights.
   void check_room_for_a_job(const JobSpecification& specification) const;
+  /// Each prediction job checks its model and stores a copy. Those of one large model do so one
+  /// after the other, priorities by turns, so that a crowd of them leaves memory and disk to other
+  /// jobs. Null for other jobs. Throws Error(kUnavailable) if the wait is too long.
+  [[nodiscard]] std::shared_ptr<void> await_turn_to_copy_model(
+      const JobSpecification& specification, const JobPriority& priority);
   /// Throws Error(kFailed) unless the disk takes `blobs`, the job's model and predictions, and
   /// those that other jobs have yet to write. Of a model with many classes they are far larger than
   /// the rows.
@@ -59,6 +65,7 @@ class Submissions {
   JobStore& store_;
   ModelKeeper& model_keeper_;
   const std::uint32_t jobs_max_;
+  KeyedLines<Digest> model_copies_;
   std::mutex admitting_;  // From the last look at the room until the scheduler has the job; taken
                           // before its lock.
 };

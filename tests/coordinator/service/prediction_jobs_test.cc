@@ -1,5 +1,6 @@
 // Prediction jobs with real threads and real workers.
 #include <chrono>
+#include <future>
 #include <string>
 #include <thread>
 #include <utility>
@@ -18,7 +19,9 @@ namespace {
 
 class PredictionJobs : public ServiceTest {
  protected:
-  PredictionJobs() {
+  PredictionJobs() { make_job(); }
+
+  void make_job() {
     formats::ModelFile model;
     model.topology = specification_.training().rule.topology;
     model.metadata["activation"] = "relu";
@@ -93,6 +96,23 @@ TEST_F(PredictionJobs, AreRefusedIfTheirPredictionsWouldFillTheDisk) {
   ++store_->room;
   predict("fits");
   EXPECT_EQ(finish("fits").state, wire::JobState::SUCCEEDED);
+}
+
+TEST_F(PredictionJobs, OfOneLargeModelCopyItOneAfterTheOther) {
+  specification_.training().rule.topology.units = {3, 600, 600, 3};
+  make_job();
+  start("load-balancing", {});
+  predict("first");
+  store_->held = true;
+  const auto waits_for_store = [&](const std::string& id) {
+    const auto start = std::chrono::steady_clock::now();
+    EXPECT_THROW(submit(id, job_), Error);
+    return std::chrono::steady_clock::now() - start;
+  };
+  auto one = std::async(std::launch::async, waits_for_store, "one");
+  const auto other = waits_for_store("other");
+  EXPECT_GT(other + one.get(), std::chrono::seconds(5)) << "two each, and one waits for the other";
+  store_->release();
 }
 
 TEST_F(PredictionJobs, AreRefusedIfTheyWouldFillTheDiskTogether) {
