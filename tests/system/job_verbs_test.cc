@@ -7,6 +7,7 @@
 #include <set>
 #include <sstream>
 
+#include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include "system/cluster.h"
@@ -116,7 +117,11 @@ TEST(JobVerbs, DeleteAndGcLeaveNothingOfAJobBehind) {
   EXPECT_EQ(cluster.ask({"job", "list"}).size(), 2U);
   const json done = cluster.ask({"gc", "--keep-jobs", "1"});
   EXPECT_EQ(done.at("jobs"), json::array({"two"}));
-  EXPECT_EQ(done.at("files"), json::array()) << "the third job needs the data";
+  const std::vector<std::string> files = done.at("files");
+  EXPECT_THAT(files, testing::Each(testing::StartsWith("jobs/"))) << "the third job needs the data";
+  EXPECT_THAT(
+      files, testing::UnorderedElementsAreArray(would.at("files").get<std::vector<std::string>>()));
+  EXPECT_EQ(done.at("bytes"), would.at("bytes"));
   EXPECT_EQ(cluster.ask({"job", "list"}).size(), 1U);
   EXPECT_EQ(cluster.ask({"job", "rm", "three"}).at("deleted"), true);
   EXPECT_TRUE(eventually([&] {
