@@ -112,7 +112,8 @@ struct Route {
   [[nodiscard]] Route&& needing(std::string_view field) &&;
   /// It is no GET, and yet changes nothing.
   Route&& reading() &&;
-  /// It may wait for news or for nodes, and has its turn only then, to write the answer.
+  /// It may wait for news, nodes or work that others share, and has a turn only to write its
+  /// struct.
   Route&& waiting() &&;
   /// It also takes Basic authentication.
   Route&& by_password() &&;

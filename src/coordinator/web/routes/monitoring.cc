@@ -136,7 +136,9 @@ Routes monitoring_routes() {
             "getCoordinator",
             "How the coordinator itself stands.",
             &Service::getCoordinator),
-      route("GET /metrics", "getMetrics", "For Prometheus.", metrics).giving({"text/plain"}),
+      route("GET /metrics", "getMetrics", "For Prometheus.", metrics)
+          .waiting()  // for a scrape that it shares with others
+          .giving({"text/plain"}),
       route("GET /livez", "getHealth.live", "Whether the process answers.", liveness)
           .giving({"text/plain"}),
       route("GET /readyz",
