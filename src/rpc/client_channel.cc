@@ -8,7 +8,7 @@
 #include <thrift/protocol/TProtocolException.h>
 
 #include "base/error.h"
-#include "rpc/closed_at_once.h"
+#include "rpc/closed_by_server.h"
 #include "rpc/connect.h"
 #include "rpc/limits.h"
 #include "rpc/no_answer_in_time.h"
@@ -186,7 +186,7 @@ void ClientChannel::translate() const {
       fail_interrupted();
     }
     if (socket_ != nullptr && socket_->closed_by_peer()) {
-      fail("closed the connection");
+      throw ClosedByServer(address_.text() + ": closed the connection");
     }
     if (socket_ != nullptr && socket_->failure() != 0) {
       fail(error_text(socket_->failure()));

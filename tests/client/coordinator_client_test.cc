@@ -11,6 +11,7 @@
 
 #include "base/error.h"
 #include "client/fake_timer.h"
+#include "rpc/closed_by_server.h"
 #include "rpc/no_answer_in_time.h"
 
 namespace gradmill::client {
@@ -39,6 +40,9 @@ class FlakyChannel final : public wire::CoordinatorServiceNull, public CallChann
     if (late > 0) {
       --late;
       throw rpc::NoAnswerInTime("no answer within 5 s");
+    }
+    if (calls == hangs_up_at) {
+      throw rpc::ClosedByServer("closed");
     }
     if (!failures.empty()) {
       const ErrorCode code = failures.front();
@@ -73,11 +77,12 @@ class FlakyChannel final : public wire::CoordinatorServiceNull, public CallChann
   bool has_answered = false;
   int crowded = 0;  // so many submissions lack data, whatever was put
   std::deque<ErrorCode> failures;
-  int refused = 0;     // so many calls find nobody there, before the failures
-  int slow = 0;        // so many calls find that it is not durable yet what they ask for
-  int late = 0;        // so many calls have no answer in time
-  bool lives = false;  // says who it is meanwhile
-  bool down = false;   // for ever
+  int refused = 0;      // so many calls find nobody there, before the failures
+  int slow = 0;         // so many calls find that it is not durable yet what they ask for
+  int late = 0;         // so many calls have no answer in time
+  bool lives = false;   // says who it is meanwhile
+  bool down = false;    // for ever
+  int hangs_up_at = 0;  // the call of this number
   bool is_confused = false;
   bool is_dropped = false;
   bool interrupted = false;
@@ -287,6 +292,14 @@ TEST_F(CoordinatorClientTest, WhoHadNoRoomWasNeverAway) {
   inner_.failures = {ErrorCode::kUnavailable, ErrorCode::kInvalidInput};
   EXPECT_THROW(link_.call(&Service::submitJob), Error);
   EXPECT_EQ(told_, std::vector<std::string>{"failed; trying for 60 s more"});
+}
+
+TEST_F(CoordinatorClientTest, WhoIsFullAndHangsUpWasNeverAway) {
+  reach();
+  inner_.failures = {ErrorCode::kUnavailable};
+  inner_.hangs_up_at = inner_.calls + 2;
+  link_.call(&Service::listJobs);
+  EXPECT_EQ(told_, (std::vector<std::string>{"failed; trying for 60 s more", "it has worked now"}));
 }
 
 TEST_F(CoordinatorClientTest, SaysSoWhenOneThatWasBusyFallsSilent) {

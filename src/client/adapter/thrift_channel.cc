@@ -5,7 +5,7 @@
 #include <wire/CoordinatorService.h>
 
 #include "base/error.h"
-#include "rpc/closed_at_once.h"
+#include "rpc/closed_by_server.h"
 #include "rpc/connection.h"
 #include "rpc/tls.h"
 #include "wire/hello.h"

@@ -1,6 +1,7 @@
 #include "client/link/coordinator_client.h"
 
 #include "rpc/blob_transfer.h"
+#include "rpc/closed_by_server.h"
 #include "rpc/no_answer_in_time.h"
 #include "wire/wire_convert.h"
 
@@ -112,6 +113,12 @@ bool CoordinatorClient::again(const Error& error, Outage& outage) {
   }
   if (is_slow(error)) {
     trouble = Trouble::kSlow;
+  }
+  // One that is full ends connections that pause between two calls; one that is gone refuses the
+  // next.
+  if (outage.worst == Trouble::kBusy &&
+      dynamic_cast<const rpc::ClosedByServer*>(&error) != nullptr) {
+    trouble = Trouble::kBusy;
   }
   if (interrupted_) {
     return false;
