@@ -50,7 +50,8 @@ gradmill_sources(gradmill_coordinator
   LINK gradmill_soci)
 gradmill_sources(gradmill_coordinator
   SOURCES access/access_list.cc access/accounts.cc access/audit_log.cc access/login_limit.cc access/password.cc
-          access/signing_key.cc adapter/coordinator_handler.cc adapter/thrift_node_link.cc
+          access/signing_key.cc adapter/checking_processor.cc adapter/coordinator_handler.cc
+          adapter/thrift_node_link.cc
   LINK PkgConfig::Jwt PkgConfig::Sodium)
 add_subdirectory(web)
 gradmill_sources(gradmill_coordinator SOURCES command_line/command_line.cc composition.cc)

@@ -7,6 +7,7 @@
 #include <wire/CoordinatorService.h>
 
 #include "base/fair_places.h"
+#include "coordinator/adapter/checking_processor.h"
 #include "rpc/blob_transfer.h"
 #include "rpc/server.h"
 #include "wire/answer_room.h"
@@ -22,8 +23,6 @@
 
 namespace gradmill::coordinator {
 namespace {
-
-using apache::thrift::protocol::TProtocol;
 
 constexpr std::int32_t kWaitMax = 1000;
 static_assert(wire::kListBytesMax < rpc::kFrameBytesMax &&
@@ -70,7 +69,7 @@ struct Caller {
 };
 
 /// One connection of one client: decodes, asks the coordinator, encodes.
-class CoordinatorHandler final : public wire::CoordinatorServiceIf {
+class CoordinatorHandler final : public CheckedHandler {
  public:
   CoordinatorHandler(const CoordinatorParts& parts, WaitPlaces& waits, Caller caller)
       : coordinator_(parts.coordinator),
@@ -83,9 +82,10 @@ class CoordinatorHandler final : public wire::CoordinatorServiceIf {
         receiver_(parts.coordinator.data().bytes_max(), &parts.coordinator.data()),
         held_(parts.coordinator.data().held_blobs()) {}
 
-  [[nodiscard]] const Caller& caller() const { return caller_; }
-  /// Throws InvalidRequest or NotAllowed unless the peer may make the call now.
-  void check(const CallRule& rule) const {
+  [[nodiscard]] std::string party_of(const std::string& call) const override {
+    return caller_.party_of(call);
+  }
+  void check(const CallRule& rule) const override {
     if (rule.right != Right::kConnect) {
       gate_.check();
     }
@@ -500,64 +500,6 @@ class CoordinatorHandler final : public wire::CoordinatorServiceIf {
   HeldBlobs held_;              // what this client has put, until it has submitted what that is for
 };
 
-/// Asks the table of calls before a call reaches the handler. A connection with a call under way
-/// gives way to no other, so the call also needs a place.
-class CheckingProcessor final : public wire::CoordinatorServiceProcessor {
- public:
-  CheckingProcessor(const std::shared_ptr<CoordinatorHandler>& handler, FairPlaces& calls)
-      : CoordinatorServiceProcessor(handler), handler_(*handler), calls_(calls) {}
-
- private:
-  bool dispatchCall(TProtocol* in,
-                    TProtocol* out,
-                    const std::string& method,
-                    std::int32_t sequence,
-                    void* context) override {
-    const CallRule* const rule = rule_of(method);
-    if (rule == nullptr) {  // Thrift answers that there is no call of this name, the empty one.
-      return CoordinatorServiceProcessor::dispatchCall(in, out, "", sequence, context);
-    }
-    wire::CoordinatorService_hello_result refusal;
-    if (may_call(*rule, refusal)) {
-      if (const std::shared_ptr<void> place = calls_.take(handler_.caller().party_of(method))) {
-        return CoordinatorServiceProcessor::dispatchCall(in, out, method, sequence, context);
-      }
-      refusal.unavailable.message =
-          "too many calls of yours are under way (the coordinator's --max-clients); try again";
-      refusal.__isset.unavailable = true;
-    }
-    in->skip(apache::thrift::protocol::T_STRUCT);
-    in->readMessageEnd();
-    in->getTransport()->readEnd();
-    out->writeMessageBegin(method, apache::thrift::protocol::T_REPLY, sequence);
-    refusal.write(out);
-    out->writeMessageEnd();
-    out->getTransport()->writeEnd();
-    out->getTransport()->flush();
-    return true;
-  }
-
-  /// If the caller may not make the call, `refusal` is what he is answered in place of its result:
-  /// all calls number these exceptions alike, so that the answer of one stands for any.
-  [[nodiscard]] bool may_call(const CallRule& rule,
-                              wire::CoordinatorService_hello_result& refusal) const {
-    try {
-      handler_.check(rule);
-      return true;
-    } catch (const wire::InvalidRequest& invalid) {
-      refusal.invalid = invalid;
-      refusal.__isset.invalid = true;
-    } catch (const wire::NotAllowed& refused) {
-      refusal.refused = refused;
-      refusal.__isset.refused = true;
-    }
-    return false;
-  }
-
-  const CoordinatorHandler& handler_;
-  FairPlaces& calls_;
-};
-
 class ProcessorFactory final : public apache::thrift::TProcessorFactory {
  public:
   ProcessorFactory(std::function<CoordinatorParts()> parts,
@@ -572,7 +514,7 @@ class ProcessorFactory final : public apache::thrift::TProcessorFactory {
     Caller caller{rpc::peer_of(connection).value_or(rpc::PeerIdentity{}).name,
                   access_,
                   parse_address(connection.transport->getOrigin()).value_or(Address()).host};
-    return std::make_shared<CheckingProcessor>(
+    return make_checking_processor(
         std::make_shared<CoordinatorHandler>(parts_(), waits_, std::move(caller)), calls_);
   }
 
