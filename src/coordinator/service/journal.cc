@@ -65,17 +65,17 @@ std::vector<std::uint64_t> Journal::withdraw(const std::string& job) {
   const std::lock_guard lock(mutex_);
   std::vector<std::uint64_t> tickets;
   Entries& entries = lines_[job].entries;
-  const bool is_new = std::any_of(entries.begin(), entries.end(), [](const Entry& entry) {
-    return std::holds_alternative<JobAdded>(entry.record);
-  });
-  if (is_new) {
-    return tickets;
+  std::uint64_t of_earlier_jobs = 0;  // The last place of one that had the same name.
+  for (const Entry& entry : entries) {
+    of_earlier_jobs =
+        std::holds_alternative<JobRemoved>(entry.record) ? entry.place : of_earlier_jobs;
   }
   std::erase_if(entries, [&](const Entry& entry) {
-    if (entry.ticket > 0) {
+    const bool goes = entry.ticket > 0 && entry.place > of_earlier_jobs;
+    if (goes) {
       tickets.push_back(entry.ticket);
     }
-    return entry.ticket > 0;
+    return goes;
   });
   return tickets;
 }

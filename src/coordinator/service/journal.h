@@ -52,8 +52,9 @@ class Journal {
   /// Tickets rise; a record without one (0) is not waited for. That `call` is made becomes durable
   /// together with the record; empty: no client has asked for it.
   void add(std::uint64_t ticket, Record record, CallMade call = {});
-  /// Forgets the records of the job that wait for room, and returns their tickets; none if the job
-  /// itself is among them. Within Hooks::waits.
+  /// Forgets the records of the job that wait for room, and returns their tickets. If the job
+  /// itself is among them, the store never learns of it, nor does the next start. Within
+  /// Hooks::waits.
   [[nodiscard]] std::vector<std::uint64_t> withdraw(const std::string& job);
   /// Runs `work`, which is to take no longer than a commit, between two commits, and returns when
   /// it is done. Rethrows what it throws. Throws Error(kUnavailable), and then never runs it, after

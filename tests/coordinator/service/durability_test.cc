@@ -369,6 +369,20 @@ TEST_F(DurabilityTest, AJobThatFindsNoRoomWaitsAloneAndCanBeCancelled) {
               ElementsAre("old"));
 }
 
+TEST_F(DurabilityTest, AJobThatNeverFoundRoomCanBeCancelled) {
+  start("load-balancing", {{0, Fault::kNone}});
+  store_->set_large("job");
+  store_->full_ahead = true;
+  EXPECT_THROW(submit("job", many_rounds()), NotDurableYet);
+  EXPECT_EQ(coordinator_->jobs().control("job", JobCommand::kCancel, seconds(5)).state,
+            wire::JobState::CANCELLED);
+  EXPECT_THAT(store_->load().jobs, SizeIs(0));
+  coordinator_->removal().remove("job");
+  store_->full_ahead = false;
+  submit("job", specification_);
+  EXPECT_EQ(finish("job").state, wire::JobState::SUCCEEDED);
+}
+
 TEST_F(DurabilityTest, RoundsOfAnEndedJobComeFromTheStoreAfterARestart) {
   start("load-balancing", {{0, Fault::kNone}});
   submit("job", specification_);

@@ -218,6 +218,20 @@ TEST_F(JournalTest, WhatWaitsForRoomCanBeWithdrawn) {
   EXPECT_TRUE(store_.rounds("a", 0, 9).empty());
 }
 
+TEST_F(JournalTest, TheRemovalOfAnEarlierJobOfTheSameNameIsNotWithdrawn) {
+  store_.full = store_.without_reserve = true;
+  journal_.add(1, JobRemoved{"a"});
+  await_trouble_of("a");
+  journal_.add(2, job_called("a"));
+  std::vector<std::uint64_t> withdrawn;
+  while (withdrawn.empty()) {  // A writer has the records now and then.
+    withdrawn = journal_.withdraw("a");
+  }
+  EXPECT_THAT(withdrawn, ElementsAre(2));
+  store_.full = false;
+  EXPECT_TRUE(saves(1));
+}
+
 TEST_F(JournalTest, RunsWorkAfterWhatCameBefore) {
   journal_.add(0, JobLogged{"job", event_called("first")});
   std::size_t events = 0;
