@@ -79,6 +79,14 @@ std::vector<BlobRef> JobSpecification::blobs() const {
   return all;
 }
 
+std::vector<BlobRef> JobSpecification::stored_blobs() const {
+  std::vector<BlobRef> all = blobs();
+  if (const PredictionPlan* const predicts = prediction()) {
+    all.push_back(predicts->model.file);
+  }
+  return all;
+}
+
 std::vector<std::pair<std::string, std::string>> hyperparameters(const TrainingPlan& plan) {
   Hyperparameters all;
   add_optimizer(all, plan.rule);

@@ -73,6 +73,8 @@ struct JobSpecification {
   }
   /// Every blob that the job needs, once: all fits of an ensemble have the same shard.
   [[nodiscard]] std::vector<BlobRef> blobs() const;
+  /// Those, and the model file of a prediction job, which outlives the deletion of its version.
+  [[nodiscard]] std::vector<BlobRef> stored_blobs() const;
 };
 
 /// Name and value of each number and choice that a recipe of training has, without those that the

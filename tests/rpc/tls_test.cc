@@ -14,7 +14,7 @@
 
 #include "base/error.h"
 #include "certificates/certificates.h"
-#include "rpc/closed_at_once.h"
+#include "rpc/closed_by_server.h"
 #include "rpc/connect.h"
 #include "rpc/openssl.h"
 #include "support.h"

@@ -98,7 +98,7 @@ TEST(StateFolder, OfANewerVersionIsRefusedAndLeftAsItIs) {
   const std::string state = folder.path("state");
   use(state);
   std::string identity = read(state + "/identity");
-  const std::size_t format = identity.find("\"format\":1");
+  const std::size_t format = identity.find("\"format\":2");
   ASSERT_NE(format, std::string::npos);
   identity[format + 9] = '9';
   // Magic, kind, sections and commit; then size and sum of the section, and the sum of all that.

@@ -85,7 +85,7 @@ struct JobAdded {
   std::shared_ptr<const JobSpecification> specification;
   std::vector<std::uint64_t> shard_rows;
   Blob weights;             ///< Where the first round starts from.
-  std::vector<Blob> blobs;  ///< Every blob of the specification.
+  std::vector<Blob> blobs;  ///< The stored_blobs() of the specification.
   std::int64_t submitted_ms = 0;
   JobPriority priority{};
   /// The name to register its result by, or the reference by which a prediction job was asked for;

@@ -183,6 +183,7 @@ JobSubmission admit_prediction(const std::string& id,
   submission.shard_rows = checked_rows(plan, specification->shards, blobs);
   submission.weights = checked_model(plan, model_file);
   submission.blobs = found_blobs(*specification, blobs);
+  submission.blobs.push_back(model_file);
   submission.specification = std::move(specification);
   return submission;
 }

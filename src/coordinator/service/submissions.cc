@@ -37,13 +37,13 @@ void check_submit_options(const SubmitOptions& options, const JobSpecification& 
   }
 }
 
-/// Of a prediction job its copy of the model. Of a training job: so many generations of weights,
+/// Of a training job: so many generations of weights,
 /// each with what the server's optimiser remembers of every parameter, in double, and the best
 /// weights, and an ensemble's fits that have yet to join. The state folder holds two at most, the
 /// memory one while the job does not run.
 std::uint64_t bytes_of_rounds(const JobSpecification& job, std::uint64_t generations) {
-  if (const PredictionPlan* const plan = job.prediction()) {
-    return plan->model.file.bytes;
+  if (job.prediction() != nullptr) {
+    return 0;
   }
   const auto& [rule, server] = std::tie(job.training().rule, job.training().server);
   const std::uint64_t weight = ml::element_bytes(rule.precision);
@@ -94,7 +94,7 @@ std::vector<Digest> Submissions::submit(const std::string& id,
     model_keeper_.check_room(options.model);
   }
   calls_.check_store();
-  store_.check_room(blobs, bytes_of_rounds(specification, 2));
+  store_.check_room(specification.stored_blobs(), bytes_of_rounds(specification, 2));
   std::vector<Digest> missing = data_.blobs().pin(blobs);
   if (!missing.empty()) {
     data_.prepare_room(blobs, options.priority);
@@ -104,11 +104,11 @@ std::vector<Digest> Submissions::submit(const std::string& id,
   std::shared_ptr<void> turn;
   SharedScheduler::Lock lock;
   try {
-    turn = await_turn_to_copy_model(specification, options.priority);
+    turn = await_turn_to_check_model(specification, options.priority);
     JobSubmission submission = admit(id, shared);
     submission.model = options.model;
     submission.priority = options.priority;
-    check_room_for_predictions(submission, blobs);
+    check_room_for_predictions(submission, specification.stored_blobs());
     written = store_.put_ahead(submission.blobs);
     const std::lock_guard admitting(admitting_);
     check_room_for_predictions(submission, {});  // Others may have come meanwhile.
@@ -128,8 +128,8 @@ std::vector<Digest> Submissions::submit(const std::string& id,
   return {};
 }
 
-std::shared_ptr<void> Submissions::await_turn_to_copy_model(const JobSpecification& specification,
-                                                            const JobPriority& priority) {
+std::shared_ptr<void> Submissions::await_turn_to_check_model(const JobSpecification& specification,
+                                                             const JobPriority& priority) {
   constexpr std::uint64_t kLargeModel = 1U << 20U;
   // Clients wait for 30 s, of which some go for the job to become durable.
   constexpr std::chrono::seconds kPatience{20};
@@ -137,7 +137,7 @@ std::shared_ptr<void> Submissions::await_turn_to_copy_model(const JobSpecificati
   if (plan == nullptr || plan->model.file.bytes < kLargeModel) {
     return nullptr;
   }
-  std::shared_ptr<void> turn = model_copies_.await_turn(
+  std::shared_ptr<void> turn = model_checks_.await_turn(
       plan->model.file.digest, FairLine::Clock::now() + kPatience, std::to_string(priority.level));
   if (turn == nullptr) {
     throw Error(ErrorCode::kUnavailable, "many jobs by this model are being submitted; try again");
@@ -165,8 +165,7 @@ void Submissions::check_room_for_predictions(const JobSubmission& submission,
   const std::uint64_t rows =
       std::reduce(submission.shard_rows.begin(), submission.shard_rows.end());
   try {
-    store_.check_room(blobs,
-                      of_others + plan->model.file.bytes + rows * plan->model.layout.row_bytes());
+    store_.check_room(blobs, of_others + rows * plan->model.layout.row_bytes());
   } catch (const Error& error) {
     if (of_others == 0) {
       throw;

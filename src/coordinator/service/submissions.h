@@ -49,12 +49,12 @@ class Submissions {
                                     const std::shared_ptr<const JobSpecification>& specification);
   /// Throws Error(kUnavailable) if there are too many jobs for one more, or too many weights.
   void check_room_for_a_job(const JobSpecification& specification) const;
-  /// Each prediction job checks its model and stores a copy. Those of one large model do so one
-  /// after the other, priorities by turns, so that a crowd of them leaves memory and disk to other
+  /// Each prediction job checks its model, also on disk. Those of one large model do so one
+  /// after the other, priorities by turns, so that a crowd of them leaves memory and time to other
   /// jobs. Null for other jobs. Throws Error(kUnavailable) if the wait is too long.
-  [[nodiscard]] std::shared_ptr<void> await_turn_to_copy_model(
+  [[nodiscard]] std::shared_ptr<void> await_turn_to_check_model(
       const JobSpecification& specification, const JobPriority& priority);
-  /// Throws Error(kFailed) unless the disk takes `blobs`, the job's model and predictions, and
+  /// Throws Error(kFailed) unless the disk takes `blobs`, the job's predictions, and
   /// those that other jobs have yet to write. Of a model with many classes they are far larger than
   /// the rows.
   void check_room_for_predictions(const JobSubmission& submission, std::span<const BlobRef> blobs);
@@ -65,7 +65,7 @@ class Submissions {
   JobStore& store_;
   ModelKeeper& model_keeper_;
   const std::uint32_t jobs_max_;
-  KeyedLines<Digest> model_copies_;
+  KeyedLines<Digest> model_checks_;
   std::mutex admitting_;  // From the last look at the room until the scheduler has the job; taken
                           // before its lock.
 };

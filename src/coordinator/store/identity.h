@@ -10,8 +10,9 @@
 
 namespace gradmill::coordinator {
 
-/// The newest format of state folders that this program knows.
-inline constexpr std::uint64_t kStateFormat = 1;
+/// The newest format of state folders that this program knows. In 1 each prediction job has its
+/// model file in its folder; such jobs are still read.
+inline constexpr std::uint64_t kStateFormat = 2;
 
 /// Whose the folder is.
 struct Identity {

@@ -189,6 +189,15 @@ bool is_stored(const StatePaths& paths, const Blob& blob) {
   return there && *there == *blob.bytes;
 }
 
+std::optional<Blob> read_shard(const StatePaths& paths, const BlobRef& ref) {
+  std::optional<std::string> bytes = read_if_there(paths.shard(ref.digest), ref.bytes);
+  if (!bytes) {
+    return std::nullopt;
+  }
+  Blob found = make_blob(*std::move(bytes));
+  return found.ref == ref ? std::optional(std::move(found)) : std::nullopt;
+}
+
 std::string numbered(std::uint64_t number, const StoredProgress& progress) {
   return std::to_string(number) + "\n" + text_of(progress);
 }
@@ -240,6 +249,11 @@ std::optional<FromFile<StoredProgress>> read_state(const std::string& folder,
                                                    std::uint64_t number) {
   const auto bytes = read_if_there(state_path(folder), kTextBytesMax);
   return bytes ? parse_state(*bytes, number) : std::nullopt;
+}
+
+Blob first_weights_of(const JobAdded& added) {
+  return added.specification->prediction() == nullptr ? added.weights
+                                                      : blob_of(added.weights.ref, {});
 }
 
 FileContent weights_file(std::uint64_t commit,
@@ -302,7 +316,9 @@ std::optional<FromFile<Generation>> parse_generation(std::string_view bytes,
   const bool has_best = progress.best_round > 0 && progress.best_round != round;
   auto first = doubles_in(sealed->sections[2], count);
   auto second = doubles_in(sealed->sections[3], count);
-  if (progress.round != round || sealed->sections[1].size() != weights_bytes ||
+  const bool is_named =
+      definition.specification->prediction() != nullptr && sealed->sections[1].empty();
+  if (progress.round != round || (!is_named && sealed->sections[1].size() != weights_bytes) ||
       sealed->sections[4].size() != (has_best ? weights_bytes : 0) || !first || !second) {
     return std::nullopt;
   }

@@ -94,6 +94,9 @@ struct FoundJob {
 /// Whether the shard is there, with every byte as it is in `blob`.
 [[nodiscard]] bool is_stored(const StatePaths& paths, const Blob& blob);
 
+/// The file among the shards that has this content, if it is sound.
+[[nodiscard]] std::optional<Blob> read_shard(const StatePaths& paths, const BlobRef& ref);
+
 /// What a verified file says, and which commit wrote it.
 template <class T>
 struct FromFile {
@@ -134,6 +137,9 @@ struct Generation {
   Checkpoint checkpoint;
 };
 
+/// Those of generation 0. A prediction job's only names its model file and has no bytes: the file
+/// is among the shards, once for all jobs.
+[[nodiscard]] Blob first_weights_of(const JobAdded& added);
 /// Keeps views of the checkpoint's bytes; `ahead` may have them in a file already.
 [[nodiscard]] FileContent weights_file(std::uint64_t commit,
                                        std::uint64_t number,
@@ -142,7 +148,7 @@ struct Generation {
                                        const AheadFiles* ahead = nullptr);
 /// What is large in such a file.
 [[nodiscard]] LargeSections large_sections(const Checkpoint& checkpoint);
-/// The generation of `round`.
+/// The generation of `round`. Its weights are as in first_weights_of(), unless format 1 wrote them.
 [[nodiscard]] std::optional<FromFile<Generation>> parse_generation(std::string_view bytes,
                                                                    const Definition& definition,
                                                                    std::uint32_t round);

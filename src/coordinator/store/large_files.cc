@@ -28,18 +28,19 @@ LargeFile file_of(const ModelAdded& added) {
 
 std::uint64_t large_bytes(const Record& record) {
   return std::visit(
-      Overload{[](const JobAdded& one) { return one.weights.ref.bytes; },
-               [](const RoundFinished& one) {
-                 const ml::ServerState& server = *one.checkpoint.server;
-                 return one.checkpoint.weights.ref.bytes + one.checkpoint.best_weights.ref.bytes +
-                        (server.first.size() + server.second.size()) * sizeof(double);
-               },
-               [](const StateChanged& one) {
-                 return one.version == nullptr ? std::uint64_t{0} : one.version->file.ref.bytes;
-               },
-               [](const FitFinished& one) { return one.fit.result.ref.bytes; },
-               [](const ModelAdded& one) { return one.file.ref.bytes; },
-               [](const auto& /*other*/) { return std::uint64_t{0}; }},
+      Overload{
+          [](const JobAdded& one) -> std::uint64_t { return first_weights_of(one).bytes->size(); },
+          [](const RoundFinished& one) {
+            const ml::ServerState& server = *one.checkpoint.server;
+            return one.checkpoint.weights.ref.bytes + one.checkpoint.best_weights.ref.bytes +
+                   (server.first.size() + server.second.size()) * sizeof(double);
+          },
+          [](const StateChanged& one) {
+            return one.version == nullptr ? std::uint64_t{0} : one.version->file.ref.bytes;
+          },
+          [](const FitFinished& one) { return one.fit.result.ref.bytes; },
+          [](const ModelAdded& one) { return one.file.ref.bytes; },
+          [](const auto& /*other*/) { return std::uint64_t{0}; }},
       record);
 }
 
@@ -50,7 +51,7 @@ std::vector<LargeFile> large_files_of(std::span<const Record> records) {
   for (const Record& record : records) {
     std::visit(Overload{[&](const JobAdded& one) {
                           Checkpoint first;
-                          first.weights = one.weights;
+                          first.weights = first_weights_of(one);
                           first.server = std::make_shared<const ml::ServerState>();
                           weights = weights_of(first, {});
                         },

@@ -193,12 +193,7 @@ class StateFolderStore final : public JobStore {
   }
 
   [[nodiscard]] std::optional<Blob> blob(const BlobRef& ref) override {
-    auto bytes = translated([&] { return read_if_there(paths_.shard(ref.digest), ref.bytes); });
-    if (!bytes) {
-      return std::nullopt;
-    }
-    Blob found = make_blob(std::move(*bytes));
-    return found.ref == ref ? std::optional(std::move(found)) : std::nullopt;
+    return translated([&] { return read_shard(paths_, ref); });
   }
 
   [[nodiscard]] std::optional<Blob> weights(const std::string& job) override {
@@ -216,6 +211,9 @@ class StateFolderStore final : public JobStore {
       return std::nullopt;
     }
     const Blob& found = generation->value.checkpoint.result();
+    if (found.bytes->empty()) {
+      return blob(ref);
+    }
     return found.ref == ref && sha256(*found.bytes) == ref.digest ? std::optional(found)
                                                                   : std::nullopt;
   }

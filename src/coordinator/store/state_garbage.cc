@@ -150,7 +150,7 @@ Needed needed_by(const StoreIndex& index, std::span<const std::string> without) 
   }
   const std::set<std::string_view> removed(without.begin(), without.end());
   for (const auto& [job, entry] : index.jobs) {
-    const std::vector<BlobRef> blobs = entry.definition->specification->blobs();
+    const std::vector<BlobRef> blobs = entry.definition->specification->stored_blobs();
     if (removed.contains(job)) {
       needed.removed.insert(name_of_folder(*entry.definition));
       for (const BlobRef& ref : blobs) {

@@ -7,7 +7,7 @@ namespace gradmill::coordinator {
 void StoreIndex::add(const StoreEntry& entry) {
   remove(entry.definition->job);
   jobs[entry.definition->job] = entry;
-  for (const BlobRef& ref : entry.definition->specification->blobs()) {
+  for (const BlobRef& ref : entry.definition->specification->stored_blobs()) {
     ++uses[ref.digest];
     left_shards.erase(ref.digest);
   }
@@ -18,7 +18,7 @@ void StoreIndex::remove(const std::string& job) {
   if (found == jobs.end()) {
     return;
   }
-  for (const BlobRef& ref : found->second.definition->specification->blobs()) {
+  for (const BlobRef& ref : found->second.definition->specification->stored_blobs()) {
     if (--uses.at(ref.digest) == 0) {
       uses.erase(ref.digest);
       left_shards[ref.digest] = ref.bytes;

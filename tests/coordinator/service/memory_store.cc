@@ -113,7 +113,11 @@ void MemoryStore::commit(std::span<const Record> records) {
     if (ends_at_moves && std::holds_alternative<StateChanged>(record)) {
       throw Error(ErrorCode::kFailed, "the state folder: gone");
     }
-    std::visit([this](const auto& one) { keep(one); }, record);
+    const bool is_news =
+        std::holds_alternative<JobStarted>(record) || std::holds_alternative<StateChanged>(record);
+    if (!is_news || find(job_of(record)) != nullptr) {  // A new job may have been withdrawn.
+      std::visit([this](const auto& one) { keep(one); }, record);
+    }
   }
 }
 
@@ -237,7 +241,11 @@ void MemoryStore::keep(const ModelRemoved& record) {
   }
 }
 
-void MemoryStore::check_room(std::span<const BlobRef> /*blobs*/, std::uint64_t more) {
+void MemoryStore::check_room(std::span<const BlobRef> blobs, std::uint64_t more) {
+  const std::lock_guard lock(mutex_);
+  for (const BlobRef& ref : blobs) {
+    more += blobs_.contains(ref.digest) ? 0 : ref.bytes;
+  }
   if (full || more > room) {
     throw Error(ErrorCode::kFailed, "the state folder: No space left on device");
   }

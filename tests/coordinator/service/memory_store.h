@@ -39,7 +39,7 @@ class MemoryStore final : public JobStore {
   std::atomic<int> leftovers = 0;
   /// How long each commit takes.
   std::atomic<std::chrono::milliseconds> slowness = std::chrono::milliseconds(0);
-  /// What check_room() finds beside blobs.
+  /// What check_room() finds.
   std::atomic<std::uint64_t> room = UINT64_MAX;
   /// There is no room for weights of this job; empty: for those of all.
   void set_crowded(const std::string& job);

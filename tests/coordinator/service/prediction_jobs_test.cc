@@ -91,14 +91,17 @@ class PredictionJobs : public ServiceTest {
 TEST_F(PredictionJobs, AreRefusedIfTheirPredictionsWouldFillTheDisk) {
   start("load-balancing", {{0, Fault::kNone}});
   const Predictions all = expected();
-  store_->room = file_.ref.bytes + all.classes.size() + all.values.size() - 1;
+  store_->room = all.classes.size() + all.values.size() - 1;
+  for (const BlobRef& ref : job_.stored_blobs()) {
+    store_->room += ref.bytes;
+  }
   EXPECT_THROW(predict("large"), Error);
   ++store_->room;
   predict("fits");
   EXPECT_EQ(finish("fits").state, wire::JobState::SUCCEEDED);
 }
 
-TEST_F(PredictionJobs, OfOneLargeModelCopyItOneAfterTheOther) {
+TEST_F(PredictionJobs, OfOneLargeModelCheckItOneAfterTheOther) {
   specification_.training().rule.topology.units = {3, 600, 600, 3};
   make_job();
   start("load-balancing", {});
@@ -118,8 +121,8 @@ TEST_F(PredictionJobs, OfOneLargeModelCopyItOneAfterTheOther) {
 TEST_F(PredictionJobs, AreRefusedIfTheyWouldFillTheDiskTogether) {
   start("load-balancing", {});
   const Predictions all = expected();
-  store_->room = file_.ref.bytes + 2 * (all.classes.size() + all.values.size());
   predict("first");
+  store_->room = 2 * (all.classes.size() + all.values.size());
   predict("second");
   EXPECT_THROW(predict("third"), Error);
   EXPECT_NO_THROW(predict("second")) << "which is there";

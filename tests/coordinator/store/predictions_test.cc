@@ -6,6 +6,7 @@
 #include <soci/soci.h>
 #include <soci/sqlite3/soci-sqlite3.h>
 
+#include "coordinator/store/job_files.h"
 #include "coordinator/store/json/prediction_texts.h"
 #include "coordinator/store/json/stored_texts.h"
 #include "coordinator/store/predicted_files.h"
@@ -393,6 +394,44 @@ TEST_F(StorePredictions, WithoutItsModelFileAJobIsLeftOut) {
   EXPECT_THAT(state.notes,
               ElementsAre("job a is left out: its model file is damaged; its folder is kept in "
                           "damaged/"));
+}
+
+TEST_F(StorePredictions, JobsShareOneFileOfTheirModelWhichGoesWithTheLast) {
+  const Blob model = predicting("a").weights;
+  const std::string file = at("shards/" + model.ref.digest.hex());
+  EXPECT_THAT(content(at("jobs/1-a/weights-0")), testing::Not(HasSubstr(*model.bytes)));
+  const auto store = open_state_folder(path());
+  static_cast<void>(store->load());
+  for (const char* const job : {"b", "a"}) {
+    EXPECT_THAT(store->collect().files, IsEmpty());
+    EXPECT_EQ(content(file), *model.bytes);
+    store->commit(std::vector<Record>{JobRemoved{job}});
+    while (store->tidy()) {
+    }
+  }
+  EXPECT_THAT(names_in(at("shards")), IsEmpty());
+}
+
+TEST_F(StorePredictions, ADamagedModelAmongTheShardsIsNotUsed) {
+  put(at("shards/" + predicting("a").weights.ref.digest.hex()), "file 4 of letters");
+  EXPECT_THAT(load().notes, ElementsAre(HasSubstr("job a is left out: its model file is damaged")));
+}
+
+TEST_F(StorePredictions, AJobOfFormat1HasItsModelInItsFolder) {
+  const Blob model = predicting("a").weights;
+  const std::string folder = job_folder("a");
+  auto first = read_generation(folder, read_definition(folder).value().value, 0).value();
+  first.value.checkpoint.weights = model;
+  std::string bytes;
+  const FileContent file = weights_file(1, 1, first.value.progress, first.value.checkpoint);
+  for (const std::string_view part : file.parts) {
+    bytes += part;
+  }
+  put(folder + "/weights-0", bytes);
+  ASSERT_TRUE(std::filesystem::remove(at("shards/" + model.ref.digest.hex())));
+  const StoredState state = load();
+  EXPECT_THAT(state.notes, IsEmpty());
+  EXPECT_EQ(*state.jobs.at(0).checkpoint.weights.bytes, *model.bytes);
 }
 
 TEST_F(StorePredictions, PlansAreReadStrictly) {

@@ -71,7 +71,7 @@ TEST_F(StoreRefusal, IsFreeAgainOnceTheFirstIsGone) {
 
 TEST_F(StoreRefusal, NewerFormatIsLeftAlone) {
   commit({added("a")});
-  const std::string identity = R"({"format":2})";
+  const std::string identity = R"({"format":3})";
   std::string bytes;
   const std::vector<std::string_view> sections = {identity};
   for (const std::string_view part : seal(FileKind::kIdentity, 9, sections).parts) {
@@ -81,7 +81,7 @@ TEST_F(StoreRefusal, NewerFormatIsLeftAlone) {
   const std::string database = content(at("gradmill.db"));
   EXPECT_EQ(refusal(path()),
             "the state folder " + path() +
-                " is of format 2 and this gradmill knows 1; run the newer gradmill, or give "
+                " is of format 3 and this gradmill knows 2; run the newer gradmill, or give "
                 "--state-dir another one");
   EXPECT_EQ(content(at("gradmill.db")), database);
   EXPECT_EQ(content(at("identity")), bytes);
@@ -107,13 +107,13 @@ TEST_F(StoreRefusal, DatabaseOfANewerFormatIsLeftAloneBesideADamagedIdentity) {
   {
     Database database(at("gradmill.db"));
     database.transact([&] {
-      database.put_meta("format", "2");
+      database.put_meta("format", "3");
       database.remove_job(1);  // As a table that this version cannot read would be.
     });
   }
   const std::string database = content(at("gradmill.db"));
   put(at("identity"), "damaged");
-  EXPECT_THAT(refusal(path()), HasSubstr("is of format 2 and this gradmill knows 1"));
+  EXPECT_THAT(refusal(path()), HasSubstr("is of format 3 and this gradmill knows 2"));
   EXPECT_EQ(content(at("gradmill.db")), database);
   EXPECT_FALSE(std::filesystem::exists(at("gradmill.db.damaged-1")));
 }

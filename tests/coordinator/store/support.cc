@@ -192,7 +192,7 @@ JobAdded predicting(const std::string& job) {
   plan.labelled = true;
   record.specification = std::make_shared<const JobSpecification>(std::move(specification));
   record.shard_rows = {10, 20};
-  record.blobs = {all[0], all[1]};
+  record.blobs = {all[0], all[1], record.weights};
   record.submitted_ms = 1234567890123;
   return record;
 }

@@ -26,7 +26,7 @@ struct JobSubmission {
   std::shared_ptr<const JobSpecification> specification;
   std::vector<std::uint64_t> shard_rows;  ///< The coordinator's own counts, one a shard, >= 1.
   Blob weights;                           ///< Where the first round starts from, or the model file.
-  std::vector<Blob> blobs;                ///< Every blob of the specification.
+  std::vector<Blob> blobs;                ///< The stored_blobs() of the specification.
   JobPriority priority{};
   std::string model{};  ///< As in JobAdded.
 };

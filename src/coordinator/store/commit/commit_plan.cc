@@ -81,7 +81,7 @@ void CommitPlan::apply(const JobAdded& record) {
   touched.added = &record;
   touched.definition_text = text_of(definition);
   Checkpoint& checkpoint = touched.checkpoint.emplace();
-  checkpoint.weights = record.weights;
+  checkpoint.weights = first_weights_of(record);
   checkpoint.server = std::make_shared<const ml::ServerState>();
   touched.entry.progress = progress_at({}, checkpoint);
   touched.entry.progress.place = record.place;

@@ -393,13 +393,11 @@ void StateLoader::recover(const Definition& definition, StoredProgress progress)
     job.checkpoint.exact = progress.exact;
   } else {
     auto generation = choose_generation(folder->second, definition, progress);
-    if (!generation) {
+    if (!generation || !share(generation->value.checkpoint.weights)) {
       leave_out(definition, words_for_damaged_weights(*definition.specification));
       return;
     }
     job.checkpoint = std::move(generation->value.checkpoint);
-    Blob& weights = job.checkpoint.weights;
-    weights = weights_.try_emplace(weights.ref, weights).first->second;
     if (job.checkpoint.round != progress.round) {
       note("job " + definition.job + " goes on from " + in_rounds(job.checkpoint.round) +
            " instead of " + in_rounds(progress.round) + ": the weights after that are damaged");
@@ -461,6 +459,18 @@ std::optional<FromFile<Generation>> StateLoader::choose_generation(const Folder&
     }
   }
   return std::nullopt;
+}
+
+bool StateLoader::share(Blob& weights) {
+  if (!weights_.contains(weights.ref)) {
+    std::optional<Blob> whole = weights.bytes->empty() ? read_shard(paths_, weights.ref) : weights;
+    if (!whole) {
+      return false;
+    }
+    weights_.emplace(weights.ref, *std::move(whole));
+  }
+  weights = weights_.at(weights.ref);
+  return true;
 }
 
 void StateLoader::mend_files(const Folder& folder, const StoreEntry& entry) {

@@ -63,6 +63,9 @@ class StateLoader {
   /// The newest sound generation that is not after the progress; else the next after it.
   [[nodiscard]] std::optional<FromFile<Generation>> choose_generation(
       const Folder& folder, const Definition& definition, const StoredProgress& progress);
+  /// Gives the weights the bytes that other jobs have of them, or those among the shards if they
+  /// have none. False if these are damaged.
+  [[nodiscard]] bool share(Blob& weights);
   void mend_files(const Folder& folder, const StoreEntry& entry);
   [[nodiscard]] std::vector<RoundReport> reports_of(const StoreEntry& entry);
   void leave_out(const Definition& definition, const std::string& why);
@@ -89,8 +92,7 @@ class StateLoader {
   std::map<std::uint64_t, Folder> folders_;         // By number of the job.
   std::vector<Folder> twins_;                       // Others of the same numbers.
   std::optional<FromFile<StoredMembers>> members_;  // The file.
-  std::map<BlobRef, Blob>
-      weights_;  // One copy for all jobs, as for those that predict by one model.
+  std::map<BlobRef, Blob> weights_;                 // Of share().
   DatabaseContent content_;
   PredictedLoader predicted_;
   bool rebuilt_ = false;
