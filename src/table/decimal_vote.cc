@@ -93,25 +93,32 @@ std::optional<char> decimal_by(std::span<const Votes> columns, std::size_t rows,
   return commas + points == 0 ? std::nullopt : std::optional(commas > points ? ',' : '.');
 }
 
-std::string doubt_about_decimal(std::span<const Votes> columns, std::size_t rows, char delimiter) {
+std::optional<DecimalDoubt> doubt_about_decimal(std::span<const Votes> columns,
+                                                std::size_t rows,
+                                                char delimiter) {
   const Tally all = tally_of(columns, rows, delimiter);
   const std::optional<char> decimal = decimal_by(columns, rows, delimiter);
-  const std::int64_t sure = decimal == ',' ? all.commas : all.points;
-  const auto by_few = [&](std::int64_t unsure, const std::string& reading) {
-    return unsure <= kUnsureOfSlip * sure
-               ? ""
-               : std::to_string(unsure) + " numbers such as " + reading + ", since " +
-                     std::to_string(sure) + (sure == 1 ? " other fits" : " others fit") +
-                     " only a decimal " + (decimal == ',' ? "comma" : "point") +
-                     "; if that is a slip, correct it";
-  };
+  DecimalDoubt doubt;
   if (decimal == ',' && delimiter != ';' && all.unsure_commas > all.unsure_points) {
-    return by_few(all.unsure_commas, "1,234 are read as 1.234");
+    doubt = {"1,234 are read as 1.234", Vote::kUnsureComma, 1000};
+  } else if (decimal == ',') {
+    doubt = {"1.234 are read as 1234", Vote::kUnsurePoint, 0.001};
+  } else if (decimal && delimiter == ';') {
+    doubt = {"1,234 are read as 1234", Vote::kUnsureComma, 0.001};
+  } else {
+    return std::nullopt;
   }
-  if (decimal == ',') {
-    return by_few(all.unsure_points, "1.234 are read as 1234");
+  const std::int64_t sure = decimal == ',' ? all.commas : all.points;
+  const std::int64_t unsure =
+      doubt.unsure == Vote::kUnsurePoint ? all.unsure_points : all.unsure_commas;
+  if (unsure <= kUnsureOfSlip * sure) {
+    return std::nullopt;
   }
-  return decimal && delimiter == ';' ? by_few(all.unsure_commas, "1,234 are read as 1234") : "";
+  doubt.sentence = std::to_string(unsure) + " numbers such as " + doubt.sentence + ", since " +
+                   std::to_string(sure) + (sure == 1 ? " other fits" : " others fit") +
+                   " only a decimal " + (decimal == ',' ? "comma" : "point") +
+                   "; if that is a slip, correct it";
+  return doubt;
 }
 
 }  // namespace gradmill::table

@@ -52,10 +52,16 @@ class Votes {
                                              std::size_t rows,
                                              char delimiter);
 
-/// A sentence for people if a few numbers alone make many others a thousand times larger or
-/// smaller than they would be without them; else empty.
-[[nodiscard]] std::string doubt_about_decimal(std::span<const Votes> columns,
-                                              std::size_t rows,
-                                              char delimiter);
+/// A few numbers alone make many others a thousand times larger or smaller than they would be
+/// without them.
+struct DecimalDoubt {
+  std::string sentence;    ///< For people.
+  Vote unsure{};           ///< What the many say.
+  double other_scale = 1;  ///< What the other sign multiplies them by.
+};
+
+[[nodiscard]] std::optional<DecimalDoubt> doubt_about_decimal(std::span<const Votes> columns,
+                                                              std::size_t rows,
+                                                              char delimiter);
 
 }  // namespace gradmill::table

@@ -144,6 +144,7 @@ void append_rows(Table& table, std::span<FileTable> files) {
     Column& column = table.columns[n];
     for (FileTable& file : files) {
       const Column part = std::move(file.table.columns[n]);
+      column.other_scale = column.other_scale == 1 ? part.other_scale : column.other_scale;
       std::vector<Cell> texts;
       for (std::uint32_t text = 0; text < part.texts.size(); ++text) {
         texts.push_back(Cell::of_text(column.texts.place_of(part.texts[text])));

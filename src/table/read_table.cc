@@ -43,9 +43,12 @@ std::vector<std::string> array_files(const std::vector<std::string>& files) {
   return arrays;
 }
 
-FileTable read_file_table(ByteInput input, const std::string& path, bool needs_labels) {
+FileTable read_file_table(ByteInput input,
+                          const std::string& path,
+                          bool needs_labels,
+                          FewNumbers few) {
   if (!begins_as_arrays(input.start())) {
-    return read_text_table(input);
+    return read_text_table(input, few);
   }
   FileTable file;
   file.name = input.name();
@@ -99,10 +102,12 @@ std::vector<std::string> files_of(const std::string& path) {
   return files;
 }
 
-Table read_table(std::span<const std::string> files, std::span<const std::string> wanted) {
+Table read_table(std::span<const std::string> files,
+                 std::span<const std::string> wanted,
+                 FewNumbers few) {
   std::vector<FileTable> tables;
   for (const std::string& file : files) {
-    tables.push_back(read_file_table(ByteInput(file), file, wanted.empty()));
+    tables.push_back(read_file_table(ByteInput(file), file, wanted.empty(), few));
   }
   return join_files(std::move(tables), wanted);
 }
@@ -111,23 +116,24 @@ Table table_of_text(std::string_view text,
                     const std::string& name,
                     std::span<const std::string> wanted) {
   std::vector<FileTable> tables;
-  tables.push_back(read_file_table(ByteInput(text, name), "", wanted.empty()));
+  tables.push_back(read_file_table(ByteInput(text, name), "", wanted.empty(), FewNumbers::kDecide));
   return join_files(std::move(tables), wanted);
 }
 
-Table read_received_table(ByteInput input, std::span<const std::string> wanted) {
+Table read_received_table(ByteInput input, std::span<const std::string> wanted, FewNumbers few) {
   check_is_text(input);
   std::vector<FileTable> tables;
-  tables.push_back(read_text_table(input));
+  tables.push_back(read_text_table(input, few));
   return join_files(std::move(tables), wanted);
 }
 
 Table read_received_table(ByteInput input,
                           std::span<const std::string> wanted,
-                          WrittenRows& written) {
+                          WrittenRows& written,
+                          FewNumbers few) {
   check_is_text(input);
   std::vector<FileTable> tables;
-  Table& all = tables.emplace_back(read_text_table(input, written)).table;
+  Table& all = tables.emplace_back(read_text_table(input, written, few)).table;
   const std::size_t width = all.columns.size();
   all.origins.resize(all.rows());  // They tell which rows turn out to be names.
   std::iota(all.origins.begin(), all.origins.end(), 0U);

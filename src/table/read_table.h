@@ -25,7 +25,8 @@ namespace gradmill::table {
 /// Of a few rows nobody can tell whether the first one has names. Who knows names of columns that
 /// the table should have gives them as `wanted`: numbers alone, if there were no names.
 [[nodiscard]] Table read_table(std::span<const std::string> files,
-                               std::span<const std::string> wanted = {});
+                               std::span<const std::string> wanted = {},
+                               FewNumbers few = FewNumbers::kDecide);
 
 /// As read_table() of one file with this content, which is not packed. Messages call it `name`.
 [[nodiscard]] Table table_of_text(std::string_view text,
@@ -34,10 +35,13 @@ namespace gradmill::table {
 
 /// As read_table() of one file that came from elsewhere. It must be text, since nothing bounds what
 /// the arrays of an archive unpack to.
-[[nodiscard]] Table read_received_table(ByteInput input, std::span<const std::string> wanted = {});
+[[nodiscard]] Table read_received_table(ByteInput input,
+                                        std::span<const std::string> wanted = {},
+                                        FewNumbers few = FewNumbers::kDecide);
 /// The same, and tells how each of its rows is written.
 [[nodiscard]] Table read_received_table(ByteInput input,
                                         std::span<const std::string> wanted,
-                                        WrittenRows& written);
+                                        WrittenRows& written,
+                                        FewNumbers few = FewNumbers::kDecide);
 
 }  // namespace gradmill::table

@@ -13,10 +13,15 @@
 
 namespace gradmill::table {
 
+/// Most numbers of a file may suit either decimal sign, as 7.492 does, and only a few one alone.
+enum class FewNumbers : std::uint8_t { kDecide, kAreSlips };
+
 struct Column {
   std::string name;
   Cells cells;     ///< One a row.
   TextPool texts;  ///< Of the cells; some may be in none.
+  /// What most of its numbers would be multiplied by with FewNumbers::kAreSlips: 1000, 1 or 0.001.
+  double other_scale = 1;
 
   /// What stands in the cell, as people write it: a number in its shortest form, "" for a gap. So
   /// 1, 1.0 and 01 are one label.

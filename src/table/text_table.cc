@@ -106,15 +106,32 @@ class TextReader {
     if (is_guessing_ && !settle_decimal()) {
       return std::nullopt;
     }
-    if (const std::string doubt =
-            doubt_about_decimal(votes_, file_.table.rows(), dialect_.delimiter);
-        !doubt.empty()) {
-      file_.table.notes.push_back(file_.name + ": " + doubt);
-    }
+    note_doubt();
     return std::move(file_);
   }
 
  private:
+  void note_doubt() {
+    const std::size_t rows = file_.table.rows();
+    const auto doubt = doubt_about_decimal(votes_, rows, dialect_.delimiter);
+    if (!doubt) {
+      return;
+    }
+    if (file_.decimal != decimal_by(votes_, rows, dialect_.delimiter)) {
+      file_.table.notes.push_back(
+          file_.name + ": a few numbers that fit only a decimal " +
+          (file_.decimal == ',' ? "point" : "comma") +
+          " are taken for slips, since the others are then like those of training");
+      return;
+    }
+    file_.table.notes.push_back(file_.name + ": " + doubt->sentence);
+    for (std::size_t n = 0; n < width_; ++n) {
+      if (2 * votes_[n][doubt->unsure] + votes_[n][Vote::kGap] > static_cast<std::int64_t>(rows)) {
+        file_.table.columns[n].other_scale = doubt->other_scale;
+      }
+    }
+  }
+
   /// Lets all rows decide, so that their order does not. Returns whether the cells hold with that.
   bool settle_decimal() {
     const char used = plain_decimal();
@@ -466,12 +483,25 @@ FileTable read_text(ByteInput& bytes, WrittenRows* written) {
   return TextReader(bytes, written, decimal).read().value();
 }
 
+FileTable read_text(ByteInput& bytes, WrittenRows* written, FewNumbers few) {
+  FileTable file = read_text(bytes, written);
+  const auto is_in_doubt = [](const Column& column) { return column.other_scale != 1; };
+  if (few == FewNumbers::kDecide || std::ranges::none_of(file.table.columns, is_in_doubt) ||
+      !bytes.rewind()) {
+    return file;
+  }
+  file.table = {};  // Else the cells would be there twice.
+  return TextReader(bytes, written, file.decimal == ',' ? '.' : ',').read().value();
+}
+
 }  // namespace
 
-FileTable read_text_table(ByteInput& bytes) { return read_text(bytes, nullptr); }
+FileTable read_text_table(ByteInput& bytes, FewNumbers few) {
+  return read_text(bytes, nullptr, few);
+}
 
-FileTable read_text_table(ByteInput& bytes, WrittenRows& written) {
-  FileTable file = read_text(bytes, &written);
+FileTable read_text_table(ByteInput& bytes, WrittenRows& written, FewNumbers few) {
+  FileTable file = read_text(bytes, &written, few);
   written.decimal = file.decimal;
   return file;
 }

@@ -8,6 +8,7 @@
 #include "base/error.h"
 #include "client/link/lookups.h"
 #include "client/request/program_name.h"
+#include "engine/decimal_choice.h"
 #include "exchange/model_format.h"
 #include "protocol/model_name.h"
 #include "table/read_table.h"
@@ -113,7 +114,16 @@ table::Table read_rows_for(const engine::Signature& signature,
       files.push_back(std::move(file));
     }
   }
-  table::Table table = table::read_table(files, signature.encoder.header().names);
+  const auto read = [&](table::FewNumbers few) {
+    return table::read_table(files, signature.encoder.header().names, few);
+  };
+  const bool has_pipe = !std::ranges::all_of(files, [](const std::string& file) {
+    std::error_code failure;
+    return file != "-" && !file.starts_with("/dev/") &&
+           std::filesystem::is_regular_file(file, failure);
+  });
+  table::Table table = has_pipe ? read(table::FewNumbers::kDecide)
+                                : engine::read_as_in_training(signature.encoder, read);
   signature.adopt(table, tables.front() == "-" ? "stdin" : tables.front(), incomplete);
   return table;
 }

@@ -55,8 +55,11 @@ std::vector<wire::DataFile> Uploads::list() const {
   return all;
 }
 
-table::Table Uploads::read(OpenTable file, std::span<const std::string> wanted) const {
-  return table::read_received_table({std::move(file.content), file.about.name, bytes_max_}, wanted);
+table::Table Uploads::read(OpenTable file,
+                           std::span<const std::string> wanted,
+                           table::FewNumbers few) const {
+  return table::read_received_table(
+      {std::move(file.content), file.about.name, bytes_max_}, wanted, few);
 }
 
 wire::DataFile report_table(const StoredTable& table) {

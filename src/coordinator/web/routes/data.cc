@@ -4,6 +4,7 @@
 
 #include "base/random_id.h"
 #include "coordinator/web/routes/routes.h"
+#include "engine/decimal_choice.h"
 #include "engine/prediction_job.h"
 #include "engine/training_job.h"
 #include "ml/hyperparameters.h"
@@ -183,15 +184,18 @@ std::string reference_for(const Call& call, const wire::PredictDataRequest& requ
 }
 
 wire::JobAccepted predict_data(Call& call, const wire::PredictDataRequest& request) {
-  OpenTable file = call.backend.uploads.open(request.data_id);
+  const OpenTable file = call.backend.uploads.open(request.data_id);
   const std::string reference = reference_for(call, request);
   const std::shared_ptr<const TableModel> model =
       call.backend.models.find(reference, call.caller());
   Uploads::Turn turn(
       call.backend.uploads, call.caller(), Uploads::Purpose::kJob, bytes_for_turn(file));
   const std::string name = file.about.name;
-  table::Table table =
-      call.backend.uploads.read(std::move(file), model->signature.encoder.header().names);
+  const table::Encoder& encoder = model->signature.encoder;
+  table::Table table = engine::read_as_in_training(encoder, [&](table::FewNumbers few) {
+    Uploads& uploads = call.backend.uploads;
+    return uploads.read(uploads.open(request.data_id), encoder.header().names, few);
+  });
   model->signature.check_room(table.rows(), call.backend.coordinator.data().bytes_max());
   engine::Rows incomplete;
   model->signature.adopt(table, name, &incomplete);

@@ -3,6 +3,7 @@
 #include "coordinator/web/json_body.h"
 #include "coordinator/web/json_rows.h"
 #include "coordinator/web/routes/routes.h"
+#include "engine/decimal_choice.h"
 #include "engine/local_prediction.h"
 #include "engine/prediction_json.h"
 #include "table/read_table.h"
@@ -45,8 +46,10 @@ table::Table table_for(const Call& call,
   if (body.size() > kOfFewRows) {
     turn.emplace(call.backend.uploads, call.caller(), Uploads::Purpose::kAnswer, body.size());
   }
-  table::Table whole =
-      table::read_received_table({body, "the file"}, signature.encoder.header().names, written);
+  table::Table whole = engine::read_as_in_training(signature.encoder, [&](table::FewNumbers few) {
+    return table::read_received_table(
+        {body, "the file"}, signature.encoder.header().names, written, few);
+  });
   try {
     signature.encoder.name_columns(whole);
   } catch (const Error& error) {
