@@ -69,6 +69,7 @@ while IFS=: read -r file include; do
     "<thrift/"* | "<wire/"*)
       case "$file" in
         rpc/* | wire/* | client/* | */composition.cc | *_handler.h | *_handler.cc | *_link.cc | coordinator/service/*) ;;
+        coordinator/adapter/checking_processor.h) ;;
         coordinator/access/* | coordinator/web/* | coordinator/ports/node_link.h | faults/fault_injector.h) ;;
         *) echo "src/$file includes $include: Thrift stays in the adapters"; failures=1 ;;
       esac
