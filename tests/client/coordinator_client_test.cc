@@ -302,6 +302,13 @@ TEST_F(CoordinatorClientTest, WhoIsFullAndHangsUpWasNeverAway) {
   EXPECT_EQ(told_, (std::vector<std::string>{"failed; trying for 60 s more", "it has worked now"}));
 }
 
+TEST_F(CoordinatorClientTest, OneHangUpIsNotWorthAWord) {
+  reach();
+  inner_.hangs_up_at = inner_.calls + 1;
+  link_.call(&Service::listJobs);
+  EXPECT_EQ(told_, std::vector<std::string>{});
+}
+
 TEST_F(CoordinatorClientTest, SaysSoWhenOneThatWasBusyFallsSilent) {
   reach();
   inner_.failures = {ErrorCode::kUnavailable, ErrorCode::kUnreachable};

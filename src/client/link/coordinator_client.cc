@@ -10,6 +10,7 @@ namespace {
 
 constexpr std::chrono::milliseconds kPauseMin{100};
 constexpr std::chrono::milliseconds kPauseMax{1000};
+constexpr int kUntoldHangUps = 4;
 // For a coordinator to say who it is, which waits for nothing else that it does.
 constexpr std::chrono::milliseconds kHelloDeadline{2000};
 constexpr std::uint64_t kBlobBytesMax = std::uint64_t{4} << 30U;
@@ -114,11 +115,13 @@ bool CoordinatorClient::again(const Error& error, Outage& outage) {
   if (is_slow(error)) {
     trouble = Trouble::kSlow;
   }
-  // One that is full ends connections that pause between two calls; one that is gone refuses the
-  // next.
-  if (outage.worst == Trouble::kBusy &&
-      dynamic_cast<const rpc::ClosedByServer*>(&error) != nullptr) {
-    trouble = Trouble::kBusy;
+  // One that is full ends connections that pause between two calls, and so does one that dies. The
+  // next connections tell which it is.
+  if (dynamic_cast<const rpc::ClosedByServer*>(&error) != nullptr) {
+    if (outage.worst == Trouble::kNone && ++outage.hang_ups <= kUntoldHangUps) {
+      return timer_.pause(kPauseMin);
+    }
+    trouble = outage.worst == Trouble::kBusy ? Trouble::kBusy : trouble;
   }
   if (interrupted_) {
     return false;

@@ -175,6 +175,7 @@ class CoordinatorClient {
     std::chrono::milliseconds pause{};  // the next one
     Trouble worst = Trouble::kNone;     // so far; none: no failure yet
     std::string told;                   // why it is not durable what the call asks for
+    int hang_ups = 0;                   // before any other failure
   };
 
   template <class Response, class Request>
