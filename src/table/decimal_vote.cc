@@ -112,7 +112,10 @@ std::optional<DecimalDoubt> doubt_about_decimal(std::span<const Votes> columns,
   const std::int64_t unsure =
       doubt.unsure == Vote::kUnsurePoint ? all.unsure_points : all.unsure_commas;
   if (unsure <= kUnsureOfSlip * sure) {
-    return std::nullopt;
+    // In a short file the cells of one row are few, though not worth a word.
+    constexpr std::int64_t kOfARow = 3;
+    doubt.sentence.clear();
+    return sure <= kOfARow && sure <= unsure ? std::optional(doubt) : std::nullopt;
   }
   doubt.sentence = std::to_string(unsure) + " numbers such as " + doubt.sentence + ", since " +
                    std::to_string(sure) + (sure == 1 ? " other fits" : " others fit") +

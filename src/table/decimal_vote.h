@@ -55,7 +55,7 @@ class Votes {
 /// A few numbers alone make many others a thousand times larger or smaller than they would be
 /// without them.
 struct DecimalDoubt {
-  std::string sentence;    ///< For people.
+  std::string sentence;    ///< For people; empty if the many are few, too.
   Vote unsure{};           ///< What the many say.
   double other_scale = 1;  ///< What the other sign multiplies them by.
 };

@@ -124,9 +124,11 @@ class TextReader {
           " are taken for slips, since the others are then like those of training");
       return;
     }
-    file_.table.notes.push_back(file_.name + ": " + doubt->sentence);
+    if (!doubt->sentence.empty()) {
+      file_.table.notes.push_back(file_.name + ": " + doubt->sentence);
+    }
     for (std::size_t n = 0; n < width_; ++n) {
-      if (2 * votes_[n][doubt->unsure] + votes_[n][Vote::kGap] > static_cast<std::int64_t>(rows)) {
+      if (votes_[n][doubt->unsure] > 0) {
         file_.table.columns[n].other_scale = doubt->other_scale;
       }
     }

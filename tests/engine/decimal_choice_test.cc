@@ -11,29 +11,58 @@
 namespace gradmill::engine {
 namespace {
 
+/// `count` times `rows` and then `odd`, as a model reads them whose first column was like `input`.
+table::Table read_for(const table::NumberInput& input,
+                      const std::string& rows,
+                      int count,
+                      const std::string& odd) {
+  std::string text;
+  for (int n = 0; n < count; ++n) {
+    text += rows;
+  }
+  text += odd;
+  const table::Encoder encoder({{"a", "b", "label"}, {"label"}, true},
+                               {{"a", input}, {"b", table::NumberInput{}}});
+  return read_as_in_training(encoder, [&](table::FewNumbers few) {
+    return table::read_received_table({text, "rows"}, {}, few);
+  });
+}
+
 TEST(DecimalChoice, TheNumbersOfTrainingOutweighOneOddRow) {
   for (const auto& [row, odd] : {std::tuple("7.492;3\n", "1.234.567;3\n"),
                                  std::tuple("7.492\t3\n", "7.492\t3,5\n"),
                                  std::tuple("7,492;3\n", "7,492;3.5\n"),
                                  std::tuple("7,492\t3\n", "0,123\t3\n")}) {
-    std::string text;
-    for (int n = 0; n < 100; ++n) {
-      text += row;
-    }
-    text += odd;
     for (const double usual : {7.492, 7492.0}) {
       table::NumberInput input;
       input.middle = 2 * usual;
       input.deviation = usual;
-      const table::Encoder encoder({{"a", "b", "label"}, {"label"}, true},
-                                   {{"a", input}, {"b", table::NumberInput{}}});
-      const table::Table table = read_as_in_training(encoder, [&](table::FewNumbers few) {
-        return table::read_received_table({text, "rows"}, {}, few);
-      });
-      EXPECT_EQ(table.columns.at(0).cells[0].number(), usual) << odd;
-      EXPECT_THAT(table.notes, testing::ElementsAre(testing::HasSubstr("slip"))) << odd;
+      for (const int count : {1, 30, 100}) {
+        EXPECT_EQ(read_for(input, row, count, odd).columns.at(0).cells[0].number(), usual)
+            << odd << count;
+      }
+      EXPECT_THAT(read_for(input, row, 100, odd).notes,
+                  testing::ElementsAre(testing::HasSubstr("slip")));
     }
   }
+}
+
+TEST(DecimalChoice, GoesByTheOtherNumbersOfAColumnThatIsMostlyZero) {
+  for (const double usual : {7.492, 7492.0}) {
+    table::NumberInput input;
+    input.mean = usual / 3;
+    input.deviation = usual / 2;
+    const table::Table table = read_for(input, "7.492;3\n0;3\n0;3\n", 100, "0;2,5\n");
+    EXPECT_EQ(table.columns.at(0).cells[0].number(), usual);
+  }
+}
+
+TEST(DecimalChoice, ThousandsInTheTailOfAColumnStayThousands) {
+  table::NumberInput input;
+  input.middle = 5;
+  input.deviation = 8;
+  const table::Table table = read_for(input, "7.492;3\n4;3\n6;3\n", 100, "5;2,5\n");
+  EXPECT_EQ(table.columns.at(0).cells[0].number(), 7492);
 }
 
 }  // namespace
