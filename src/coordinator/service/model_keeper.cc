@@ -43,9 +43,7 @@ std::string ModelKeeper::registered(const std::string& model,
   return version ? version_reference(model, *version) : "";
 }
 
-bool ModelKeeper::has_file(const BlobRef& ref) const {
-  return registry()->with_file(ref) != nullptr;
-}
+bool ModelKeeper::has_file(const BlobRef& ref) const { return !registry()->with_file(ref).empty(); }
 
 bool ModelKeeper::has_file(const BlobRef& ref, const std::string& model) const {
   return registry()->with_file(model, ref) != nullptr;
@@ -53,20 +51,23 @@ bool ModelKeeper::has_file(const BlobRef& ref, const std::string& model) const {
 
 std::optional<Blob> ModelKeeper::file(const BlobRef& ref) {
   const std::shared_ptr<const ModelRegistry> all = registry();
-  const ModelVersion* const version = all->with_file(ref);
-  if (version == nullptr) {
-    return std::nullopt;
+  const std::vector<const ModelVersion*> versions = all->with_file(ref);
+  for (const ModelVersion* const version : versions) {
+    if (std::optional<Blob> file = lent_.find(ref, [&] { return store_.model(*version); })) {
+      return file;
+    }
   }
-  std::optional<Blob> file = lent_.find(ref, [&] { return store_.model(*version); });
-  if (!file && !has_file(ref)) {
-    return std::nullopt;  // It was deleted meanwhile.
-  }
-  if (!file) {
+  std::unique_lock lock(mutex_);
+  const std::shared_ptr<const ModelRegistry> newest = coming_ != nullptr ? coming_ : durable_;
+  lock.unlock();
+  const std::vector<const ModelVersion*> staying = newest->with_file(ref);
+  if (const auto damaged = std::ranges::find_first_of(versions, staying);
+      damaged != versions.end()) {
     throw Error(ErrorCode::kFailed,
-                "the file of version " + std::to_string(version->version) + " of the model " +
-                    version->model + " is damaged in the state folder");
+                "the file of version " + std::to_string((*damaged)->version) + " of the model " +
+                    (*damaged)->model + " is damaged in the state folder");
   }
-  return file;
+  return std::nullopt;  // They were deleted meanwhile.
 }
 
 void ModelKeeper::bring(ModelAdded made) {
@@ -136,12 +137,25 @@ void ModelKeeper::change(
   take_back();
   ModelRegistry changed = next_;
   const std::vector<Record> records = change(changed);
-  if (!records.empty()) {
-    store_.commit(records);
-    next_ = std::move(changed);
-    is_ahead_ = true;
-    publish();
+  if (records.empty()) {
+    return;
   }
+  announce(std::make_shared<const ModelRegistry>(changed));
+  try {
+    store_.commit(records);
+  } catch (...) {
+    announce(nullptr);
+    throw;
+  }
+  next_ = std::move(changed);
+  is_ahead_ = true;
+  publish();
+  announce(nullptr);
+}
+
+void ModelKeeper::announce(std::shared_ptr<const ModelRegistry> coming) {
+  const std::lock_guard lock(mutex_);
+  coming_.swap(coming);
 }
 
 }  // namespace gradmill::coordinator

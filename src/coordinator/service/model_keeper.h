@@ -42,8 +42,8 @@ class ModelKeeper {
   /// Whether some version, or one of this model, has this model file.
   [[nodiscard]] bool has_file(const BlobRef& ref) const;
   [[nodiscard]] bool has_file(const BlobRef& ref, const std::string& model) const;
-  /// The model file of some version, if there is one of that name. Throws Error(kFailed) if it can
-  /// no longer be read.
+  /// The model file of some version, if there is one of that name. Throws Error(kFailed) if that of
+  /// none can be read any more.
   [[nodiscard]] std::optional<Blob> file(const BlobRef& ref);
 
   /// The version, without a number, that is to be registered with the success of its job.
@@ -65,6 +65,7 @@ class ModelKeeper {
   void add(ModelAdded added, std::vector<Record>& records);
   /// What complete() added last could not be committed, and comes again.
   void take_back();
+  void announce(std::shared_ptr<const ModelRegistry> coming);
 
   JobStore& store_;
   // Of the journal's thread.
@@ -75,6 +76,8 @@ class ModelKeeper {
   mutable std::mutex mutex_;
   // guarded by mutex_, as the next ones
   std::shared_ptr<const ModelRegistry> durable_ = std::make_shared<ModelRegistry>();
+  // What change() is committing, if anything: the files of versions that it lacks may be gone.
+  std::shared_ptr<const ModelRegistry> coming_;
   std::map<std::string, std::shared_ptr<const ModelAdded>> made_;  // by job
 
   LentBlobs lent_;  // Many jobs of one model share one copy of its file.

@@ -224,10 +224,10 @@ TEST_F(ModelRegistryTest, ForgetsAModel) {
 }
 
 TEST_F(ModelRegistryTest, FindsAVersionByItsFile) {
-  EXPECT_EQ(registry_.with_file({sha256("y"), 1}), nullptr);
+  EXPECT_TRUE(registry_.with_file({sha256("y"), 1}).empty());
   ModelVersion version = version_of("other", 0.1, 'y');
   registry_.add(version);
-  EXPECT_EQ(registry_.with_file({sha256("y"), 1})->model, "other");
+  EXPECT_EQ(registry_.with_file({sha256("y"), 1}).at(0)->model, "other");
 }
 
 }  // namespace

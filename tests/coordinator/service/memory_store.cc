@@ -103,7 +103,7 @@ void MemoryStore::commit(std::span<const Record> records) {
   }
   held.wait(true);
   std::this_thread::sleep_for(slowness.load());
-  const std::lock_guard lock(mutex_);
+  std::unique_lock lock(mutex_);
   for (const Record& record : records) {
     if (has_weights(record) && job_of(record) == crowded_) {
       throw Error(ErrorCode::kFailed, "the state folder: No space left on device");
@@ -118,6 +118,10 @@ void MemoryStore::commit(std::span<const Record> records) {
     if (!is_news || find(job_of(record)) != nullptr) {  // A new job may have been withdrawn.
       std::visit([this](const auto& one) { keep(one); }, record);
     }
+  }
+  lock.unlock();
+  if (committed) {
+    committed();
   }
 }
 

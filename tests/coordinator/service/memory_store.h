@@ -4,6 +4,7 @@
 #include <atomic>
 #include <chrono>
 #include <deque>
+#include <functional>
 #include <map>
 #include <memory>
 #include <mutex>
@@ -63,6 +64,8 @@ class MemoryStore final : public JobStore {
     held_blobs = false;
     held_blobs.notify_all();
   }
+  /// Called at the end of each commit, before whoever made it knows.
+  std::function<void()> committed;
   /// Forgets every shard, as if the files were gone.
   void lose_blobs();
   /// Forgets one of them.

@@ -167,6 +167,28 @@ TEST_F(ModelKeeperTest, AChangeThatCannotBeStoredIsNone) {
   EXPECT_EQ(models(), 0U);
 }
 
+TEST_F(ModelKeeperTest, AFileOutlivesTheDeletionOfItsTwinAndIsNeverCalledDamagedForOne) {
+  const ModelAdded built = build();
+  for (const char* const name : {"dev", "prod"}) {
+    keeper_.change([&](ModelRegistry& registry) -> std::vector<Record> {
+      ModelAdded added = built;
+      added.version.model = name;
+      added.file = make_blob(*built.file.bytes);  // Which nobody holds once the store lets go.
+      registry.add(added.version);
+      return {added};
+    });
+  }
+  std::vector<bool> found;
+  store_.committed = [&] { found.push_back(keeper_.file(built.file.ref).has_value()); };
+  for (const char* const name : {"dev", "prod"}) {
+    keeper_.change([&](ModelRegistry& registry) -> std::vector<Record> {
+      registry.remove_model(name);
+      return {ModelRemoved{name}};
+    });
+  }
+  EXPECT_EQ(found, (std::vector{true, false}));
+}
+
 TEST_F(ModelKeeperTest, AFileThatIsGoneFromTheStoreIsNamed) {
   std::vector<Record> records = {success_of("a")};
   keeper_.complete(records);

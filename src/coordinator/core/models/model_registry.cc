@@ -225,15 +225,16 @@ std::uint32_t ModelRegistry::champion_of(const std::string& name) const {
   return found == model->aliases.end() ? 0 : found->second.back();
 }
 
-const ModelVersion* ModelRegistry::with_file(const BlobRef& file) const {
+std::vector<const ModelVersion*> ModelRegistry::with_file(const BlobRef& file) const {
+  std::vector<const ModelVersion*> found;
   for (const auto& model : models_) {
     for (const auto& [number, version] : model->versions) {
       if (version->file == file) {
-        return version.get();
+        found.push_back(version.get());
       }
     }
   }
-  return nullptr;
+  return found;
 }
 
 const ModelVersion* ModelRegistry::with_file(const std::string& name, const BlobRef& file) const {

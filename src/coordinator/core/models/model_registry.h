@@ -63,8 +63,8 @@ class ModelRegistry {
   [[nodiscard]] std::shared_ptr<const ModelVersion> share(std::string_view reference) const;
   /// The number of the model's champion; 0 if it has none, or there is no such model.
   [[nodiscard]] std::uint32_t champion_of(const std::string& model) const;
-  /// The version whose file is `file`; null if there is none.
-  [[nodiscard]] const ModelVersion* with_file(const BlobRef& file) const;
+  /// The versions whose file is `file`, at the addresses that they have in all copies of this.
+  [[nodiscard]] std::vector<const ModelVersion*> with_file(const BlobRef& file) const;
   /// The version of the model that has this file; null if there is none.
   [[nodiscard]] const ModelVersion* with_file(const std::string& model, const BlobRef& file) const;
   /// The version of `model` that this job registered when it ended, if it is still there. Another
