@@ -55,8 +55,9 @@ void JobRemoval::remove(const std::string& id, const std::string& call) {
   });
   try {
     // Somebody may wait for the room that its data takes.
-    for (bool has_more = calls_.journal().has_trouble(); has_more;) {
-      calls_.journal().run([&] { has_more = !store_.collect().files.empty(); });
+    const Clock::time_point end = Clock::now() + kCollectionMax;
+    for (bool has_more = calls_.journal().has_trouble(); has_more && Clock::now() < end;) {
+      calls_.journal().run([&] { has_more = store_.tidy(); });
     }
   } catch (const Error&) {
     return;  // It is gone, and client gc finds what is left.
@@ -132,6 +133,8 @@ wire::CollectGarbageResponse JobRemoval::collect_garbage(bool dry_run,
                .event = "garbage_left",
                .message = "not all garbage was removed: " + error.log_message()});
   }
+  // The size of the folder may be some seconds old.
+  garbage.folder_bytes = std::max(garbage.folder_bytes, garbage.bytes);
   return garbage;
 }
 

@@ -369,6 +369,18 @@ TEST_F(DurabilityTest, AJobThatFindsNoRoomWaitsAloneAndCanBeCancelled) {
               ElementsAre("old"));
 }
 
+TEST_F(DurabilityTest, ADeletionOnAFullDiskCollectsNoOtherGarbage) {
+  start("load-balancing", {{0, Fault::kNone}});
+  submit("old", specification_);
+  static_cast<void>(finish("old"));
+  store_->set_large("job");
+  store_->full_ahead = true;
+  EXPECT_THROW(submit("job", specification_), NotDurableYet);
+  store_->leftovers = 3;
+  coordinator_->removal().remove("old");
+  EXPECT_EQ(store_->leftovers, 3);
+}
+
 TEST_F(DurabilityTest, AJobThatNeverFoundRoomCanBeCancelled) {
   start("load-balancing", {{0, Fault::kNone}});
   store_->set_large("job");
