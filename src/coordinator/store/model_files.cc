@@ -18,8 +18,10 @@ constexpr std::uint64_t kModelBytesMax = std::uint64_t{4} << 30U;
 std::optional<LeftoverModel> find_leftover_model(const StatePaths& paths, std::uint64_t number) {
   const auto front = read_front(model_path(paths, number), FileKind::kModel, 2, kTextBytesMax);
   try {
-    return front && model_of(front->text).number == number
-               ? std::optional(LeftoverModel{front->commit, owner_in(front->text)})
+    const auto model = front ? std::optional(model_of(front->text)) : std::nullopt;
+    return model && model->number == number
+               ? std::optional(
+                     LeftoverModel{front->commit, owner_in(front->text), model->version.model})
                : std::nullopt;
   } catch (const Damage&) {
     return std::nullopt;

@@ -30,6 +30,7 @@ struct LeftoverModel {
   // As in FromFile.
   std::uint64_t commit = 0;  ///< 0 of a temporary file.
   std::string owner{};
+  std::string model{};  ///< Of a version: the name of its model.
 };
 /// Nothing if the file is none that a store wrote under this name.
 [[nodiscard]] std::optional<LeftoverModel> find_leftover(const StatePaths& paths,

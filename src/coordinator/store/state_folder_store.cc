@@ -517,6 +517,13 @@ class StateFolderStore final : public JobStore {
     GRADMILL_CHECK(loaded_);
     require_in_place();
     Needed needed = needed_by(index_, without);
+    for (const FromFile<Definition>& job : find_strangers(paths_, index_)) {
+      if (is_of_another(job.owner, index_.coordinator)) {
+        for (const BlobRef& ref : job.value.specification->stored_blobs()) {
+          needed.shards.insert(ref.digest);
+        }
+      }
+    }
     needed.submitted = shards_.awaited();
     needed.known_shards.insert(identified_.begin(), identified_.end());
     needed.files = find_moved_databases(paths_);

@@ -34,6 +34,11 @@ struct Needed {
   std::set<std::string> files;   ///< By name; copies of the database that are kept.
 };
 
+/// The jobs whose folders are there though `index` does not have them, as people move them in or
+/// put them back. Throws std::system_error.
+[[nodiscard]] std::vector<FromFile<Definition>> find_strangers(const StatePaths& paths,
+                                                               const StoreIndex& index);
+
 /// What the models of `index` need, and its jobs but those in `without`; no copies of the database.
 /// Shards that these alone have, and those that earlier jobs left, are known.
 [[nodiscard]] Needed needed_by(const StoreIndex& index, std::span<const std::string> without);

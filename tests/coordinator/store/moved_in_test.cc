@@ -16,6 +16,14 @@ using testing::IsEmpty;
 
 class StoreMovedIn : public StateFolder {
  protected:
+  /// Whatever the start has to say.
+  void commit_and_tidy(const std::vector<Record>& records) {
+    const auto store = open_state_folder(path());
+    static_cast<void>(store->load());
+    store->commit(records);
+    while (store->tidy()) {
+    }
+  }
   /// Opens the folder some times, collects garbage if `collects`, and returns the last notes.
   std::vector<std::string> use(bool collects) {
     std::vector<std::string> notes;
@@ -67,19 +75,57 @@ TEST_F(StoreMovedIn, WhatIsPutBackAfterItsDeletionIsLeftAlone) {
   const std::string job = "jobs/" + fs::path(job_folder("x")).filename().string();
   const std::string model = "models/" + names_in(at("models")).front();
   copy_folder(path(), beside("backup"));
-  {
-    const auto store = open_state_folder(path());
-    static_cast<void>(store->load());
-    store->commit(std::vector<Record>{JobRemoved{"x"}, ModelRemoved{"m"}});
-    while (store->tidy()) {
-    }
-  }
+  commit_and_tidy({JobRemoved{"x"}, ModelRemoved{"m"}});
   EXPECT_THAT(open_state_folder(path())->load().notes, IsEmpty());
   fs::copy(beside("backup") + "/" + job, at(job));
   fs::copy(beside("backup") + "/" + model, at(model));
   EXPECT_THAT(use(false), ElementsAre(HasSubstr(job + " (and 1 more) is left alone")));
   EXPECT_EQ(names_in(at(job)), names_in(beside("backup") + "/" + job));
   EXPECT_EQ(content(at(model)), content(beside("backup") + "/" + model));
+}
+
+TEST_F(StoreMovedIn, TheDataOfAnotherCoordinatorsJobStayThoughOneOfOursHadThemToo) {
+  commit({added("x"), predicting("y")});
+  const std::string other = beside("other");
+  fs::rename(path(), other);
+  commit({added("a"), added("b")});
+  for (const std::string folder : {"/jobs", "/shards"}) {
+    fs::copy(other + folder,
+             path() + folder,
+             fs::copy_options::recursive | fs::copy_options::skip_existing);
+  }
+  commit_and_tidy({JobRemoved{"a"}, JobRemoved{"b"}});
+  for (const bool collects : {false, true}) {
+    static_cast<void>(use(collects));
+    EXPECT_EQ(names_in(at("shards")), names_in(other + "/shards"));
+  }
+}
+
+TEST_F(StoreMovedIn, WhatComesWhileTheStoreIsOpenIsNotWrittenOver) {
+  commit({registered("m", 1), added("w"), added("x")});
+  const std::string other = beside("other");
+  fs::rename(path(), other);
+  const auto store = open_state_folder(path());
+  static_cast<void>(store->load());
+  fs::copy(other + "/models/1", at("models/1"));
+  fs::copy(other + "/jobs/3-x", at("jobs/3-x"));
+  store->commit(std::vector<Record>{registered("n", 1), added("x")});
+  for (const std::string name : {"/models/1", "/jobs/3-x/job"}) {
+    EXPECT_EQ(content(path() + name), content(other + name));
+  }
+}
+
+TEST_F(StoreMovedIn, AModelThatIsPutBackKeepsItsAliasesAndOutlivesARebuild) {
+  commit({registered("m", 1), aliased("m", 1)});
+  copy_folder(at("models"), beside("backup"));
+  const std::vector<std::string> files = names_in(at("models"));
+  commit_and_tidy({ModelRemoved{"m"}});
+  fs::copy(beside("backup"), at("models"));
+  EXPECT_THAT(use(false), ElementsAre(HasSubstr("models/1 (and 1 more) is left alone")));
+  EXPECT_EQ(names_in(at("models")), files);
+  commit_and_tidy({registered("m", 1), aliased("m", 1)});
+  put(at("gradmill.db"), "no database");
+  EXPECT_THAT(use(false), ElementsAre(HasSubstr("models/1 is left alone")));
 }
 
 TEST_F(StoreMovedIn, ACopyOfAFolderHasAllItsJobsAlsoWithoutItsDatabase) {

@@ -417,6 +417,15 @@ TEST_F(StorePredictions, ADamagedModelAmongTheShardsIsNotUsed) {
   EXPECT_THAT(load().notes, ElementsAre(HasSubstr("job a is left out: its model file is damaged")));
 }
 
+TEST_F(StorePredictions, ADamagedModelAmongTheShardsIsMendedFromItsVersion) {
+  commit({registered("letters", 3), aliased("letters", 3)});
+  put(at("shards/" + predicting("a").weights.ref.digest.hex()), "file 4 of letters");
+  const StoredState state = load();
+  EXPECT_THAT(state.notes, ElementsAre(HasSubstr("is mended from models/")));
+  EXPECT_EQ(*state.jobs.at(0).checkpoint.weights.bytes, "file 3 of letters");
+  EXPECT_THAT(load().notes, IsEmpty());
+}
+
 TEST_F(StorePredictions, AJobOfFormat1HasItsModelInItsFolder) {
   const Blob model = predicting("a").weights;
   const std::string folder = job_folder("a");

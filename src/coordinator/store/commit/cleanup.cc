@@ -9,6 +9,7 @@
 #include "coordinator/store/files/file_identity.h"
 #include "coordinator/store/fit_files.h"
 #include "coordinator/store/model_files.h"
+#include "coordinator/store/state_garbage.h"
 
 namespace gradmill::coordinator {
 namespace {
@@ -106,8 +107,16 @@ void drop_some_models(const StatePaths& paths,
 }
 
 void drop_some_shards(const StatePaths& paths, FileSystem& files, StoreIndex& index) {
+  if (index.left_shards.empty()) {
+    return;
+  }
   std::uint64_t bytes = 0;
   try {
+    for (const FromFile<Definition>& job : find_strangers(paths, index)) {
+      for (const BlobRef& ref : job.value.specification->stored_blobs()) {
+        index.left_shards.erase(ref.digest);
+      }
+    }
     for (std::size_t n = 0;
          n < kShardsAtOnce && bytes < kShardBytesAtOnce && !index.left_shards.empty();
          ++n) {
@@ -119,7 +128,7 @@ void drop_some_shards(const StatePaths& paths, FileSystem& files, StoreIndex& in
       }
     }
   } catch (const std::system_error&) {
-    return;  // The folder is sound, and client gc finds what is left.
+    index.left_shards.clear();  // The folder is sound, and client gc finds what is left.
   }
 }
 

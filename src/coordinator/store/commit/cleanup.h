@@ -28,8 +28,8 @@ void drop_some_of_jobs(FileSystem& files, StoreIndex& index);
 void drop_some_models(const StatePaths& paths, FileSystem& files, std::set<std::uint64_t>& numbers);
 
 /// Removes the files of some of `index.left_shards`, and takes these out: thousands of jobs may go
-/// at once. A shard stays that was put ahead for a job to come, and so does a file of another size,
-/// which somebody else has put in its place.
+/// at once. A shard stays that was put ahead for a job to come, or that a job has which was moved
+/// in, and so does a file of another size, which somebody else has put in its place.
 void drop_some_shards(const StatePaths& paths, FileSystem& files, StoreIndex& index);
 
 /// Makes room for the rounds and models in `records`: removes the weights of their jobs but the

@@ -59,7 +59,8 @@ bool CommitPlan::is_taken(const std::string& job, std::uint64_t number) const {
     return false;
   }
   const auto there = read_definition(folder);
-  return !there || there->value.number != number || there->value.job != job;
+  return !there || there->value.number != number || there->value.job != job ||
+         is_of_another(there->owner, index_.coordinator);
 }
 
 void CommitPlan::apply(const JobAdded& record) {

@@ -21,8 +21,11 @@ void ModelPlan::apply(const ModelAdded& record, std::uint64_t& next_number) {
     return;
   }
   // Somebody else may have a file where that of the model would be.
+  const auto is_ours = [&](const std::optional<LeftoverModel>& there) {
+    return there && !is_of_another(there->owner, index_.coordinator);
+  };
   while (is_there(model_path(paths_, next_number)) &&
-         !find_leftover(paths_, std::to_string(next_number))) {
+         !is_ours(find_leftover(paths_, std::to_string(next_number)))) {
     ++next_number;
   }
   const NumberedModel model{next_number++, record.version};

@@ -53,7 +53,6 @@ bool ModelLoader::is_behind(const DatabaseContent& content, std::uint64_t next) 
 void ModelLoader::rebuild(DatabaseContent& content,
                           std::uint64_t& commits,
                           std::vector<std::string>& notes) {
-  rebuilt_ = true;
   // The number of a version rises: of two files the later one is not what a deletion left.
   // Those of another coordinator count where there is no other: this may be a copy of its folder.
   std::map<std::pair<std::string, std::uint32_t>, FromFile<NumberedModel>> newest;
@@ -150,9 +149,8 @@ bool ModelLoader::may_be_wanted(const std::string& name,
   if (number && *number <= loaded.models_removed_to) {
     return false;
   }
-  // Where the files have decided, the later of two that are the same version did.
-  const bool is_superseded = rebuilt_ || leftover.commit == loaded.index.commits;
-  return is_of_another(leftover.owner, coordinator_) || (number && !is_superseded);
+  const bool was_interrupted = leftover.commit == loaded.index.commits;
+  return is_of_another(leftover.owner, coordinator_) || (number && !was_interrupted);
 }
 
 void ModelLoader::tidy(const LoadedState& loaded, std::vector<std::string>& left_alone) {
@@ -169,13 +167,15 @@ void ModelLoader::tidy(const LoadedState& loaded, std::vector<std::string>& left
   bool changed = !damaged_.empty();
   const FoundModels found = find_models(paths_);
   std::vector<std::string> names = found.others;
-  names.insert(names.end(), found.aliases.begin(), found.aliases.end());
   for (const std::uint64_t number : found.numbers) {
     names.push_back(std::to_string(number));
   }
+  names.insert(names.end(), found.aliases.begin(), found.aliases.end());
+  std::set<std::string> wanted_aliases;  // They stay with a version of their model.
   for (const std::string& name : names) {
     const auto leftover = kept.contains(name) ? std::nullopt : find_leftover(paths_, name);
-    if (leftover && may_be_wanted(name, *leftover, loaded)) {
+    if (leftover && (wanted_aliases.contains(name) || may_be_wanted(name, *leftover, loaded))) {
+      wanted_aliases.insert(aliases_name(leftover->model));
       left_alone.push_back("models/" + name);
     } else if (leftover) {
       files_.remove(paths_.models() + "/" + name);

@@ -55,8 +55,7 @@ class ModelLoader {
   std::map<std::string, FromFile<ModelAliases>> aliases_;  // Sound files, by name.
   std::vector<ModelAliases> mended_;                       // Rows that say something else.
   std::vector<std::uint64_t> left_out_;                    // Numbers.
-  bool rebuilt_ = false;
-  std::vector<std::uint64_t> damaged_;  // Numbers; their files are kept.
+  std::vector<std::uint64_t> damaged_;                     // Numbers; their files are kept.
 };
 
 }  // namespace gradmill::coordinator

@@ -463,7 +463,7 @@ std::optional<FromFile<Generation>> StateLoader::choose_generation(const Folder&
 
 bool StateLoader::share(Blob& weights) {
   if (!weights_.contains(weights.ref)) {
-    std::optional<Blob> whole = weights.bytes->empty() ? read_shard(paths_, weights.ref) : weights;
+    std::optional<Blob> whole = weights.bytes->empty() ? read_model_of_jobs(weights.ref) : weights;
     if (!whole) {
       return false;
     }
@@ -471,6 +471,21 @@ bool StateLoader::share(Blob& weights) {
   }
   weights = weights_.at(weights.ref);
   return true;
+}
+
+std::optional<Blob> StateLoader::read_model_of_jobs(const BlobRef& ref) {
+  std::optional<Blob> file = read_shard(paths_, ref);
+  for (auto model = content_.models.begin(); !file && model != content_.models.end(); ++model) {
+    file = model->version.file == ref ? read_model_file(paths_, model->number, ref) : std::nullopt;
+    if (file) {
+      note("the model file of prediction jobs was damaged and is mended from models/" +
+           std::to_string(model->number));
+      FileContent content;
+      content.parts.emplace_back(*file->bytes);  // weights_ keeps them.
+      batch_->add(paths_.shard(ref.digest), std::move(content));
+    }
+  }
+  return file;
 }
 
 void StateLoader::mend_files(const Folder& folder, const StoreEntry& entry) {

@@ -66,6 +66,8 @@ class StateLoader {
   /// Gives the weights the bytes that other jobs have of them, or those among the shards if they
   /// have none. False if these are damaged.
   [[nodiscard]] bool share(Blob& weights);
+  /// From among the shards; else from a version that has it, and the shard is mended.
+  [[nodiscard]] std::optional<Blob> read_model_of_jobs(const BlobRef& ref);
   void mend_files(const Folder& folder, const StoreEntry& entry);
   [[nodiscard]] std::vector<RoundReport> reports_of(const StoreEntry& entry);
   void leave_out(const Definition& definition, const std::string& why);
