@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/error.h"
+#include "engine/decimal_choice.h"
 #include "table/read_table.h"
 
 namespace gradmill::engine {
@@ -64,7 +65,12 @@ DataSet read_data_set(DataFiles files) {
     for (const table::Column& column : data.training.columns) {
       names.push_back(column.name);
     }
-    data.validation = table::read_table(files.validation, names);
+    const auto read = [&](table::DecimalSign sign) {
+      return table::read_table(files.validation, names, sign);
+    };
+    data.validation = table::can_be_read_again(files.validation)
+                          ? read_as_in_training(data.training, read)
+                          : read(table::DecimalSign::kVoted);
   }
   data.files = std::move(files);
   return data;

@@ -3,6 +3,10 @@
 #include <algorithm>
 #include <cmath>
 #include <cstddef>
+#include <limits>
+#include <map>
+#include <string>
+#include <utility>
 #include <variant>
 #include <vector>
 
@@ -11,42 +15,29 @@
 namespace gradmill::engine {
 namespace {
 
-/// The median size of the numbers that the other decimal sign would change. 0 unless they are most
-/// of those that are not 0: the largest of a column say little of its unit.
-double usual_size_in(const table::Column& column) {
-  const double least = column.other_scale < 1 ? 1000 : 1;
-  std::vector<double> sizes;
-  std::size_t others = 0;
-  for (const table::Cell cell : column.cells) {
-    const double size = cell.is_number() ? std::abs(cell.number()) : 0;
-    if (size >= least && size < 1000 * least) {
-      sizes.push_back(size);
-    } else if (size > 0) {
-      ++others;
-    }
+/// Absolute values that are no surprise in a column. The wrong sign is off by a factor of 1000.
+struct UsualSizes {
+  double least = 0;
+  double most = std::numeric_limits<double>::infinity();
+};
+
+UsualSizes usual_sizes_of(const table::NumberInput& input) {
+  // Of a column that is mostly zero only the deviation tells, and only if it was scaled.
+  const double middle = std::abs(input.middle.value_or(0));
+  const double typical = middle == 0 && input.mean != 0 ? input.deviation : middle;
+  UsualSizes sizes{.least = typical / 30};
+  if (!input.edges.empty()) {
+    sizes.most = 10 * std::max(-input.edges.front(), input.edges.back());
+  } else if (typical > 0) {
+    sizes.most = 100 * std::max(typical, input.deviation);
   }
-  const auto middle = sizes.begin() + static_cast<std::ptrdiff_t>(sizes.size() / 2);
-  std::nth_element(sizes.begin(), middle, sizes.end());
-  return sizes.empty() || sizes.size() < others ? 0 : *middle;
+  return sizes;
 }
 
-/// By how many powers of ten the other scale brings the column nearer to the sizes of the fit.
-/// Those reach from its median to its deviation, which is the larger one of numbers around zero,
-/// and all that there is to tell by if most were zero.
-double gain_of_other_scale(const table::Column& column, const table::EncodedColumn& known) {
-  const auto* const input = std::get_if<table::NumberInput>(&known.input);
-  if (input == nullptr || !input->middle || (*input->middle == 0 && input->mean == 0)) {
+std::size_t surprises_in(const table::Table& table, const table::Encoder& encoder) {
+  if (encoder.columns().empty()) {
     return 0;
   }
-  const double least = *input->middle == 0 ? input->deviation : std::abs(*input->middle);
-  const auto distance = [&](double x) {
-    return std::abs(std::log10(x / std::clamp(x, least, std::max(least, input->deviation))));
-  };
-  const double size = usual_size_in(column);
-  return size == 0 ? 0 : distance(size) - distance(size * column.other_scale);
-}
-
-bool suits_other_decimal(const table::Encoder& encoder, const table::Table& table) {
   table::Table named{.columns = {}, .has_names = table.has_names};
   for (const table::Column& column : table.columns) {
     named.columns.emplace_back().name = column.name;
@@ -54,27 +45,83 @@ bool suits_other_decimal(const table::Encoder& encoder, const table::Table& tabl
   try {
     encoder.name_columns(named);
   } catch (const Error&) {
-    return false;  // Whoever uses the table says what is wrong with it.
+    return 0;  // Whoever uses the table says what is wrong with it.
   }
-  double gain = 0;
-  for (std::size_t n = 0; n < table.columns.size(); ++n) {
-    if (table.columns[n].other_scale != 1) {
-      const auto known =
-          std::ranges::find(encoder.columns(), named.columns[n].name, &table::EncodedColumn::name);
-      gain += known == encoder.columns().end() ? 0 : gain_of_other_scale(table.columns[n], *known);
+  std::map<std::string, UsualSizes> by_name;
+  for (const table::EncodedColumn& known : encoder.columns()) {
+    const auto* const input = std::get_if<table::NumberInput>(&known.input);
+    if (input != nullptr && input->date_format.empty()) {
+      by_name[known.name] = usual_sizes_of(*input);
     }
   }
-  return gain > 1;  // What a file says of itself gives way only to clear evidence.
+  std::size_t count = 0;
+  for (std::size_t n = 0; n < table.columns.size(); ++n) {
+    if (const auto usual = by_name.find(named.columns[n].name); usual != by_name.end()) {
+      for (const table::Cell cell : table.columns[n].cells) {
+        const double size = cell.is_number() ? std::abs(cell.number()) : 0;
+        // No number below 1 reads differently with the other sign.
+        const bool is_far = size >= 1 && (size < usual->second.least || size > usual->second.most);
+        count += cell.is_text() || is_far ? 1 : 0;
+      }
+    }
+  }
+  return count;
+}
+
+/// One that has the columns of numbers alone, and of these no more than usual_sizes_of() asks.
+table::Encoder outline_of(const table::Table& training) {
+  table::Header header{.names = {}, .targets = {}, .has_names = training.has_names};
+  std::vector<table::EncodedColumn> columns;
+  for (const table::Column& column : training.columns) {
+    header.names.push_back(column.name);
+    std::vector<double> sizes;
+    std::size_t words = 0;
+    for (const table::Cell cell : column.cells) {
+      words += cell.is_text() ? 1 : 0;
+      if (cell.is_number() && cell.number() != 0) {
+        sizes.push_back(std::abs(cell.number()));
+      }
+    }
+    if (sizes.size() > words) {
+      const auto middle = sizes.begin() + static_cast<std::ptrdiff_t>(sizes.size() / 2);
+      std::nth_element(sizes.begin(), middle, sizes.end());
+      table::NumberInput input;
+      input.middle = *middle;
+      input.edges = {0, std::ranges::max(sizes)};
+      columns.push_back({column.name, std::move(input)});
+    }
+  }
+  return {std::move(header), std::move(columns)};
+}
+
+/// `voted` is the first reading, and has other_sign_costs.
+table::Table better_reading(table::Table voted,
+                            const table::Encoder& encoder,
+                            const TableReading& read) {
+  const std::size_t surprises = surprises_in(voted, encoder);
+  if (surprises <= voted.other_sign_costs) {
+    return voted;
+  }
+  voted = {};  // Else the cells would be there twice.
+  if (table::Table other = read(table::DecimalSign::kOther);
+      surprises_in(other, encoder) < surprises) {
+    return other;
+  }
+  return read(table::DecimalSign::kVoted);
 }
 
 }  // namespace
 
-table::Table read_as_in_training(const table::Encoder& encoder,
-                                 const std::function<table::Table(table::FewNumbers)>& read) {
-  if (table::Table table = read(table::FewNumbers::kDecide); !suits_other_decimal(encoder, table)) {
-    return table;
-  }
-  return read(table::FewNumbers::kAreSlips);
+table::Table read_as_in_training(const table::Encoder& encoder, const TableReading& read) {
+  table::Table voted = read(table::DecimalSign::kVoted);
+  return voted.other_sign_costs ? better_reading(std::move(voted), encoder, read)
+                                : std::move(voted);
+}
+
+table::Table read_as_in_training(const table::Table& training, const TableReading& read) {
+  table::Table voted = read(table::DecimalSign::kVoted);
+  return voted.other_sign_costs ? better_reading(std::move(voted), outline_of(training), read)
+                                : std::move(voted);
 }
 
 }  // namespace gradmill::engine

@@ -1,4 +1,4 @@
-// Which decimal sign a table has, where the model knows better than the file.
+// Which decimal sign a table has, where training knows better than the file.
 #pragma once
 
 #include <functional>
@@ -8,10 +8,16 @@
 
 namespace gradmill::engine {
 
-/// The table that `read` gives. If a few of its numbers decide on the decimal sign, and with the
-/// other one the rest would be nearer to those of the encoder's fit, it is read a second time, with
-/// these as slips. Throws what `read` throws.
-[[nodiscard]] table::Table read_as_in_training(
-    const table::Encoder& encoder, const std::function<table::Table(table::FewNumbers)>& read);
+/// Reads one and the same table, up to three times.
+using TableReading = std::function<table::Table(table::DecimalSign)>;
+
+/// The table, with the decimal sign by which fewer cells of columns of numbers are words, or far
+/// larger or smaller than those of the encoder's fit; of equals the file's own. Throws what `read`
+/// throws.
+[[nodiscard]] table::Table read_as_in_training(const table::Encoder& encoder,
+                                               const TableReading& read);
+/// The same for a table with the columns of `training`.
+[[nodiscard]] table::Table read_as_in_training(const table::Table& training,
+                                               const TableReading& read);
 
 }  // namespace gradmill::engine

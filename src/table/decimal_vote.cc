@@ -30,7 +30,10 @@ Tally tally_of(std::span<const Votes> columns, std::size_t rows, char delimiter)
       all.three_places += votes.three_places();
     }
     // Only between semicolons is 1,234 a fraction by itself.
-    if (delimiter != ';' || !votes.are_slips(Vote::kPoint, Vote::kUnsureComma)) {
+    const bool are_slips =
+        (delimiter == ';' && votes.are_slips(Vote::kPoint, Vote::kUnsureComma)) ||
+        votes[Vote::kComma] > kUnsureOfSlip * votes[Vote::kPoint];
+    if (!are_slips) {
       all.points += votes[Vote::kPoint];
     }
     all.unsure_points += votes[Vote::kUnsurePoint];
@@ -93,35 +96,38 @@ std::optional<char> decimal_by(std::span<const Votes> columns, std::size_t rows,
   return commas + points == 0 ? std::nullopt : std::optional(commas > points ? ',' : '.');
 }
 
-std::optional<DecimalDoubt> doubt_about_decimal(std::span<const Votes> columns,
-                                                std::size_t rows,
-                                                char delimiter) {
+std::optional<std::size_t> cost_of_other_decimal(std::span<const Votes> columns,
+                                                 std::size_t rows,
+                                                 char delimiter) {
   const Tally all = tally_of(columns, rows, delimiter);
   const std::optional<char> decimal = decimal_by(columns, rows, delimiter);
-  DecimalDoubt doubt;
-  if (decimal == ',' && delimiter != ';' && all.unsure_commas > all.unsure_points) {
-    doubt = {"1,234 are read as 1.234", Vote::kUnsureComma, 1000};
-  } else if (decimal == ',') {
-    doubt = {"1.234 are read as 1234", Vote::kUnsurePoint, 0.001};
-  } else if (decimal && delimiter == ';') {
-    doubt = {"1,234 are read as 1234", Vote::kUnsureComma, 0.001};
-  } else {
-    return std::nullopt;
-  }
   const std::int64_t sure = decimal == ',' ? all.commas : all.points;
-  const std::int64_t unsure =
-      doubt.unsure == Vote::kUnsurePoint ? all.unsure_points : all.unsure_commas;
-  if (unsure <= kUnsureOfSlip * sure) {
-    // In a short file the cells of one row are few, though not worth a word.
-    constexpr std::int64_t kOfARow = 3;
-    doubt.sentence.clear();
-    return sure <= kOfARow && sure <= unsure ? std::optional(doubt) : std::nullopt;
+  const std::int64_t changed =
+      all.unsure_points + all.unsure_commas + (decimal == ',' ? all.points : all.commas);
+  const bool has_other = decimal == ',' || delimiter != ',' || all.commas + all.unsure_commas > 0;
+  return decimal && has_other && changed >= sure ? std::optional(static_cast<std::size_t>(sure))
+                                                 : std::nullopt;
+}
+
+std::string doubt_about_decimal(std::span<const Votes> columns, std::size_t rows, char delimiter) {
+  const Tally all = tally_of(columns, rows, delimiter);
+  const std::optional<char> decimal = decimal_by(columns, rows, delimiter);
+  const std::int64_t sure = decimal == ',' ? all.commas : all.points;
+  const auto by_few = [&](std::int64_t unsure, const std::string& reading) {
+    return unsure <= kUnsureOfSlip * sure
+               ? ""
+               : std::to_string(unsure) + " numbers such as " + reading + ", since " +
+                     std::to_string(sure) + (sure == 1 ? " other fits" : " others fit") +
+                     " only a decimal " + (decimal == ',' ? "comma" : "point") +
+                     "; if that is a slip, correct it";
+  };
+  if (decimal == ',' && delimiter != ';' && all.unsure_commas > all.unsure_points) {
+    return by_few(all.unsure_commas, "1,234 are read as 1.234");
   }
-  doubt.sentence = std::to_string(unsure) + " numbers such as " + doubt.sentence + ", since " +
-                   std::to_string(sure) + (sure == 1 ? " other fits" : " others fit") +
-                   " only a decimal " + (decimal == ',' ? "comma" : "point") +
-                   "; if that is a slip, correct it";
-  return doubt;
+  if (decimal == ',') {
+    return by_few(all.unsure_points, "1.234 are read as 1234");
+  }
+  return decimal && delimiter == ';' ? by_few(all.unsure_commas, "1,234 are read as 1234") : "";
 }
 
 }  // namespace gradmill::table

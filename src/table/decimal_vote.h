@@ -52,16 +52,16 @@ class Votes {
                                              std::size_t rows,
                                              char delimiter);
 
-/// A few numbers alone make many others a thousand times larger or smaller than they would be
-/// without them.
-struct DecimalDoubt {
-  std::string sentence;    ///< For people; empty if the many are few, too.
-  Vote unsure{};           ///< What the many say.
-  double other_scale = 1;  ///< What the other sign multiplies them by.
-};
+/// How many numbers only decimal_by() reads, if more would be others, or numbers at all, with the
+/// other sign. Else nothing: then whoever knows what the numbers should be has no choice to make.
+[[nodiscard]] std::optional<std::size_t> cost_of_other_decimal(std::span<const Votes> columns,
+                                                               std::size_t rows,
+                                                               char delimiter);
 
-[[nodiscard]] std::optional<DecimalDoubt> doubt_about_decimal(std::span<const Votes> columns,
-                                                              std::size_t rows,
-                                                              char delimiter);
+/// A sentence for people if a few numbers alone make many others a thousand times larger or
+/// smaller than they would be without them; else empty.
+[[nodiscard]] std::string doubt_about_decimal(std::span<const Votes> columns,
+                                              std::size_t rows,
+                                              char delimiter);
 
 }  // namespace gradmill::table

@@ -138,13 +138,15 @@ void append_rows(Table& table, std::span<FileTable> files) {
   for (const FileTable& file : files) {
     rows += file.table.rows();
     table.file_ends.push_back(rows);
+    if (file.table.other_sign_costs) {
+      table.other_sign_costs = table.other_sign_costs.value_or(0) + *file.table.other_sign_costs;
+    }
     table.notes.insert(table.notes.end(), file.table.notes.begin(), file.table.notes.end());
   }
   for (std::size_t n = 0; n < table.columns.size(); ++n) {
     Column& column = table.columns[n];
     for (FileTable& file : files) {
       const Column part = std::move(file.table.columns[n]);
-      column.other_scale = column.other_scale == 1 ? part.other_scale : column.other_scale;
       std::vector<Cell> texts;
       for (std::uint32_t text = 0; text < part.texts.size(); ++text) {
         texts.push_back(Cell::of_text(column.texts.place_of(part.texts[text])));

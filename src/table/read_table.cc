@@ -46,9 +46,9 @@ std::vector<std::string> array_files(const std::vector<std::string>& files) {
 FileTable read_file_table(ByteInput input,
                           const std::string& path,
                           bool needs_labels,
-                          FewNumbers few) {
+                          DecimalSign sign) {
   if (!begins_as_arrays(input.start())) {
-    return read_text_table(input, few);
+    return read_text_table(input, sign);
   }
   FileTable file;
   file.name = input.name();
@@ -102,12 +102,20 @@ std::vector<std::string> files_of(const std::string& path) {
   return files;
 }
 
+bool can_be_read_again(std::span<const std::string> files) {
+  return std::ranges::all_of(files, [](const std::string& file) {
+    std::error_code failure;
+    return file != "-" && file != "/dev/stdin" && !file.starts_with("/dev/fd/") &&
+           std::filesystem::is_regular_file(file, failure);
+  });
+}
+
 Table read_table(std::span<const std::string> files,
                  std::span<const std::string> wanted,
-                 FewNumbers few) {
+                 DecimalSign sign) {
   std::vector<FileTable> tables;
   for (const std::string& file : files) {
-    tables.push_back(read_file_table(ByteInput(file), file, wanted.empty(), few));
+    tables.push_back(read_file_table(ByteInput(file), file, wanted.empty(), sign));
   }
   return join_files(std::move(tables), wanted);
 }
@@ -116,24 +124,24 @@ Table table_of_text(std::string_view text,
                     const std::string& name,
                     std::span<const std::string> wanted) {
   std::vector<FileTable> tables;
-  tables.push_back(read_file_table(ByteInput(text, name), "", wanted.empty(), FewNumbers::kDecide));
+  tables.push_back(read_file_table(ByteInput(text, name), "", wanted.empty(), DecimalSign::kVoted));
   return join_files(std::move(tables), wanted);
 }
 
-Table read_received_table(ByteInput input, std::span<const std::string> wanted, FewNumbers few) {
+Table read_received_table(ByteInput input, std::span<const std::string> wanted, DecimalSign sign) {
   check_is_text(input);
   std::vector<FileTable> tables;
-  tables.push_back(read_text_table(input, few));
+  tables.push_back(read_text_table(input, sign));
   return join_files(std::move(tables), wanted);
 }
 
 Table read_received_table(ByteInput input,
                           std::span<const std::string> wanted,
                           WrittenRows& written,
-                          FewNumbers few) {
+                          DecimalSign sign) {
   check_is_text(input);
   std::vector<FileTable> tables;
-  Table& all = tables.emplace_back(read_text_table(input, written, few)).table;
+  Table& all = tables.emplace_back(read_text_table(input, written, sign)).table;
   const std::size_t width = all.columns.size();
   all.origins.resize(all.rows());  // They tell which rows turn out to be names.
   std::iota(all.origins.begin(), all.origins.end(), 0U);

@@ -17,6 +17,9 @@ namespace gradmill::table {
 /// a folder has none.
 [[nodiscard]] std::vector<std::string> files_of(const std::string& path);
 
+/// Whether none of the files is a pipe, so that they can be read a second time.
+[[nodiscard]] bool can_be_read_again(std::span<const std::string> files);
+
 /// The rows of all files, one after the other, in the dialect of each. The first row of a file is
 /// that of the names if it reads like that: what these are goes by all rows. Files with names may
 /// have the columns in any order. Throws Error(kInvalidInput) with one line that names the file and
@@ -26,7 +29,7 @@ namespace gradmill::table {
 /// the table should have gives them as `wanted`: numbers alone, if there were no names.
 [[nodiscard]] Table read_table(std::span<const std::string> files,
                                std::span<const std::string> wanted = {},
-                               FewNumbers few = FewNumbers::kDecide);
+                               DecimalSign sign = DecimalSign::kVoted);
 
 /// As read_table() of one file with this content, which is not packed. Messages call it `name`.
 [[nodiscard]] Table table_of_text(std::string_view text,
@@ -37,11 +40,11 @@ namespace gradmill::table {
 /// the arrays of an archive unpack to.
 [[nodiscard]] Table read_received_table(ByteInput input,
                                         std::span<const std::string> wanted = {},
-                                        FewNumbers few = FewNumbers::kDecide);
+                                        DecimalSign sign = DecimalSign::kVoted);
 /// The same, and tells how each of its rows is written.
 [[nodiscard]] Table read_received_table(ByteInput input,
                                         std::span<const std::string> wanted,
                                         WrittenRows& written,
-                                        FewNumbers few = FewNumbers::kDecide);
+                                        DecimalSign sign = DecimalSign::kVoted);
 
 }  // namespace gradmill::table

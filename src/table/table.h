@@ -3,6 +3,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <span>
 #include <string>
 #include <utility>
@@ -13,8 +14,9 @@
 
 namespace gradmill::table {
 
-/// Most numbers of a file may suit either decimal sign, as 7.492 does, and only a few one alone.
-enum class FewNumbers : std::uint8_t { kDecide, kAreSlips };
+/// The sign that the numbers of a file vote for, or the other one where Table::other_sign_costs
+/// says that it may be meant.
+enum class DecimalSign : std::uint8_t { kVoted, kOther };
 
 struct Column {
   std::string name;
@@ -40,6 +42,8 @@ struct Table {
   /// Of a part of a table: where its rows were in the whole, which is how messages count them.
   std::vector<std::uint32_t> origins = {};
   bool has_dates_as_seconds = false;  ///< As Encoder::decode() gives them; no file has.
+  /// So many numbers would be words with the other decimal sign; none: it cannot be meant.
+  std::optional<std::size_t> other_sign_costs = {};
 
   [[nodiscard]] std::size_t rows() const {
     return columns.empty() ? 0 : columns.front().cells.size();

@@ -113,25 +113,16 @@ class TextReader {
  private:
   void note_doubt() {
     const std::size_t rows = file_.table.rows();
-    const auto doubt = doubt_about_decimal(votes_, rows, dialect_.delimiter);
-    if (!doubt) {
-      return;
+    const std::string doubt =
+        file_.decimal == decimal_by(votes_, rows, dialect_.delimiter)
+            ? doubt_about_decimal(votes_, rows, dialect_.delimiter)
+            : std::string("it is read with a decimal ") +
+                  (file_.decimal == ',' ? "comma" : "point") +
+                  ", by which its numbers are like those of training; others are taken for slips";
+    if (!doubt.empty()) {
+      file_.table.notes.push_back(file_.name + ": " + doubt);
     }
-    if (file_.decimal != decimal_by(votes_, rows, dialect_.delimiter)) {
-      file_.table.notes.push_back(
-          file_.name + ": a few numbers that fit only a decimal " +
-          (file_.decimal == ',' ? "point" : "comma") +
-          " are taken for slips, since the others are then like those of training");
-      return;
-    }
-    if (!doubt->sentence.empty()) {
-      file_.table.notes.push_back(file_.name + ": " + doubt->sentence);
-    }
-    for (std::size_t n = 0; n < width_; ++n) {
-      if (votes_[n][doubt->unsure] > 0) {
-        file_.table.columns[n].other_scale = doubt->other_scale;
-      }
-    }
+    file_.table.other_sign_costs = cost_of_other_decimal(votes_, rows, dialect_.delimiter);
   }
 
   /// Lets all rows decide, so that their order does not. Returns whether the cells hold with that.
@@ -485,11 +476,9 @@ FileTable read_text(ByteInput& bytes, WrittenRows* written) {
   return TextReader(bytes, written, decimal).read().value();
 }
 
-FileTable read_text(ByteInput& bytes, WrittenRows* written, FewNumbers few) {
+FileTable read_text(ByteInput& bytes, WrittenRows* written, DecimalSign sign) {
   FileTable file = read_text(bytes, written);
-  const auto is_in_doubt = [](const Column& column) { return column.other_scale != 1; };
-  if (few == FewNumbers::kDecide || std::ranges::none_of(file.table.columns, is_in_doubt) ||
-      !bytes.rewind()) {
+  if (sign == DecimalSign::kVoted || !file.table.other_sign_costs || !bytes.rewind()) {
     return file;
   }
   file.table = {};  // Else the cells would be there twice.
@@ -498,12 +487,12 @@ FileTable read_text(ByteInput& bytes, WrittenRows* written, FewNumbers few) {
 
 }  // namespace
 
-FileTable read_text_table(ByteInput& bytes, FewNumbers few) {
-  return read_text(bytes, nullptr, few);
+FileTable read_text_table(ByteInput& bytes, DecimalSign sign) {
+  return read_text(bytes, nullptr, sign);
 }
 
-FileTable read_text_table(ByteInput& bytes, WrittenRows& written, FewNumbers few) {
-  FileTable file = read_text(bytes, &written, few);
+FileTable read_text_table(ByteInput& bytes, WrittenRows& written, DecimalSign sign) {
+  FileTable file = read_text(bytes, &written, sign);
   written.decimal = file.decimal;
   return file;
 }

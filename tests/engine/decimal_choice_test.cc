@@ -6,6 +6,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "engine/clouds.h"
 #include "table/read_table.h"
 
 namespace gradmill::engine {
@@ -23,8 +24,8 @@ table::Table read_for(const table::NumberInput& input,
   text += odd;
   const table::Encoder encoder({{"a", "b", "label"}, {"label"}, true},
                                {{"a", input}, {"b", table::NumberInput{}}});
-  return read_as_in_training(encoder, [&](table::FewNumbers few) {
-    return table::read_received_table({text, "rows"}, {}, few);
+  return read_as_in_training(encoder, [&](table::DecimalSign sign) {
+    return table::read_received_table({text, "rows"}, {}, sign);
   });
 }
 
@@ -37,7 +38,7 @@ TEST(DecimalChoice, TheNumbersOfTrainingOutweighOneOddRow) {
       table::NumberInput input;
       input.middle = 2 * usual;
       input.deviation = usual;
-      for (const int count : {1, 30, 100}) {
+      for (const int count : {2, 30, 100}) {
         EXPECT_EQ(read_for(input, row, count, odd).columns.at(0).cells[0].number(), usual)
             << odd << count;
       }
@@ -61,8 +62,35 @@ TEST(DecimalChoice, ThousandsInTheTailOfAColumnStayThousands) {
   table::NumberInput input;
   input.middle = 5;
   input.deviation = 8;
+  input.edges = {1, 4, 6, 900};
   const table::Table table = read_for(input, "7.492;3\n4;3\n6;3\n", 100, "5;2,5\n");
   EXPECT_EQ(table.columns.at(0).cells[0].number(), 7492);
+  EXPECT_EQ(read_for(input, "2.500;3\n", 3, "2.500;2,5\n").columns.at(0).cells[0].number(), 2500);
+}
+
+TEST(DecimalChoice, OnePointAmongQuotedCommasIsASlip) {
+  table::NumberInput input;
+  input.middle = 5;
+  for (const int count : {5, 1000}) {
+    EXPECT_EQ(read_for(input, "\"5,99\",3\n\"6,25\",4\n", count, "2.5,3\n")
+                  .columns.at(0)
+                  .cells[0]
+                  .number(),
+              5.99);
+  }
+}
+
+TEST(DecimalChoice, RowsOfValidationGoByThoseOfTrainingHoweverWideTheOddOneIs) {
+  std::string rows = "a;b;c;d;e;label\n";
+  for (int n = 0; n < 8; ++n) {
+    rows += "7.492;1.250;3.125;4.500;9.001;hi\n";
+  }
+  const table::TableFile training(rows + "0.5;1;1;1;1;lo\n");
+  const table::TableFile validation(rows + "2,5;3,5;4,5;1,5;6,5;lo\n");
+  DataFiles files;
+  files.training = {training.path()};
+  files.validation = {validation.path()};
+  EXPECT_EQ(read_data_set(files).validation->columns.at(0).cells[0].number(), 7.492);
 }
 
 }  // namespace

@@ -114,16 +114,12 @@ table::Table read_rows_for(const engine::Signature& signature,
       files.push_back(std::move(file));
     }
   }
-  const auto read = [&](table::FewNumbers few) {
-    return table::read_table(files, signature.encoder.header().names, few);
+  const auto read = [&](table::DecimalSign sign) {
+    return table::read_table(files, signature.encoder.header().names, sign);
   };
-  const bool has_pipe = !std::ranges::all_of(files, [](const std::string& file) {
-    std::error_code failure;
-    return file != "-" && !file.starts_with("/dev/") &&
-           std::filesystem::is_regular_file(file, failure);
-  });
-  table::Table table = has_pipe ? read(table::FewNumbers::kDecide)
-                                : engine::read_as_in_training(signature.encoder, read);
+  table::Table table = table::can_be_read_again(files)
+                           ? engine::read_as_in_training(signature.encoder, read)
+                           : read(table::DecimalSign::kVoted);
   signature.adopt(table, tables.front() == "-" ? "stdin" : tables.front(), incomplete);
   return table;
 }

@@ -57,9 +57,9 @@ std::vector<wire::DataFile> Uploads::list() const {
 
 table::Table Uploads::read(OpenTable file,
                            std::span<const std::string> wanted,
-                           table::FewNumbers few) const {
+                           table::DecimalSign sign) const {
   return table::read_received_table(
-      {std::move(file.content), file.about.name, bytes_max_}, wanted, few);
+      {std::move(file.content), file.about.name, bytes_max_}, wanted, sign);
 }
 
 wire::DataFile report_table(const StoredTable& table) {

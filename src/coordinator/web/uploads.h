@@ -54,10 +54,10 @@ class Uploads {
                      const std::function<void()>& has_come);
   [[nodiscard]] std::vector<wire::DataFile> list() const;
   [[nodiscard]] OpenTable open(const std::string& id) const { return store_->open(id); }
-  /// In a turn. `wanted` and `few` are as in table::read_table().
+  /// In a turn. `wanted` and `sign` are as in table::read_table().
   [[nodiscard]] table::Table read(OpenTable file,
                                   std::span<const std::string> wanted = {},
-                                  table::FewNumbers few = table::FewNumbers::kDecide) const;
+                                  table::DecimalSign sign = table::DecimalSign::kVoted) const;
   void remove(const std::string& id) { store_->remove(id); }
 
  private:

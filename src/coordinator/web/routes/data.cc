@@ -146,7 +146,7 @@ wire::JobAccepted train_data(Call& call, const wire::TrainDataRequest& request) 
   engine::TrainingWishes wishes = wishes_in(request);
   wishes.feature_bytes_max = call.backend.coordinator.data().bytes_max();
   OpenTable file = uploads.open(request.data_id);
-  OpenTable validation =
+  const OpenTable validation =
       request.validation_id.empty() ? OpenTable() : uploads.open(request.validation_id);
   const std::string model = request.model.empty() ? model_of_table(file.about.name) : request.model;
   check_model_name(model);
@@ -160,7 +160,9 @@ wire::JobAccepted train_data(Call& call, const wire::TrainDataRequest& request) 
   data.training = uploads.read(std::move(file));
   if (!request.validation_id.empty()) {
     data.files.validation = {validation.about.name};
-    data.validation = uploads.read(std::move(validation), names_in(data.training));
+    data.validation = engine::read_as_in_training(data.training, [&](table::DecimalSign sign) {
+      return uploads.read(uploads.open(request.validation_id), names_in(data.training), sign);
+    });
   }
   const engine::TrainingJob job = engine::make_training_job(std::move(data), std::move(wishes));
   turn.end_if_small();
@@ -192,9 +194,9 @@ wire::JobAccepted predict_data(Call& call, const wire::PredictDataRequest& reque
       call.backend.uploads, call.caller(), Uploads::Purpose::kJob, bytes_for_turn(file));
   const std::string name = file.about.name;
   const table::Encoder& encoder = model->signature.encoder;
-  table::Table table = engine::read_as_in_training(encoder, [&](table::FewNumbers few) {
+  table::Table table = engine::read_as_in_training(encoder, [&](table::DecimalSign sign) {
     Uploads& uploads = call.backend.uploads;
-    return uploads.read(uploads.open(request.data_id), encoder.header().names, few);
+    return uploads.read(uploads.open(request.data_id), encoder.header().names, sign);
   });
   model->signature.check_room(table.rows(), call.backend.coordinator.data().bytes_max());
   engine::Rows incomplete;

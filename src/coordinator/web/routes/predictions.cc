@@ -46,9 +46,9 @@ table::Table table_for(const Call& call,
   if (body.size() > kOfFewRows) {
     turn.emplace(call.backend.uploads, call.caller(), Uploads::Purpose::kAnswer, body.size());
   }
-  table::Table whole = engine::read_as_in_training(signature.encoder, [&](table::FewNumbers few) {
+  table::Table whole = engine::read_as_in_training(signature.encoder, [&](table::DecimalSign sign) {
     return table::read_received_table(
-        {body, "the file"}, signature.encoder.header().names, written, few);
+        {body, "the file"}, signature.encoder.header().names, written, sign);
   });
   try {
     signature.encoder.name_columns(whole);
