@@ -45,6 +45,7 @@ gradmill_sources(gradmill_coordinator
           store/members_file.cc store/model_files.cc store/own_folder.cc store/predicted_files.cc
           store/sqlite/database.cc store/sqlite/database_content.cc store/sqlite/database_reader.cc
           store/sqlite/sqlite_session.cc store/state_folder_store.cc store/state_garbage.cc
+          store/stray_jobs.cc
           store/store_entry.cc store/account_files.cc store/fit_files.cc store/table_files.cc
           store/history_readers.cc
   LINK gradmill_soci)

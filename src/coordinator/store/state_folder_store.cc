@@ -29,6 +29,7 @@
 #include "coordinator/store/sqlite/database.h"
 #include "coordinator/store/sqlite/sqlite_session.h"
 #include "coordinator/store/state_garbage.h"
+#include "coordinator/store/stray_jobs.h"
 
 namespace gradmill::coordinator {
 namespace {
@@ -89,7 +90,7 @@ class StateFolderStore final : public JobStore {
       index_ = std::move(loaded.index);
       database_ = std::move(loaded.database);
       left_behind_ = std::move(loaded.left_behind);
-      models_removed_to_ = loaded.models_removed_to;
+      names_removed_models_ = !loaded.models_removed.empty();
       loaded_ = true;
       return std::move(loaded.state);
     } catch (const std::system_error& error) {
@@ -115,7 +116,7 @@ class StateFolderStore final : public JobStore {
     const std::lock_guard writing(writing_);
     const bool has_files =
         !left_models_.empty() || !index_.left_shards.empty() || !index_.left_folders.empty();
-    if (!has_files && left_behind_.empty() && models_removed_to_ == 0) {
+    if (!has_files && left_behind_.empty() && !names_removed_models_) {
       return false;
     }
     return translated([&] {
@@ -123,13 +124,13 @@ class StateFolderStore final : public JobStore {
       if (has_files) {
         drop_some_models(paths_, files_, left_models_);
         drop_some_of_jobs(files_, index_);
-        drop_some_shards(paths_, files_, index_);
+        drop_some_shards(paths_, files_, strays_, index_);
         reserve_.grow();
         return true;
       }
-      if (models_removed_to_ > 0) {
-        change_rows([](Database& database) { database.put_models_removed(0); });
-        models_removed_to_ = 0;
+      if (names_removed_models_) {
+        change_rows([](Database& database) { database.put_models_removed({}); });
+        names_removed_models_ = false;
         return !left_behind_.empty();
       }
       const auto job = left_behind_.begin();
@@ -454,19 +455,20 @@ class StateFolderStore final : public JobStore {
     for (const Record& record : records) {
       plan.add(record);
     }
+    move_aside(files_, plan.models().in_the_way());
     FileBatch batch(files_);
     plan.gather_files(batch);
     batch.apply();
     for (const auto& [number, round] : plan.generations()) {
       index_.generations[number].insert(round);
     }
-    for (const std::uint64_t number : plan.models().removed()) {
-      models_removed_to_ = std::max(models_removed_to_, number);
-    }
     change_rows([&](Database& database) {
       plan.write_rows(database);
       if (!plan.models().removed().empty()) {
-        database.put_models_removed(models_removed_to_);
+        std::set<std::uint64_t> removed = left_models_;
+        removed.insert(plan.models().removed().begin(), plan.models().removed().end());
+        database.put_models_removed(removed);
+        names_removed_models_ = true;
       }
     });
     ahead_.forget(batch.rests());
@@ -513,13 +515,15 @@ class StateFolderStore final : public JobStore {
   }
 
   /// Under `writing_`. But for the jobs `without`.
-  [[nodiscard]] Needed needed_now(std::span<const std::string> without) const {
+  [[nodiscard]] Needed needed_now(std::span<const std::string> without) {
     GRADMILL_CHECK(loaded_);
     require_in_place();
     Needed needed = needed_by(index_, without);
-    for (const FromFile<Definition>& job : find_strangers(paths_, index_)) {
-      if (is_of_another(job.owner, index_.coordinator)) {
-        for (const BlobRef& ref : job.value.specification->stored_blobs()) {
+    const StrayJobs::List strays = strays_.find(index_.folders()).value();
+    for (const auto& job : strays) {
+      if (is_of_another(job->owner, index_.coordinator)) {
+        needed.foreign.insert(job->folder);
+        for (const BlobRef& ref : job->blobs) {
           needed.shards.insert(ref.digest);
         }
       }
@@ -534,6 +538,10 @@ class StateFolderStore final : public JobStore {
   }
 
   [[nodiscard]] Needed needed_between_commits(std::span<const std::string> without) {
+    std::unique_lock reading(reading_);
+    const std::set<std::string> stored = index_.folders();
+    reading.unlock();
+    static_cast<void>(strays_.find(stored));  // Reads them while others commit.
     const std::lock_guard writing(writing_);
     return needed_now(without);
   }
@@ -552,6 +560,7 @@ class StateFolderStore final : public JobStore {
   AheadFiles ahead_;
   ScratchFiles scratch_;
   FolderSize size_;
+  StrayJobs strays_{paths_};
 
   std::mutex writing_;
   AheadShards shards_{paths_, files_, writing_, [this](auto blobs) { note_ahead(blobs); }};
@@ -559,7 +568,7 @@ class StateFolderStore final : public JobStore {
   bool loaded_ = false;
   std::unique_ptr<Database> database_;
   std::set<std::uint64_t> left_behind_;  // Removed jobs of which there may be rows, by number.
-  std::uint64_t models_removed_to_ = 0;  // As the rows have it.
+  bool names_removed_models_ = false;    // The table meta does.
   std::set<std::uint64_t> left_models_;  // Removed versions of which there may be files, by number.
   std::set<std::string> before_;         // Databases that an earlier start moved aside.
   std::map<std::string, std::uint64_t> identified_;  // As Needed::known_shards has them.

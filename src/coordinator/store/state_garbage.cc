@@ -7,7 +7,6 @@
 #include <string_view>
 #include <system_error>
 
-#include "base/error.h"
 #include "coordinator/store/files/file_identity.h"
 #include "coordinator/store/files/own_file.h"
 #include "coordinator/store/model_files.h"
@@ -117,6 +116,9 @@ void find_in_jobs(const StatePaths& paths,
     if (some && is_enough(files)) {
       return;
     }
+    if (needed.foreign.contains(job.name)) {
+      continue;
+    }
     const bool stays = needed.jobs.contains(job.name);
     if (!stays && !needed.removed.contains(job.name)) {
       const auto definition = read_definition(job.path);
@@ -138,27 +140,6 @@ void find_in_jobs(const StatePaths& paths,
 }
 
 }  // namespace
-
-std::vector<FromFile<Definition>> find_strangers(const StatePaths& paths, const StoreIndex& index) {
-  std::vector<FromFile<Definition>> strangers;
-  for (const std::string& name : names_below(paths.jobs())) {
-    const auto known = index.jobs.find(name.substr(name.find('-') + 1));
-    const std::string folder = paths.jobs() + "/" + name;
-    if ((known != index.jobs.end() && name_of_folder(*known->second.definition) == name) ||
-        !is_real_folder(folder)) {
-      continue;
-    }
-    try {
-      auto definition = read_definition(folder);
-      if (definition && name_of_folder(definition->value) == name) {
-        strangers.push_back(*std::move(definition));
-      }
-    } catch (const Error&) {
-      continue;  // It may not be read, so that it is no job of a coordinator of this user.
-    }
-  }
-  return strangers;
-}
 
 Needed needed_by(const StoreIndex& index, std::span<const std::string> without) {
   Needed needed;

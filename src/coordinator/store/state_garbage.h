@@ -26,6 +26,7 @@ struct Needed {
   std::string coordinator;        ///< What names another one stays, too.
   std::set<std::string> jobs;     ///< Names of folders.
   std::set<std::string> removed;  ///< Names of folders of jobs that are about to go.
+  std::set<std::string> foreign;  ///< Names of folders of jobs of other coordinators.
   std::set<Digest> shards;
   std::set<Digest> submitted;  ///< Shards of jobs to come, also while they are being written.
   /// Others that the store is known to have written: their bytes, by names of files.
@@ -33,11 +34,6 @@ struct Needed {
   std::set<std::string> models;  ///< Names of files.
   std::set<std::string> files;   ///< By name; copies of the database that are kept.
 };
-
-/// The jobs whose folders are there though `index` does not have them, as people move them in or
-/// put them back. Throws std::system_error.
-[[nodiscard]] std::vector<FromFile<Definition>> find_strangers(const StatePaths& paths,
-                                                               const StoreIndex& index);
 
 /// What the models of `index` need, and its jobs but those in `without`; no copies of the database.
 /// Shards that these alone have, and those that earlier jobs left, are known.

@@ -1,6 +1,7 @@
 #include "coordinator/store/store_entry.h"
 
 #include "base/blob.h"
+#include "coordinator/store/job_files.h"
 
 namespace gradmill::coordinator {
 
@@ -11,6 +12,14 @@ void StoreIndex::add(const StoreEntry& entry) {
     ++uses[ref.digest];
     left_shards.erase(ref.digest);
   }
+}
+
+std::set<std::string> StoreIndex::folders() const {
+  std::set<std::string> names;
+  for (const auto& [job, entry] : jobs) {
+    names.insert(name_of_folder(*entry.definition));
+  }
+  return names;
 }
 
 void StoreIndex::remove(const std::string& job) {

@@ -27,6 +27,8 @@ struct StoreIndex {
   /// Adds a job, or takes it out, if there is one of this name.
   void add(const StoreEntry& entry);
   void remove(const std::string& job);
+  /// The names of the folders of all jobs.
+  [[nodiscard]] std::set<std::string> folders() const;
 
   std::string coordinator;  ///< Whose the folder is.
   std::map<std::string, StoreEntry> jobs;
@@ -35,6 +37,8 @@ struct StoreIndex {
   StoredMembers members;
   /// Numbers of versions, by model and version.
   std::map<std::pair<std::string, std::uint32_t>, std::uint64_t> models;
+  /// Names of files of aliases that the start left alone, with versions that are not here.
+  std::set<std::string> aliases_left_alone;
   /// Rounds of which there are weights, by the job's number.
   std::map<std::uint64_t, std::set<std::uint32_t>> generations;
   /// Shards that are known to be there whole, once for each job to come that has them.

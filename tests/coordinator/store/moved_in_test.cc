@@ -3,7 +3,9 @@
 #include <string>
 #include <vector>
 
+#include "base/error.h"
 #include "coordinator/store/state_folder_store.h"
+#include "coordinator/store/stray_jobs.h"
 #include "coordinator/store/support.h"
 
 namespace gradmill::coordinator {
@@ -126,6 +128,54 @@ TEST_F(StoreMovedIn, AModelThatIsPutBackKeepsItsAliasesAndOutlivesARebuild) {
   commit_and_tidy({registered("m", 1), aliased("m", 1)});
   put(at("gradmill.db"), "no database");
   EXPECT_THAT(use(false), ElementsAre(HasSubstr("models/1 is left alone")));
+}
+
+TEST_F(StoreMovedIn, AModelOutlivesAnInterruptedDeletionAndANewOneOfItsName) {
+  commit({registered("m", 1), aliased("m", 1)});
+  const std::string other = beside("other");
+  fs::rename(path(), other);
+  commit({});
+  fs::copy(other + "/models", at("models"));
+  const std::string aliases = "/models/" + names_in(at("models")).back();
+  {
+    const auto store = open_state_folder(path());
+    static_cast<void>(store->load());
+    store->commit(std::vector<Record>{registered("m", 1), aliased("m", 1)});
+    store->commit(std::vector<Record>{ModelRemoved{"m"}});
+  }
+  static_cast<void>(use(true));
+  EXPECT_EQ(content(at("models/1")), content(other + "/models/1"));
+  EXPECT_EQ(content(path() + aliases + ".left-alone-1"), content(other + aliases));
+}
+
+TEST_F(StoreMovedIn, AStartWithoutTheDiskOfJobsOrModelsForgetsNothing) {
+  commit({added("a"), added("b"), registered("m", 1), aliased("m", 1)});
+  const std::string all = describe(path());
+  for (const std::string folder : {"jobs", "models"}) {
+    fs::rename(at(folder), beside("disk"));
+    EXPECT_THAT([&] { static_cast<void>(open_state_folder(path())->load()); },
+                testing::ThrowsMessage<Error>(HasSubstr("has nothing in " + folder + "/, though")));
+    fs::rename(beside("disk"), at(folder));
+    EXPECT_EQ(describe(path()), all);
+  }
+}
+
+TEST_F(StoreMovedIn, AJobThatWasAwayAtOneStartIsNotTakenForOneBeingDeleted) {
+  commit({added("a"), finished("a", 1), added("b")});
+  fs::rename(at("jobs/1-a"), beside("away"));
+  static_cast<void>(open_state_folder(path())->load());
+  fs::rename(beside("away"), at("jobs/1-a"));
+  EXPECT_THAT(use(false), ElementsAre(HasSubstr("jobs/1-a is left alone")));
+}
+
+TEST_F(StoreMovedIn, JobsAreReadOnceAndAFewAtATime) {
+  commit({added("a"), added("b"), added("c")});
+  const StatePaths paths(path());
+  StrayJobs strays(paths);
+  const StrayJobs::Clock::time_point past;
+  EXPECT_EQ(strays.find({"2-b"}, past), std::nullopt);
+  EXPECT_EQ(strays.find({"2-b"}, past), std::nullopt);
+  EXPECT_THAT(strays.find({"2-b"}, past).value(), testing::SizeIs(2));
 }
 
 TEST_F(StoreMovedIn, ACopyOfAFolderHasAllItsJobsAlsoWithoutItsDatabase) {

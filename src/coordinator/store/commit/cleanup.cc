@@ -1,21 +1,23 @@
 #include "coordinator/store/commit/cleanup.h"
 
 #include <algorithm>
+#include <chrono>
 #include <string>
 #include <system_error>
 #include <variant>
 #include <vector>
 
+#include "base/event_log.h"
 #include "coordinator/store/files/file_identity.h"
 #include "coordinator/store/fit_files.h"
 #include "coordinator/store/model_files.h"
-#include "coordinator/store/state_garbage.h"
 
 namespace gradmill::coordinator {
 namespace {
 
 constexpr std::size_t kGenerations = 2;
 constexpr std::size_t kModelsAtOnce = 16;
+constexpr std::chrono::milliseconds kReadingTurn{10};
 constexpr std::size_t kShardsAtOnce = 64;
 constexpr std::uint64_t kShardBytesAtOnce = std::uint64_t{64} << 20U;
 
@@ -106,14 +108,21 @@ void drop_some_models(const StatePaths& paths,
   }
 }
 
-void drop_some_shards(const StatePaths& paths, FileSystem& files, StoreIndex& index) {
+void drop_some_shards(const StatePaths& paths,
+                      FileSystem& files,
+                      StrayJobs& strays,
+                      StoreIndex& index) {
   if (index.left_shards.empty()) {
     return;
   }
   std::uint64_t bytes = 0;
   try {
-    for (const FromFile<Definition>& job : find_strangers(paths, index)) {
-      for (const BlobRef& ref : job.value.specification->stored_blobs()) {
+    const auto others = strays.find(index.folders(), StrayJobs::Clock::now() + kReadingTurn);
+    if (!others) {
+      return;
+    }
+    for (const auto& job : *others) {
+      for (const BlobRef& ref : job->blobs) {
         index.left_shards.erase(ref.digest);
       }
     }
@@ -129,6 +138,18 @@ void drop_some_shards(const StatePaths& paths, FileSystem& files, StoreIndex& in
     }
   } catch (const std::system_error&) {
     index.left_shards.clear();  // The folder is sound, and client gc finds what is left.
+  }
+}
+
+void move_aside(FileSystem& files, std::span<const std::string> paths) {
+  for (const std::string& path : paths) {
+    const std::string aside = free_name(path + ".left-alone-");
+    files.rename(path, aside);
+    log_event({.level = LogLevel::kWarning,
+               .event = "state_repaired",
+               .message =
+                   "a new model has the name of one that is left alone, whose aliases are now in " +
+                   aside});
   }
 }
 

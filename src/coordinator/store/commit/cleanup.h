@@ -10,6 +10,7 @@
 #include "coordinator/store/files/file_system.h"
 #include "coordinator/store/job_files.h"
 #include "coordinator/store/store_entry.h"
+#include "coordinator/store/stray_jobs.h"
 
 namespace gradmill::coordinator {
 
@@ -30,7 +31,14 @@ void drop_some_models(const StatePaths& paths, FileSystem& files, std::set<std::
 /// Removes the files of some of `index.left_shards`, and takes these out: thousands of jobs may go
 /// at once. A shard stays that was put ahead for a job to come, or that a job has which was moved
 /// in, and so does a file of another size, which somebody else has put in its place.
-void drop_some_shards(const StatePaths& paths, FileSystem& files, StoreIndex& index);
+void drop_some_shards(const StatePaths& paths,
+                      FileSystem& files,
+                      StrayJobs& strays,
+                      StoreIndex& index);
+
+/// Gives the files other names, which nothing ever removes, and logs them. Throws
+/// std::system_error.
+void move_aside(FileSystem& files, std::span<const std::string> paths);
 
 /// Makes room for the rounds and models in `records`: removes the weights of their jobs but the
 /// last ones. False if there are none. Throws std::system_error.

@@ -101,6 +101,21 @@ void ModelPlan::update(StoreIndex& index) const {
   }
 }
 
+std::vector<std::string> ModelPlan::in_the_way() const {
+  std::vector<std::string> files;
+  for (const auto& [model, record] : aliases_) {
+    const auto version = index_.models.lower_bound({model, 0});
+    const bool is_new = version == index_.models.end() || version->first.first != model;
+    const std::string name = aliases_name(model);
+    const auto there = is_new ? find_leftover(paths_, name) : std::nullopt;
+    if (there && (index_.aliases_left_alone.contains(name) ||
+                  is_of_another(there->owner, index_.coordinator))) {
+      files.push_back(paths_.models() + "/" + name);
+    }
+  }
+  return files;
+}
+
 std::vector<std::string> ModelPlan::needless() const {
   std::vector<std::string> files;
   for (const auto& [model, record] : aliases_) {

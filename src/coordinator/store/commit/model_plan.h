@@ -33,6 +33,8 @@ class ModelPlan {
   void update(StoreIndex& index) const;
   /// Numbers of the versions that the commit removes; their files may go.
   [[nodiscard]] const std::vector<std::uint64_t>& removed() const { return removed_; }
+  /// Files of aliases of models that are not here, whose names new models of the commit need.
+  [[nodiscard]] std::vector<std::string> in_the_way() const;
   /// Other files that it makes needless.
   [[nodiscard]] std::vector<std::string> needless() const;
 

@@ -16,9 +16,8 @@ struct LoadedState {
   StoredState state;
   StoreIndex index;
   std::unique_ptr<Database> database;
-  /// Models were being removed, none of a higher number; 0: none were.
-  std::uint64_t models_removed_to = 0;
-  std::set<std::uint64_t> left_behind;  ///< Removed jobs of which there may be rows, by number.
+  std::set<std::uint64_t> models_removed;  ///< Versions that were being removed, by number.
+  std::set<std::uint64_t> left_behind;     ///< Removed jobs of which there may be rows, by number.
 };
 
 }  // namespace gradmill::coordinator

@@ -146,14 +146,14 @@ bool ModelLoader::may_be_wanted(const std::string& name,
                                 const LeftoverModel& leftover,
                                 const LoadedState& loaded) const {
   const auto number = number_in<std::uint64_t>(name);
-  if (number && *number <= loaded.models_removed_to) {
+  if (number && loaded.models_removed.contains(*number)) {
     return false;
   }
   const bool was_interrupted = leftover.commit == loaded.index.commits;
   return is_of_another(leftover.owner, coordinator_) || (number && !was_interrupted);
 }
 
-void ModelLoader::tidy(const LoadedState& loaded, std::vector<std::string>& left_alone) {
+void ModelLoader::tidy(LoadedState& loaded, std::vector<std::string>& left_alone) {
   std::set<std::string> kept;
   for (const auto& [key, number] : loaded.index.models) {
     kept.insert(std::to_string(number));
@@ -171,7 +171,7 @@ void ModelLoader::tidy(const LoadedState& loaded, std::vector<std::string>& left
     names.push_back(std::to_string(number));
   }
   names.insert(names.end(), found.aliases.begin(), found.aliases.end());
-  std::set<std::string> wanted_aliases;  // They stay with a version of their model.
+  std::set<std::string>& wanted_aliases = loaded.index.aliases_left_alone;
   for (const std::string& name : names) {
     const auto leftover = kept.contains(name) ? std::nullopt : find_leftover(paths_, name);
     if (leftover && (wanted_aliases.contains(name) || may_be_wanted(name, *leftover, loaded))) {

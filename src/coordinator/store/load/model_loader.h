@@ -39,7 +39,7 @@ class ModelLoader {
   void write_rows(Database& database, const LoadedState& loaded, bool rebuilt) const;
   /// Removes files that no row knows, but for those that somebody may want: adds the names of
   /// these, below the state folder, to `left_alone`. Throws std::system_error.
-  void tidy(const LoadedState& loaded, std::vector<std::string>& left_alone);
+  void tidy(LoadedState& loaded, std::vector<std::string>& left_alone);
 
  private:
   /// Whether the file, which no row knows, may be all that somebody has of a model: it is neither

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 #include <filesystem>
+#include <sstream>
 #include <system_error>
 #include <utility>
 
@@ -67,6 +68,17 @@ void check_kernel(const std::string& root, const std::string& kernel) {
   }
 }
 
+/// A folder that is empty though it has `rows` is rather a disk that is not mounted yet than a
+/// loss.
+void require_files(const StatePaths& paths, const std::string& folder, std::size_t rows) {
+  if (rows > 0 && names_below(paths.at(folder)).empty()) {
+    throw invalid_input("the state folder " + paths.root() + " has nothing in " + folder +
+                        "/, though its database lists " + std::to_string(rows) +
+                        "; mount that disk, or if they are gone for good, delete " +
+                        paths.database());
+  }
+}
+
 std::string in_rounds(std::uint32_t round) {
   return round == 0 ? std::string("its start") : "round " + std::to_string(round);
 }
@@ -98,6 +110,10 @@ LoadedState StateLoader::load() {
   members_ = read_members(paths_);
   loaded_.index.next_number = std::max(loaded_.index.next_number, models_.next_number());
   read_database();
+  require_files(paths_, "models", content_.models.size());
+  if (content_.jobs.size() > 1) {  // The folder of one may have been deleted by hand.
+    require_files(paths_, "jobs", content_.jobs.size());
+  }
   batch_ = std::make_unique<FileBatch>(files_);
   commit_ = loaded_.index.commits + 1;
   for (auto& [definition, progress] : content_.jobs) {
@@ -198,8 +214,9 @@ void StateLoader::read_database() {
     match_folders();
     loaded_.state.scheduling = scheduling_in(content_.meta);
     loaded_.state.calls = calls_in(content_.meta);
-    if (const auto to = content_.meta.find(kModelsRemovedTo); to != content_.meta.end()) {
-      loaded_.models_removed_to = number_of(to->second);
+    std::istringstream removed(content_.meta[kModelsRemoved]);
+    for (std::string word; removed >> word;) {
+      loaded_.models_removed.insert(number_of(word));
     }
     if (is_behind()) {
       throw Damage("it is older than the files beside it");
@@ -275,7 +292,7 @@ void StateLoader::rebuild(const std::string& why) {
   make_tables_ = true;
   content_ = {};
   loaded_.left_behind.clear();
-  loaded_.models_removed_to = 0;
+  loaded_.models_removed.clear();
   loaded_.database = std::make_unique<Database>(paths_.database());
   std::map<std::string, std::uint64_t> newest;
   for (const auto& [number, folder] : folders_) {

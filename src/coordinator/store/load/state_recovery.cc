@@ -67,7 +67,9 @@ void StateLoader::write_rows() {
   }
   for (const std::uint64_t number : left_out_) {
     database.remove_job(number);
-    loaded_.left_behind.insert(number);
+    // Rows that were left would tell the next start to finish a deletion.
+    while (database.remove_rest_of(number)) {
+    }
   }
   predicted_.write_rows(database, loaded_, rebuilt_);
   models_.write_rows(database, loaded_, rebuilt_);

@@ -262,6 +262,14 @@ void Database::put_meta(const std::string& name, const std::string& value) {
   all.put_meta.execute(true);
 }
 
+void Database::put_models_removed(const std::set<std::uint64_t>& numbers) {
+  std::string words;
+  for (const std::uint64_t number : numbers) {
+    words += std::to_string(number) + ' ';
+  }
+  put_meta(kModelsRemoved, words);
+}
+
 void Database::put_call(const CallMade& call) {
   put_meta(name_of_row(call), "");
   const std::chrono::milliseconds kept = kCallsKept;

@@ -32,7 +32,7 @@ namespace gradmill::coordinator {
 [[nodiscard]] bool is_new_database(const std::string& path);
 
 /// In the table meta, where there are removed models.
-inline constexpr const char* kModelsRemovedTo = "models_removed_to";
+inline constexpr const char* kModelsRemoved = "models_removed";
 
 /// Writes, and reads at the start. Every call throws DatabaseUnavailable, Damage, or
 /// std::system_error if the disk is full or a file meets its limit. For one thread.
@@ -63,8 +63,8 @@ class Database {
 
   // Within a transaction. Rows that are there are replaced.
   void put_meta(const std::string& name, const std::string& value);
-  /// Files of removed models with numbers up to this one may be there; 0: none are.
-  void put_models_removed(std::uint64_t to) { put_meta(kModelsRemovedTo, std::to_string(to)); }
+  /// The numbers of removed versions whose files may still be there.
+  void put_models_removed(const std::set<std::uint64_t>& numbers);
   void put_scheduling(SchedulingMode mode) { put_meta("scheduling", std::string(name_of(mode))); }
   /// Forgets those that are older than kCallsKept then.
   void put_call(const CallMade& call);
