@@ -22,16 +22,20 @@ struct UsualSizes {
 };
 
 UsualSizes usual_sizes_of(const table::NumberInput& input) {
+  if (const std::vector<double>& edges = input.edges; !edges.empty()) {
+    const double most = std::max(-edges.front(), edges.back());
+    double least = most;
+    for (const double edge : edges) {
+      least = edge == 0 ? least : std::min(least, std::abs(edge));
+    }
+    // Only if all numbers are on one side of zero is the least edge the least of them.
+    return {least / (edges.front() > 0 || edges.back() < 0 ? 10 : 100), 10 * most};
+  }
   // Of a column that is mostly zero only the deviation tells, and only if it was scaled.
   const double middle = std::abs(input.middle.value_or(0));
   const double typical = middle == 0 && input.mean != 0 ? input.deviation : middle;
-  UsualSizes sizes{.least = typical / 30};
-  if (!input.edges.empty()) {
-    sizes.most = 10 * std::max(-input.edges.front(), input.edges.back());
-  } else if (typical > 0) {
-    sizes.most = 100 * std::max(typical, input.deviation);
-  }
-  return sizes;
+  return typical == 0 ? UsualSizes{}
+                      : UsualSizes{typical / 100, 100 * std::max(typical, input.deviation)};
 }
 
 std::size_t surprises_in(const table::Table& table, const table::Encoder& encoder) {
@@ -83,11 +87,8 @@ table::Encoder outline_of(const table::Table& training) {
       }
     }
     if (sizes.size() > words) {
-      const auto middle = sizes.begin() + static_cast<std::ptrdiff_t>(sizes.size() / 2);
-      std::nth_element(sizes.begin(), middle, sizes.end());
       table::NumberInput input;
-      input.middle = *middle;
-      input.edges = {0, std::ranges::max(sizes)};
+      input.edges = {std::ranges::min(sizes), std::ranges::max(sizes)};
       columns.push_back({column.name, std::move(input)});
     }
   }
@@ -102,9 +103,10 @@ table::Table better_reading(table::Table voted,
   if (surprises <= voted.other_sign_costs) {
     return voted;
   }
-  voted = {};  // Else the cells would be there twice.
+  const std::size_t rows = voted.rows();  // A slip in the first one must not make names of it.
+  voted = {};                             // Else the cells would be there twice.
   if (table::Table other = read(table::DecimalSign::kOther);
-      surprises_in(other, encoder) < surprises) {
+      other.rows() >= rows && surprises_in(other, encoder) < surprises) {
     return other;
   }
   return read(table::DecimalSign::kVoted);

@@ -131,6 +131,15 @@ void align_columns(FileTable& file, const FileTable& first) {
   }
 }
 
+/// That of the one file that has any. With several the other sign would mend one and spoil the
+/// next.
+std::optional<std::size_t> other_sign_costs_of(std::span<const FileTable> files) {
+  const auto has = [](const FileTable& file) { return file.table.other_sign_costs.has_value(); };
+  return std::ranges::count_if(files, has) == 1
+             ? std::ranges::find_if(files, has)->table.other_sign_costs
+             : std::nullopt;
+}
+
 /// Moves a column at a time, so that no more than one is there twice.
 void append_rows(Table& table, std::span<FileTable> files) {
   std::size_t rows = table.rows();
@@ -138,9 +147,6 @@ void append_rows(Table& table, std::span<FileTable> files) {
   for (const FileTable& file : files) {
     rows += file.table.rows();
     table.file_ends.push_back(rows);
-    if (file.table.other_sign_costs) {
-      table.other_sign_costs = table.other_sign_costs.value_or(0) + *file.table.other_sign_costs;
-    }
     table.notes.insert(table.notes.end(), file.table.notes.begin(), file.table.notes.end());
   }
   for (std::size_t n = 0; n < table.columns.size(); ++n) {
@@ -196,6 +202,7 @@ Table join_files(std::vector<FileTable> files, std::span<const std::string> want
   for (FileTable& file : others) {
     align_columns(file, first);
   }
+  first.table.other_sign_costs = other_sign_costs_of(files);
   append_rows(first.table, others);
   if (!first.table.has_names && begins_with_names(first.table, first.first_row, wanted)) {
     take_header(first);

@@ -68,6 +68,24 @@ TEST(DecimalChoice, ThousandsInTheTailOfAColumnStayThousands) {
   EXPECT_EQ(read_for(input, "2.500;3\n", 3, "2.500;2,5\n").columns.at(0).cells[0].number(), 2500);
 }
 
+TEST(DecimalChoice, NumbersThatTrainingHadAreNoSurprise) {
+  table::NumberInput input;
+  input.middle = 100;
+  input.edges = {0.5, 20, 400, 5000};
+  EXPECT_EQ(read_for(input, "1.250;3\n2.125;3\n", 1, "0.5;3\n").columns.at(0).cells[0].number(),
+            1.25);
+}
+
+TEST(DecimalChoice, MendsNoFileAtTheCostOfAnother) {
+  const table::TableFile training("a;label\n1.5;x\n9.5;y\n");
+  const table::TableFile sound("a;label\n7.492;x\n0.5;y\n");
+  const table::TableFile odd("a;label\n7.492;x\n7.492;x\n7.492;x\n7.492;x\n1.234.567;y\n");
+  DataFiles files;
+  files.training = {training.path()};
+  files.validation = {sound.path(), odd.path()};
+  EXPECT_EQ(read_data_set(files).validation->columns.at(0).cells[0].number(), 7.492);
+}
+
 TEST(DecimalChoice, OnePointAmongQuotedCommasIsASlip) {
   table::NumberInput input;
   input.middle = 5;
