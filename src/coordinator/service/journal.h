@@ -53,7 +53,7 @@ class Journal {
   /// together with the record; empty: no client has asked for it.
   void add(std::uint64_t ticket, Record record, CallMade call = {});
   /// Forgets the records of the job that wait for room, and returns their tickets. If the job
-  /// itself is among them, the store never learns of it, nor does the next start. Within
+  /// itself is among them, the store never learns of it; what was written for it is garbage. Within
   /// Hooks::waits.
   [[nodiscard]] std::vector<std::uint64_t> withdraw(const std::string& job);
   /// Runs `work`, which is to take no longer than a commit, between two commits, and returns when

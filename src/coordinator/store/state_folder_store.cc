@@ -455,7 +455,10 @@ class StateFolderStore final : public JobStore {
     for (const Record& record : records) {
       plan.add(record);
     }
-    move_aside(files_, plan.models().in_the_way());
+    for (const std::string& path : plan.models().in_the_way()) {
+      move_aside(files_, path);
+      index_.aliases_left_alone.erase(std::filesystem::path(path).filename());
+    }
     FileBatch batch(files_);
     plan.gather_files(batch);
     batch.apply();

@@ -37,7 +37,8 @@ struct StoreIndex {
   StoredMembers members;
   /// Numbers of versions, by model and version.
   std::map<std::pair<std::string, std::uint32_t>, std::uint64_t> models;
-  /// Names of files of aliases that the start left alone, with versions that are not here.
+  /// Names of files of aliases that the start left alone, with versions that are not here; until a
+  /// commit moves them aside.
   std::set<std::string> aliases_left_alone;
   /// Rounds of which there are weights, by the job's number.
   std::map<std::uint64_t, std::set<std::uint32_t>> generations;

@@ -36,9 +36,9 @@ void drop_some_shards(const StatePaths& paths,
                       StrayJobs& strays,
                       StoreIndex& index);
 
-/// Gives the files other names, which nothing ever removes, and logs them. Throws
+/// Gives a file of aliases another name, which nothing ever removes, and logs that. Throws
 /// std::system_error.
-void move_aside(FileSystem& files, std::span<const std::string> paths);
+void move_aside(FileSystem& files, const std::string& path);
 
 /// Makes room for the rounds and models in `records`: removes the weights of their jobs but the
 /// last ones. False if there are none. Throws std::system_error.
