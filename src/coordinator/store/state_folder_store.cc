@@ -29,6 +29,7 @@
 #include "coordinator/store/sqlite/database.h"
 #include "coordinator/store/sqlite/sqlite_session.h"
 #include "coordinator/store/state_garbage.h"
+#include "coordinator/store/store_errors.h"
 #include "coordinator/store/stray_jobs.h"
 
 namespace gradmill::coordinator {
@@ -94,19 +95,20 @@ class StateFolderStore final : public JobStore {
       loaded_ = true;
       return std::move(loaded.state);
     } catch (const std::system_error& error) {
-      throw refusal(is_no_room(error.code()) ? "there is no room (" + error.code().message() + ")"
-                                             : error.code().message());
+      throw errors_.refusal(is_no_room(error.code())
+                                ? "there is no room (" + error.code().message() + ")"
+                                : error.code().message());
     } catch (const DatabaseUnavailable& error) {
-      throw refusal(error.what());
+      throw errors_.refusal(error.what());
     } catch (const Damage& damage) {
-      throw refusal(damage.what());
+      throw errors_.refusal(damage.what());
     }
   }
 
   void commit(std::span<const Record> records) override {
     const std::lock_guard writing(writing_);
     GRADMILL_CHECK(loaded_);
-    translated([&] {
+    errors_.translated([&] {
       require_in_place();
       commit_with_room(records);
     });
@@ -119,7 +121,7 @@ class StateFolderStore final : public JobStore {
     if (!has_files && left_behind_.empty() && !names_removed_models_) {
       return false;
     }
-    return translated([&] {
+    return errors_.translated([&] {
       require_in_place();
       if (has_files) {
         drop_some_models(paths_, files_, left_models_);
@@ -156,8 +158,8 @@ class StateFolderStore final : public JobStore {
     std::error_code failure;
     const auto space = std::filesystem::space(paths_.root(), failure);
     if (!failure && space.available < bytes) {
-      throw failed(without_room("it needs " + std::to_string(bytes) + " bytes, and there are " +
-                                std::to_string(space.available)));
+      throw errors_.no_room("it needs " + std::to_string(bytes) + " bytes, and there are " +
+                            std::to_string(space.available));
     }
   }
 
@@ -172,7 +174,7 @@ class StateFolderStore final : public JobStore {
     try {
       return shards_.write(blobs);
     } catch (const std::system_error& error) {
-      throw failed(without_room(error.code()));
+      throw errors_.no_room(error.code());
     }
   }
 
@@ -181,7 +183,7 @@ class StateFolderStore final : public JobStore {
   }
 
   void write_ahead(std::span<const Record> records) override {
-    translated([&] {
+    errors_.translated([&] {
       require_in_place();
       std::vector<LargeFile> files = large_files_of(records);
       std::erase_if(files, [](const LargeFile& file) { return file.large.bytes() < kWorthwhile; });
@@ -190,11 +192,11 @@ class StateFolderStore final : public JobStore {
   }
 
   [[nodiscard]] std::shared_ptr<const StoredBytes> set_aside(std::string_view bytes) override {
-    return translated([&] { return scratch_.add(bytes); });
+    return errors_.translated([&] { return scratch_.add(bytes); });
   }
 
   [[nodiscard]] std::optional<Blob> blob(const BlobRef& ref) override {
-    return translated([&] { return read_shard(paths_, ref); });
+    return errors_.translated([&] { return read_shard(paths_, ref); });
   }
 
   [[nodiscard]] std::optional<Blob> weights(const std::string& job) override {
@@ -204,7 +206,7 @@ class StateFolderStore final : public JobStore {
     }
     const StoredProgress& progress = entry->progress;
     const BlobRef& ref = progress.best_round > 0 ? progress.best_weights : progress.weights;
-    const auto generation = translated([&] {
+    const auto generation = errors_.translated([&] {
       return read_generation(
           paths_.job_folder(*entry->definition), *entry->definition, progress.round);
     });
@@ -226,7 +228,7 @@ class StateFolderStore final : public JobStore {
       return std::nullopt;
     }
     const Definition& definition = *entry->definition;
-    return translated([&] {
+    return errors_.translated([&] {
       return read_predicted(paths_.job_folder(definition), definition.number, first_row);
     });
   }
@@ -238,8 +240,9 @@ class StateFolderStore final : public JobStore {
       const auto found = index_.models.find({version.model, version.version});
       number = found == index_.models.end() ? std::nullopt : std::optional(found->second);
     }
-    return number ? translated([&] { return read_model_file(paths_, *number, version.file); })
-                  : std::nullopt;
+    return number
+               ? errors_.translated([&] { return read_model_file(paths_, *number, version.file); })
+               : std::nullopt;
   }
 
   [[nodiscard]] std::vector<RoundReport> rounds(const std::string& job,
@@ -250,7 +253,8 @@ class StateFolderStore final : public JobStore {
       return {};
     }
     const std::uint32_t last = after + std::min(limit, entry->progress.round - after);
-    return translated([&] { return history_.rounds(entry->definition->number, after, last); });
+    return errors_.translated(
+        [&] { return history_.rounds(entry->definition->number, after, last); });
   }
 
   [[nodiscard]] std::vector<JobEvent> events(const std::string& job,
@@ -260,7 +264,8 @@ class StateFolderStore final : public JobStore {
     if (!entry) {
       return {};
     }
-    return translated([&] { return history_.events(entry->definition->number, after, limit); });
+    return errors_.translated(
+        [&] { return history_.events(entry->definition->number, after, limit); });
   }
 
   [[nodiscard]] std::uint64_t before_last_events(const std::string& job,
@@ -269,12 +274,12 @@ class StateFolderStore final : public JobStore {
     if (!entry) {
       return 0;
     }
-    return translated(
+    return errors_.translated(
         [&] { return history_.before_last_events(entry->definition->number, count); });
   }
 
   void identify_garbage() override {
-    translated([&] {
+    errors_.translated([&] {
       auto found = identify_shards(paths_, needed_between_commits({}));
       const std::lock_guard writing(writing_);
       identified_.merge(found);
@@ -283,7 +288,7 @@ class StateFolderStore final : public JobStore {
 
   [[nodiscard]] Garbage collect() override {
     const std::lock_guard writing(writing_);
-    return translated([&] {
+    return errors_.translated([&] {
       std::vector<UnneededFile> unneeded = find_unneeded(paths_, needed_now({}), true);
       spare_ahead(unneeded);
       forget_ahead(unneeded);  // First: some may be gone though the removal fails.
@@ -294,7 +299,7 @@ class StateFolderStore final : public JobStore {
   }
 
   [[nodiscard]] Garbage list_garbage(std::span<const std::string> jobs) override {
-    return translated([&] {
+    return errors_.translated([&] {
       std::vector<UnneededFile> unneeded =
           find_unneeded(paths_, needed_between_commits(jobs), false);
       const std::lock_guard writing(writing_);
@@ -311,7 +316,7 @@ class StateFolderStore final : public JobStore {
         folders.push_back(paths_.job_folder(*entry->definition));
       }
     }
-    return translated([&] {
+    return errors_.translated([&] {
       std::erase_if(folders, is_removed_in_parts);
       return garbage_of(find_in_folders(paths_, folders));
     });
@@ -320,64 +325,12 @@ class StateFolderStore final : public JobStore {
   [[nodiscard]] std::uint64_t bytes() override { return size_.bytes(); }
 
  private:
-  [[nodiscard]] Error refusal(const std::string& why) const {
-    return invalid_input("the state folder " + paths_.root() + " cannot be used: " + why +
-                         "; put that right, or give --state-dir another one");
-  }
-  [[nodiscard]] Error failed(const std::string& why) const {
-    return {
-        ErrorCode::kFailed, "the state folder" + why, "the state folder " + paths_.root() + why};
-  }
-  [[nodiscard]] static std::string without_room(const std::string& why) {
-    return " has no room (" + why + "): free some space, or delete ended jobs with client gc";
-  }
-  [[nodiscard]] static std::string without_room(const std::error_code& why) {
-    return why == std::errc::file_too_large
-               ? " has no room (" + why.message() + "): raise the limit of ulimit -f"
-               : without_room(why.message());
-  }
-
-  /// Runs `work`; whatever is wrong with the folder becomes an error for people.
-  template <class Work>
-  auto translated(Work work) -> decltype(work()) {
-    try {
-      return work();
-    } catch (const Error& error) {
-      if (error.code() == ErrorCode::kFailed) {  // Of this class itself.
-        throw;
-      }
-      throw Error(ErrorCode::kFailed,
-                  "the state folder: a file cannot be used",
-                  "the state folder " + paths_.root() + ": " + error.log_message());
-    } catch (const std::system_error& error) {
-      throw failed(is_no_room(error.code()) ? without_room(error.code())
-                                            : " cannot be used: " + error.code().message());
-    } catch (const DatabaseUnavailable& error) {
-      throw failed(std::string(" cannot be used: ") + error.what());
-    } catch (const Damage& damage) {
-      mark_suspect();
-      throw Error(ErrorCode::kFailed,
-                  "the state folder is damaged: restart the coordinator, which mends it",
-                  "the state folder " + paths_.root() + " is damaged (" + damage.what() +
-                      "): restart the coordinator, which mends it");
-    }
-  }
-
   /// Throws if what people see under the names of the folder is no longer what is open here.
   void require_in_place() const {
     const bool has_folders = is_real_folder(paths_.jobs()) && is_real_folder(paths_.shards()) &&
                              is_real_folder(paths_.models());
     if (!lock_.is_in_place() || identity_of(paths_.database()) != database_file_ || !has_folders) {
-      throw failed(" is gone, or was replaced: restart the coordinator");
-    }
-  }
-
-  void mark_suspect() {
-    try {
-      if (!is_there(paths_.suspect())) {
-        files_.write(paths_.suspect(), {});
-      }
-    } catch (const std::system_error&) {  // The next start reads most of the database anyway.
+      throw errors_.failed(" is gone, or was replaced: restart the coordinator");
     }
   }
 
@@ -558,6 +511,7 @@ class StateFolderStore final : public JobStore {
 
   const StatePaths paths_;
   FileSystem& files_;
+  const StoreErrors errors_{paths_, files_};
   const FolderLock lock_;
   std::optional<FileIdentity> database_file_;  // Set by load().
   AheadFiles ahead_;

@@ -52,10 +52,6 @@ class StateLoader {
   void find_rows_left_behind();
   /// Whether some file was written two commits after the last row or later.
   [[nodiscard]] bool is_behind() const;
-  void rebuild(const std::string& why);
-  void move_database_aside();
-  /// How far the job in the folder is, by its files alone.
-  [[nodiscard]] std::optional<StoredProgress> progress_in(const Folder& folder);
 
   /// Takes over the members that the rows name, or the file if it goes further.
   void recover_members();
@@ -71,7 +67,14 @@ class StateLoader {
   void mend_files(const Folder& folder, const StoreEntry& entry);
   [[nodiscard]] std::vector<RoundReport> reports_of(const StoreEntry& entry);
   void leave_out(const Definition& definition, const std::string& why);
+  [[nodiscard]] static std::string in_rounds(std::uint32_t round);
+  [[nodiscard]] static std::string words_for_damaged_weights(const JobSpecification& job);
 
+  // state_rebuild.cc
+  void rebuild(const std::string& why);
+  void move_database_aside();
+  /// How far the job in the folder is, by its files alone.
+  [[nodiscard]] std::optional<StoredProgress> progress_in(const Folder& folder);
   // state_recovery.cc
   void write();
   void write_rows();

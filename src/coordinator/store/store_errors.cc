@@ -1,0 +1,63 @@
+#include "coordinator/store/store_errors.h"
+
+#include "coordinator/store/files/file_identity.h"
+#include "coordinator/store/files/room_reserve.h"
+#include "coordinator/store/json/stored_texts.h"
+#include "coordinator/store/sqlite/sqlite_session.h"
+
+namespace gradmill::coordinator {
+
+Error StoreErrors::refusal(const std::string& why) const {
+  return invalid_input("the state folder " + paths_.root() + " cannot be used: " + why +
+                       "; put that right, or give --state-dir another one");
+}
+
+Error StoreErrors::failed(const std::string& rest) const {
+  return {
+      ErrorCode::kFailed, "the state folder" + rest, "the state folder " + paths_.root() + rest};
+}
+
+Error StoreErrors::no_room(const std::string& why) const {
+  return failed(" has no room (" + why + "): free some space, or delete ended jobs with client gc");
+}
+
+Error StoreErrors::no_room(const std::error_code& why) const {
+  return why == std::errc::file_too_large
+             ? failed(" has no room (" + why.message() + "): raise the limit of ulimit -f")
+             : no_room(why.message());
+}
+
+void StoreErrors::rethrow_translated() const {
+  try {
+    throw;
+  } catch (const Error& error) {
+    if (error.code() == ErrorCode::kFailed) {  // Of the store itself.
+      throw;
+    }
+    throw Error(ErrorCode::kFailed,
+                "the state folder: a file cannot be used",
+                "the state folder " + paths_.root() + ": " + error.log_message());
+  } catch (const std::system_error& error) {
+    throw is_no_room(error.code()) ? no_room(error.code())
+                                   : failed(" cannot be used: " + error.code().message());
+  } catch (const DatabaseUnavailable& error) {
+    throw failed(std::string(" cannot be used: ") + error.what());
+  } catch (const Damage& damage) {
+    mark_suspect();
+    throw Error(ErrorCode::kFailed,
+                "the state folder is damaged: restart the coordinator, which mends it",
+                "the state folder " + paths_.root() + " is damaged (" + damage.what() +
+                    "): restart the coordinator, which mends it");
+  }
+}
+
+void StoreErrors::mark_suspect() const {
+  try {
+    if (!is_there(paths_.suspect())) {
+      files_.write(paths_.suspect(), {});
+    }
+  } catch (const std::system_error&) {  // The next start reads most of the database anyway.
+  }
+}
+
+}  // namespace gradmill::coordinator
