@@ -61,16 +61,7 @@ DataSet read_data_set(DataFiles files) {
   DataSet data;
   data.training = table::read_table(files.training);
   if (!files.validation.empty()) {
-    std::vector<std::string> names;
-    for (const table::Column& column : data.training.columns) {
-      names.push_back(column.name);
-    }
-    const auto read = [&](table::DecimalSign sign) {
-      return table::read_table(files.validation, names, sign);
-    };
-    data.validation = table::can_be_read_again(files.validation)
-                          ? read_as_in_training(data.training, read)
-                          : read(table::DecimalSign::kVoted);
+    data.validation = read_as_in_training(data.training, files.validation);
   }
   data.files = std::move(files);
   return data;

@@ -5,12 +5,14 @@
 #include <cstddef>
 #include <limits>
 #include <map>
+#include <optional>
 #include <string>
 #include <utility>
 #include <variant>
 #include <vector>
 
 #include "base/error.h"
+#include "table/read_table.h"
 
 namespace gradmill::engine {
 namespace {
@@ -95,35 +97,91 @@ table::Encoder outline_of(const table::Table& training) {
   return {std::move(header), std::move(columns)};
 }
 
-/// `voted` is the first reading, and has other_sign_costs.
-table::Table better_reading(table::Table voted,
-                            const table::Encoder& encoder,
-                            const TableReading& read) {
-  const std::size_t surprises = surprises_in(voted, encoder);
-  if (surprises <= voted.other_sign_costs) {
-    return voted;
-  }
+/// Gives the encoder, which may take a pass over the rows of training to make.
+using EncoderSource = std::function<const table::Encoder&()>;
+
+/// How many cells are a surprise, if the other sign could make them fewer.
+std::optional<std::size_t> doubts_in(const table::Table& voted, const EncoderSource& encoder) {
+  const std::size_t surprises = voted.other_sign_costs ? surprises_in(voted, encoder()) : 0;
+  return surprises > voted.other_sign_costs.value_or(0) ? std::optional(surprises) : std::nullopt;
+}
+
+/// The reading with the other sign, if that has fewer than the `surprises` of the first one.
+std::optional<table::Table> better_reading(table::Table voted,
+                                           std::size_t surprises,
+                                           const table::Encoder& encoder,
+                                           const TableReading& read) {
   const std::size_t rows = voted.rows();  // A slip in the first one must not make names of it.
   voted = {};                             // Else the cells would be there twice.
-  if (table::Table other = read(table::DecimalSign::kOther);
-      other.rows() >= rows && surprises_in(other, encoder) < surprises) {
-    return other;
+  table::Table other = read(table::DecimalSign::kOther);
+  return other.rows() >= rows && surprises_in(other, encoder) < surprises
+             ? std::optional(std::move(other))
+             : std::nullopt;
+}
+
+table::Table read_one(const EncoderSource& encoder, const TableReading& read) {
+  table::Table voted = read(table::DecimalSign::kVoted);
+  const std::optional<std::size_t> surprises = doubts_in(voted, encoder);
+  if (!surprises) {
+    return voted;
   }
-  return read(table::DecimalSign::kVoted);
+  std::optional<table::Table> other = better_reading(std::move(voted), *surprises, encoder(), read);
+  return other ? *std::move(other) : read(table::DecimalSign::kVoted);
+}
+
+table::DecimalSign sign_of(const EncoderSource& encoder, const TableReading& read) try {
+  table::Table voted = read(table::DecimalSign::kVoted);
+  const std::optional<std::size_t> surprises = doubts_in(voted, encoder);
+  return surprises && better_reading(std::move(voted), *surprises, encoder(), read)
+             ? table::DecimalSign::kOther
+             : table::DecimalSign::kVoted;
+} catch (const Error&) {
+  return table::DecimalSign::kVoted;  // As a file of names alone: it is sound beside the others.
+}
+
+table::Table read_all(const EncoderSource& encoder,
+                      std::span<const std::string> paths,
+                      std::span<const std::string> names) {
+  table::RereadFiles files(paths, names);
+  std::vector<table::DecimalSign> signs(paths.size(), table::DecimalSign::kVoted);
+  if (table::Table voted = files.read(signs);
+      !files.can_be_read_again() || !doubts_in(voted, encoder)) {
+    return voted;
+  }
+  for (std::size_t n = 0; n < paths.size(); ++n) {
+    signs[n] = sign_of(encoder, [&](table::DecimalSign sign) { return files.read_alone(n, sign); });
+  }
+  return files.read(signs);
+}
+
+EncoderSource source_of(const table::Table& training) {
+  return [&training, outline = std::optional<table::Encoder>()]() mutable -> const table::Encoder& {
+    return outline ? *outline : outline.emplace(outline_of(training));
+  };
 }
 
 }  // namespace
 
 table::Table read_as_in_training(const table::Encoder& encoder, const TableReading& read) {
-  table::Table voted = read(table::DecimalSign::kVoted);
-  return voted.other_sign_costs ? better_reading(std::move(voted), encoder, read)
-                                : std::move(voted);
+  return read_one([&]() -> const table::Encoder& { return encoder; }, read);
 }
 
 table::Table read_as_in_training(const table::Table& training, const TableReading& read) {
-  table::Table voted = read(table::DecimalSign::kVoted);
-  return voted.other_sign_costs ? better_reading(std::move(voted), outline_of(training), read)
-                                : std::move(voted);
+  return read_one(source_of(training), read);
+}
+
+table::Table read_as_in_training(const table::Encoder& encoder,
+                                 std::span<const std::string> files) {
+  return read_all(
+      [&]() -> const table::Encoder& { return encoder; }, files, encoder.header().names);
+}
+
+table::Table read_as_in_training(const table::Table& training, std::span<const std::string> files) {
+  std::vector<std::string> names;
+  for (const table::Column& column : training.columns) {
+    names.push_back(column.name);
+  }
+  return read_all(source_of(training), files, names);
 }
 
 }  // namespace gradmill::engine

@@ -2,6 +2,8 @@
 #pragma once
 
 #include <functional>
+#include <span>
+#include <string>
 
 #include "table/encoder.h"
 #include "table/table.h"
@@ -19,5 +21,11 @@ using TableReading = std::function<table::Table(table::DecimalSign)>;
 /// The same for a table with the columns of `training`.
 [[nodiscard]] table::Table read_as_in_training(const table::Table& training,
                                                const TableReading& read);
+
+/// The same of files as for table::read_table(), each of which gets a sign of its own.
+[[nodiscard]] table::Table read_as_in_training(const table::Encoder& encoder,
+                                               std::span<const std::string> files);
+[[nodiscard]] table::Table read_as_in_training(const table::Table& training,
+                                               std::span<const std::string> files);
 
 }  // namespace gradmill::engine

@@ -84,6 +84,14 @@ bool ByteInput::read(std::string& bytes) {
   return count > 0;
 }
 
+bool ByteInput::read_ahead(std::size_t bytes_max) {
+  std::string bytes;
+  while (bytes.size() <= bytes_max && read(bytes)) {
+  }
+  start_ = std::move(bytes);
+  return start_.size() <= bytes_max;
+}
+
 bool ByteInput::rewind() {
   start_ = given_;
   if (file_ == nullptr) {

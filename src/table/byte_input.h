@@ -1,6 +1,7 @@
 // The bytes of tables, from wherever people keep them.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <memory>
 #include <string>
@@ -27,6 +28,9 @@ class ByteInput {
   [[nodiscard]] std::string_view start() const { return start_; }
   /// Appends the next piece. Returns whether there was one.
   bool read(std::string& bytes);
+  /// Before read(): makes start() all of the file, unless that has more than `bytes_max`. Returns
+  /// whether it is.
+  [[nodiscard]] bool read_ahead(std::size_t bytes_max);
   /// Instead of read(): all bytes as a file in which one can seek, a temporary one if need be.
   [[nodiscard]] Descriptor as_file();
   /// Begins again. Returns whether it can, which a pipe cannot.

@@ -131,13 +131,15 @@ void align_columns(FileTable& file, const FileTable& first) {
   }
 }
 
-/// That of the one file that has any. With several the other sign would mend one and spoil the
-/// next.
+/// The least of those that files have.
 std::optional<std::size_t> other_sign_costs_of(std::span<const FileTable> files) {
-  const auto has = [](const FileTable& file) { return file.table.other_sign_costs.has_value(); };
-  return std::ranges::count_if(files, has) == 1
-             ? std::ranges::find_if(files, has)->table.other_sign_costs
-             : std::nullopt;
+  std::optional<std::size_t> least;
+  for (const FileTable& file : files) {
+    if (const std::optional<std::size_t>& costs = file.table.other_sign_costs) {
+      least = std::min(*costs, least.value_or(*costs));
+    }
+  }
+  return least;
 }
 
 /// Moves a column at a time, so that no more than one is there twice.

@@ -56,6 +56,13 @@ FileTable read_file_table(ByteInput input,
   return file;
 }
 
+/// Also standard input that is a file: opened again, it would go on where it stands.
+bool is_pipe(const std::string& file) {
+  std::error_code failure;
+  return file == "-" || file == "/dev/stdin" || file.starts_with("/dev/fd/") ||
+         !std::filesystem::is_regular_file(file, failure);
+}
+
 void check_is_text(ByteInput& input) {
   if (begins_as_arrays(input.start())) {
     throw invalid_input(input.name() +
@@ -102,22 +109,41 @@ std::vector<std::string> files_of(const std::string& path) {
   return files;
 }
 
-bool can_be_read_again(std::span<const std::string> files) {
-  return std::ranges::all_of(files, [](const std::string& file) {
-    std::error_code failure;
-    return file != "-" && file != "/dev/stdin" && !file.starts_with("/dev/fd/") &&
-           std::filesystem::is_regular_file(file, failure);
-  });
-}
-
-Table read_table(std::span<const std::string> files,
-                 std::span<const std::string> wanted,
-                 DecimalSign sign) {
+Table read_table(std::span<const std::string> files, std::span<const std::string> wanted) {
   std::vector<FileTable> tables;
   for (const std::string& file : files) {
-    tables.push_back(read_file_table(ByteInput(file), file, wanted.empty(), sign));
+    tables.push_back(read_file_table(ByteInput(file), file, wanted.empty(), DecimalSign::kVoted));
   }
   return join_files(std::move(tables), wanted);
+}
+
+Table RereadFiles::read(std::span<const DecimalSign> signs) {
+  std::vector<FileTable> tables;
+  for (std::size_t n = 0; n < files_.size(); ++n) {
+    tables.push_back(read_file_table(open(n), files_[n], wanted_.empty(), signs[n]));
+  }
+  return join_files(std::move(tables), wanted_);
+}
+
+Table RereadFiles::read_alone(std::size_t file, DecimalSign sign) {
+  std::vector<FileTable> tables;
+  tables.push_back(read_file_table(open(file), files_[file], wanted_.empty(), sign));
+  return join_files(std::move(tables), wanted_);
+}
+
+ByteInput RereadFiles::open(std::size_t file) {
+  if (!pipes_.contains(file)) {
+    ByteInput input(files_[file]);
+    if (!is_pipe(files_[file])) {
+      return input;
+    }
+    if (!input.read_ahead(kPipeBytesMax)) {
+      can_be_read_again_ = false;
+      return input;
+    }
+    pipes_.emplace(file, std::move(input));
+  }
+  return {pipes_.at(file).start(), pipes_.at(file).name()};
 }
 
 Table table_of_text(std::string_view text,

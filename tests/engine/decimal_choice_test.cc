@@ -1,11 +1,15 @@
 #include "engine/decimal_choice.h"
 
+#include <unistd.h>
+
+#include <array>
 #include <string>
 #include <tuple>
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "base/descriptor.h"
 #include "engine/clouds.h"
 #include "table/read_table.h"
 
@@ -83,6 +87,21 @@ TEST(DecimalChoice, MendsNoFileAtTheCostOfAnother) {
   DataFiles files;
   files.training = {training.path()};
   files.validation = {sound.path(), odd.path()};
+  const DataSet data = read_data_set(files);
+  EXPECT_EQ(data.validation->columns.at(0).cells[0].number(), 7.492);
+  EXPECT_EQ(data.validation->columns.at(0).cells[2].number(), 7.492);
+}
+
+TEST(DecimalChoice, HoldsForAPipe) {
+  const table::TableFile training("a;label\n1.5;x\n9.5;y\n");
+  const std::string odd = "a;label\n7.492;x\n7.492;x\n7.492;x\n7.492;x\n1.234.567;y\n";
+  std::array<int, 2> ends{};
+  ASSERT_EQ(::pipe(ends.data()), 0);
+  const Descriptor out(ends[0]);
+  ASSERT_EQ(::write(Descriptor(ends[1]).get(), odd.data(), odd.size()), std::ssize(odd));
+  DataFiles files;
+  files.training = {training.path()};
+  files.validation = {"/dev/fd/" + std::to_string(out.get())};
   EXPECT_EQ(read_data_set(files).validation->columns.at(0).cells[0].number(), 7.492);
 }
 

@@ -114,12 +114,7 @@ table::Table read_rows_for(const engine::Signature& signature,
       files.push_back(std::move(file));
     }
   }
-  const auto read = [&](table::DecimalSign sign) {
-    return table::read_table(files, signature.encoder.header().names, sign);
-  };
-  table::Table table = table::can_be_read_again(files)
-                           ? engine::read_as_in_training(signature.encoder, read)
-                           : read(table::DecimalSign::kVoted);
+  table::Table table = engine::read_as_in_training(signature.encoder, files);
   signature.adopt(table, tables.front() == "-" ? "stdin" : tables.front(), incomplete);
   return table;
 }
