@@ -11,6 +11,12 @@ namespace {
 
 constexpr unsigned kSmallTableBytes = 4U << 20U;
 
+/// The file stays open, so that it can be read again though the table is deleted meanwhile.
+Descriptor from_its_start(const OpenTable& file) {
+  ::lseek(file.content.get(), -static_cast<off_t>(file.about.bytes), SEEK_END);
+  return Descriptor(::fcntl(file.content.get(), F_DUPFD_CLOEXEC, 0));
+}
+
 }  // namespace
 
 Uploads::Turn::Turn(Uploads& uploads,
@@ -41,9 +47,9 @@ wire::DataFile Uploads::add(const std::string& name,
     exchange.read(bytes_max_, write);
     has_come();
   };
-  return report_table(store_->add(name, fill, [&](OpenTable file) {
+  return report_table(store_->add(name, fill, [&](const OpenTable& file) {
     const Turn turn(*this, caller, Purpose::kLook, bytes_for_turn(file));
-    static_cast<void>(read(std::move(file)));
+    static_cast<void>(read(file));
   }));
 }
 
@@ -55,11 +61,11 @@ std::vector<wire::DataFile> Uploads::list() const {
   return all;
 }
 
-table::Table Uploads::read(OpenTable file,
+table::Table Uploads::read(const OpenTable& file,
                            std::span<const std::string> wanted,
                            table::DecimalSign sign) const {
   return table::read_received_table(
-      {std::move(file.content), file.about.name, bytes_max_}, wanted, sign);
+      {from_its_start(file), file.about.name, bytes_max_}, wanted, sign);
 }
 
 wire::DataFile report_table(const StoredTable& table) {
@@ -72,17 +78,14 @@ wire::DataFile report_table(const StoredTable& table) {
 }
 
 std::uint64_t bytes_for_turn(const OpenTable& file) {
-  const int fd = file.content.get();
-  if (fd < 0) {
+  if (file.content.get() < 0) {
     return 0;
   }
-  const off_t first = ::lseek(fd, 0, SEEK_CUR);
-  table::ByteInput input(Descriptor(::fcntl(fd, F_DUPFD_CLOEXEC, 0)), file.about.name, UINT64_MAX);
+  table::ByteInput input(from_its_start(file), file.about.name, UINT64_MAX);
   std::uint64_t bytes = 0;
   for (std::string piece; bytes < kSmallTableBytes && input.read(piece); piece.clear()) {
     bytes += piece.size();
   }
-  ::lseek(fd, first, SEEK_SET);
   return bytes;
 }
 

@@ -54,8 +54,8 @@ class Uploads {
                      const std::function<void()>& has_come);
   [[nodiscard]] std::vector<wire::DataFile> list() const;
   [[nodiscard]] OpenTable open(const std::string& id) const { return store_->open(id); }
-  /// In a turn. `wanted` and `sign` are as in table::read_table().
-  [[nodiscard]] table::Table read(OpenTable file,
+  /// In a turn, any number of times. `wanted` and `sign` are as in table::read_table().
+  [[nodiscard]] table::Table read(const OpenTable& file,
                                   std::span<const std::string> wanted = {},
                                   table::DecimalSign sign = table::DecimalSign::kVoted) const;
   void remove(const std::string& id) { store_->remove(id); }

@@ -42,12 +42,12 @@ std::vector<std::string> names_in(const table::Table& table) {
 }
 
 wire::DataDescription describe_data(Call& call, const wire::DescribeDataRequest& request) {
-  OpenTable file = call.backend.uploads.open(request.data_id);
+  const OpenTable file = call.backend.uploads.open(request.data_id);
   const Uploads::Turn turn(
       call.backend.uploads, call.caller(), Uploads::Purpose::kLook, bytes_for_turn(file));
   wire::DataDescription description;
   description.file = report_table(file.about);
-  const table::Table table = call.backend.uploads.read(std::move(file));
+  const table::Table table = call.backend.uploads.read(file);
   description.names = names_in(table);
   try {
     description.__set_schema(
@@ -145,7 +145,7 @@ wire::JobAccepted train_data(Call& call, const wire::TrainDataRequest& request) 
   Uploads& uploads = call.backend.uploads;
   engine::TrainingWishes wishes = wishes_in(request);
   wishes.feature_bytes_max = call.backend.coordinator.data().bytes_max();
-  OpenTable file = uploads.open(request.data_id);
+  const OpenTable file = uploads.open(request.data_id);
   const OpenTable validation =
       request.validation_id.empty() ? OpenTable() : uploads.open(request.validation_id);
   const std::string model = request.model.empty() ? model_of_table(file.about.name) : request.model;
@@ -157,11 +157,11 @@ wire::JobAccepted train_data(Call& call, const wire::TrainDataRequest& request) 
                      bytes_for_turn(file) + bytes_for_turn(validation));
   engine::DataSet data;
   data.files.training = {file.about.name};
-  data.training = uploads.read(std::move(file));
+  data.training = uploads.read(file);
   if (!request.validation_id.empty()) {
     data.files.validation = {validation.about.name};
     data.validation = engine::read_as_in_training(data.training, [&](table::DecimalSign sign) {
-      return uploads.read(uploads.open(request.validation_id), names_in(data.training), sign);
+      return uploads.read(validation, names_in(data.training), sign);
     });
   }
   const engine::TrainingJob job = engine::make_training_job(std::move(data), std::move(wishes));
@@ -195,8 +195,7 @@ wire::JobAccepted predict_data(Call& call, const wire::PredictDataRequest& reque
   const std::string name = file.about.name;
   const table::Encoder& encoder = model->signature.encoder;
   table::Table table = engine::read_as_in_training(encoder, [&](table::DecimalSign sign) {
-    Uploads& uploads = call.backend.uploads;
-    return uploads.read(uploads.open(request.data_id), encoder.header().names, sign);
+    return call.backend.uploads.read(file, encoder.header().names, sign);
   });
   model->signature.check_room(table.rows(), call.backend.coordinator.data().bytes_max());
   engine::Rows incomplete;
