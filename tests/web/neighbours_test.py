@@ -86,6 +86,20 @@ class Submissions(Case):
         for model in "web", "file.safetensors":
             self.assertEqual([self.client("predict", model, "--row", row)["predictions"][0]["class"] for row in "05"], [0, 1])
 
+    def test_importing_a_copy_mends_a_damaged_version(self):
+        self.start()
+        self.train()
+        self.client("model", "export", "fruit", "--output", "copy.safetensors")
+        self.kill(self.coordinator)
+        [file] = (self.folder / "state/models").glob("[0-9]*")
+        file.write_bytes(file.read_bytes()[:-100] + b"?" * 100)
+        self.start(nodes=0)
+        self.assertIn("importing a copy", self.client("model", "export", "fruit", "--output", "x.safetensors", code=1))
+        self.assertEqual(self.client("model", "import", "copy.safetensors", "--model", "fruit")["version"], 1)
+        self.crash_and_start()
+        self.client("model", "export", "fruit", "--output", "x.safetensors")
+        self.assertEqual(*[(self.folder / f"{name}.safetensors").read_bytes() for name in ("x", "copy")])
+
     def test_half_an_emoji_costs_no_row_its_answer(self):
         self.start()
         self.train()

@@ -92,6 +92,7 @@ struct JobAdded {
   /// may be empty.
   std::string model{};
   std::uint64_t place = 0;  ///< In line, among jobs of its priority: the lowest is the next.
+  std::shared_ptr<void> written_ahead{};  ///< Keeps the files of `blobs` until it is durable.
 };
 
 /// A job runs, and after a restart it goes on before those that wait. May be lost as JobLogged:

@@ -48,7 +48,8 @@ class JobStore {
   /// Raises the epoch and reads everything. Once, before all other calls.
   [[nodiscard]] virtual StoredState load() = 0;
   /// Makes the records durable, in order. After an error, or a crash in the middle, the records of
-  /// a prefix are there and of the others nothing. Records that are already there may come again.
+  /// a prefix are there and of the others nothing. Records that are already there may come again;
+  /// the file of such a version is written anew.
   /// On a full disk removals of jobs, and changes of their states, still find room. Without records
   /// it finds out whether anything could be made durable.
   virtual void commit(std::span<const Record> records) = 0;
@@ -64,8 +65,8 @@ class JobStore {
   /// Throws if there is no room for those blobs that are not there yet, and `more` bytes.
   virtual void check_room(std::span<const BlobRef> blobs, std::uint64_t more) = 0;
   /// Writes the blobs of a job that is about to be added, if they are many or large, so that the
-  /// commit, which all others wait for, is short. They are no garbage for as long as the caller
-  /// keeps the result. Throws if there is no room.
+  /// commit, which all others wait for, is short. They stay for as long as somebody keeps the
+  /// result; then tidy() removes those that no job has. Throws if there is no room.
   virtual std::shared_ptr<void> put_ahead(std::span<const Blob> blobs) = 0;
   /// Keeps bytes outside of memory for as long as somebody has what it returns; no crash leaves
   /// anything of them. Throws if there is no room that records to come could do without.

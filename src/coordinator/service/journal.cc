@@ -77,6 +77,8 @@ std::vector<std::uint64_t> Journal::withdraw(const std::string& job) {
     }
     return goes;
   });
+  untidy_ = true;
+  filled_.notify_one();
   return tickets;
 }
 
@@ -146,6 +148,12 @@ std::shared_ptr<void> Journal::leave_untidy() {
             --journal->left_untidy_;
             journal->filled_.notify_one();
           }};
+}
+
+void Journal::tidy_soon() {
+  const std::lock_guard lock(mutex_);
+  untidy_ = true;
+  filled_.notify_one();
 }
 
 std::string Journal::trouble() {
@@ -456,6 +464,7 @@ void Journal::note_durable(const Entries& entries) {
 }
 
 void Journal::tidy(std::unique_lock<std::mutex>& lock) {
+  untidy_ = false;
   lock.unlock();
   bool has_more = false;
   try {
@@ -465,7 +474,7 @@ void Journal::tidy(std::unique_lock<std::mutex>& lock) {
         {.level = LogLevel::kWarning, .event = "store_untidy", .message = message_for_peers()});
   }
   lock.lock();
-  untidy_ = has_more;
+  untidy_ = untidy_ || has_more;
 }
 
 }  // namespace gradmill::coordinator

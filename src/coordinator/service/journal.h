@@ -53,8 +53,8 @@ class Journal {
   /// together with the record; empty: no client has asked for it.
   void add(std::uint64_t ticket, Record record, CallMade call = {});
   /// Forgets the records of the job that wait for room, and returns their tickets. If the job
-  /// itself is among them, the store never learns of it; what was written for it is garbage. Within
-  /// Hooks::waits.
+  /// itself is among them, the store never learns of it; what was written for it is tidied up.
+  /// Within Hooks::waits.
   [[nodiscard]] std::vector<std::uint64_t> withdraw(const std::string& job);
   /// Runs `work`, which is to take no longer than a commit, between two commits, and returns when
   /// it is done. Rethrows what it throws. Throws Error(kUnavailable), and then never runs it, after
@@ -66,6 +66,8 @@ class Journal {
   /// Until the answer is gone, the store is not tidied up: who removes what nobody needs, and tells
   /// people how much that is, is to find it.
   [[nodiscard]] std::shared_ptr<void> leave_untidy();
+  /// Has the store tidied up though nothing was committed.
+  void tidy_soon();
   /// Why nothing becomes durable, for people; empty while something does.
   [[nodiscard]] std::string trouble();
   /// Why the records of this job wait; empty while all is well.

@@ -45,10 +45,6 @@ std::string ModelKeeper::registered(const std::string& model,
 
 bool ModelKeeper::has_file(const BlobRef& ref) const { return !registry()->with_file(ref).empty(); }
 
-bool ModelKeeper::has_file(const BlobRef& ref, const std::string& model) const {
-  return registry()->with_file(model, ref) != nullptr;
-}
-
 std::optional<Blob> ModelKeeper::file(const BlobRef& ref) {
   const std::shared_ptr<const ModelRegistry> all = registry();
   const std::vector<const ModelVersion*> versions = all->with_file(ref);
@@ -65,7 +61,8 @@ std::optional<Blob> ModelKeeper::file(const BlobRef& ref) {
       damaged != versions.end()) {
     throw Error(ErrorCode::kFailed,
                 "the file of version " + std::to_string((*damaged)->version) + " of the model " +
-                    (*damaged)->model + " is damaged in the state folder");
+                    (*damaged)->model +
+                    " is damaged in the state folder; importing a copy of it mends it");
   }
   return std::nullopt;  // They were deleted meanwhile.
 }

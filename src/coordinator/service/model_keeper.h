@@ -39,9 +39,8 @@ class ModelKeeper {
   [[nodiscard]] std::string registered(const std::string& model,
                                        const std::string& job,
                                        std::int64_t ended_ms) const;
-  /// Whether some version, or one of this model, has this model file.
+  /// Whether some version has this model file.
   [[nodiscard]] bool has_file(const BlobRef& ref) const;
-  [[nodiscard]] bool has_file(const BlobRef& ref, const std::string& model) const;
   /// The model file of some version, if there is one of that name. Throws Error(kFailed) if that of
   /// none can be read any more.
   [[nodiscard]] std::optional<Blob> file(const BlobRef& ref);

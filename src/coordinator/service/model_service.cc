@@ -59,7 +59,12 @@ ModelVersion ModelService::import_version(const std::string& model,
   }
   const std::int64_t now = wall_now_ms();
   ModelAdded added = imported_version(model, *blob, now);
-  if (!models_.has_file(added.file.ref, model)) {
+  const ModelVersion fresh = added.version;
+  const std::shared_ptr<const ModelRegistry> before = models_.registry();
+  const ModelVersion* const twin = before->with_file(model, added.file.ref);
+  const bool is_sound = twin != nullptr && store_.model(*twin);
+  if (!is_sound) {
+    added.version = twin == nullptr ? added.version : *twin;
     store_.write_ahead(std::vector<Record>{added});
   }
   const auto find = [&](const ModelRegistry& registry) {
@@ -71,8 +76,9 @@ ModelVersion ModelService::import_version(const std::string& model,
       {call, now},
       [&](ModelRegistry& registry) -> std::vector<Record> {
         if (find(registry)) {
-          return {};
+          return is_sound ? std::vector<Record>{} : std::vector<Record>{added};
         }
+        added.version = fresh;
         registry.add(added.version);
         return {added, registry.aliases(model)};
       },

@@ -52,7 +52,8 @@ class ModelService {
 
   // Changes are durable on return; Error(kFailed) says that the store cannot take them.
 
-  /// A new version from a model file that was put; the one there is if the model has it already.
+  /// A new version from a model file that was put; the one there is if the model has it already,
+  /// whose file is mended if it is damaged.
   ModelVersion import_version(const std::string& model,
                               const BlobRef& file,
                               const std::string& call = {});

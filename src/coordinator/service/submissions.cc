@@ -100,7 +100,6 @@ std::vector<Digest> Submissions::submit(const std::string& id,
     data_.prepare_room(blobs, options.priority);
     return missing;
   }
-  std::shared_ptr<void> written;  // is spared by a gc that comes before the commit
   std::shared_ptr<void> turn;
   SharedScheduler::Lock lock;
   try {
@@ -109,7 +108,7 @@ std::vector<Digest> Submissions::submit(const std::string& id,
     submission.model = options.model;
     submission.priority = options.priority;
     check_room_for_predictions(submission, specification.stored_blobs());
-    written = store_.put_ahead(submission.blobs);
+    submission.written_ahead = store_.put_ahead(submission.blobs);
     const std::lock_guard admitting(admitting_);
     check_room_for_predictions(submission, {});  // Others may have come meanwhile.
     lock = scheduler_.lock_running();
@@ -122,6 +121,7 @@ std::vector<Digest> Submissions::submit(const std::string& id,
     }
   } catch (const std::exception&) {
     data_.blobs().unpin(blobs);
+    calls_.journal().tidy_soon();  // What was written ahead may be what fills the disk.
     throw;
   }
   calls_.await_durable(lock, id);

@@ -110,12 +110,14 @@ class StateFolderStore final : public JobStore {
     GRADMILL_CHECK(loaded_);
     errors_.translated([&] {
       require_in_place();
+      release_ahead();
       commit_with_room(records);
     });
   }
 
   [[nodiscard]] bool tidy() override {
     const std::lock_guard writing(writing_);
+    release_ahead();
     const bool has_files =
         !left_models_.empty() || !index_.left_shards.empty() || !index_.left_folders.empty();
     if (!has_files && left_behind_.empty() && !names_removed_models_) {
@@ -372,7 +374,16 @@ class StateFolderStore final : public JobStore {
   void note_ahead(std::span<const Blob> blobs) {
     const std::lock_guard reading(reading_);
     for (const Blob& blob : blobs) {
-      index_.ahead.insert(blob.ref.digest);
+      index_.ahead[blob.ref.digest] = blob.ref.bytes;
+    }
+  }
+
+  /// Under `writing_`.
+  void release_ahead() {
+    if (!index_.ahead.empty()) {
+      const std::set<Digest> awaited = shards_.awaited();
+      const std::lock_guard reading(reading_);
+      index_.keep_ahead(awaited);
     }
   }
 
@@ -408,6 +419,9 @@ class StateFolderStore final : public JobStore {
     for (const Record& record : records) {
       plan.add(record);
     }
+    for (const Definition& job : plan.added()) {
+      index_.attempts[job.job].insert_or_assign(job.number, job);
+    }
     for (const std::string& path : plan.models().in_the_way()) {
       move_aside(files_, path);
       index_.aliases_left_alone.erase(std::filesystem::path(path).filename());
@@ -436,6 +450,7 @@ class StateFolderStore final : public JobStore {
       plan.update(index_);
     }
     drop_needless(paths_, files_, plan, index_);
+    drop_attempts(paths_, files_, records, index_);
     left_models_.insert(plan.models().removed().begin(), plan.models().removed().end());
     drop_some_models(paths_, files_, left_models_);
   }

@@ -1,6 +1,5 @@
 #include "coordinator/store/store_entry.h"
 
-#include "base/blob.h"
 #include "coordinator/store/job_files.h"
 
 namespace gradmill::coordinator {
@@ -11,6 +10,23 @@ void StoreIndex::add(const StoreEntry& entry) {
   for (const BlobRef& ref : entry.definition->specification->stored_blobs()) {
     ++uses[ref.digest];
     left_shards.erase(ref.digest);
+  }
+}
+
+void StoreIndex::leave(const BlobRef& shard) {
+  if (!uses.contains(shard.digest)) {
+    left_shards[shard.digest] = shard.bytes;
+  }
+}
+
+void StoreIndex::keep_ahead(const std::set<Digest>& awaited) {
+  for (auto shard = ahead.begin(); shard != ahead.end();) {
+    if (awaited.contains(shard->first)) {
+      ++shard;
+    } else {
+      leave({shard->first, shard->second});
+      shard = ahead.erase(shard);
+    }
   }
 }
 

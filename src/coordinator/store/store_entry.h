@@ -10,6 +10,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/blob.h"
 #include "base/digest.h"
 #include "coordinator/store/json/stored_texts.h"
 #include "coordinator/store/members_file.h"
@@ -27,6 +28,10 @@ struct StoreIndex {
   /// Adds a job, or takes it out, if there is one of this name.
   void add(const StoreEntry& entry);
   void remove(const std::string& job);
+  /// Counts the shard among `left_shards`, unless a job has it.
+  void leave(const BlobRef& shard);
+  /// Forgets, and leaves, what was written ahead and is not `awaited` any more.
+  void keep_ahead(const std::set<Digest>& awaited);
   /// The names of the folders of all jobs.
   [[nodiscard]] std::set<std::string> folders() const;
 
@@ -42,11 +47,14 @@ struct StoreIndex {
   std::set<std::string> aliases_left_alone;
   /// Rounds of which there are weights, by the job's number.
   std::map<std::uint64_t, std::set<std::uint32_t>> generations;
-  /// Shards that are known to be there whole, once for each job to come that has them.
-  std::multiset<Digest> ahead;
+  /// Bytes of the shards that are known to be there whole, for jobs to come.
+  std::map<Digest, std::uint64_t> ahead;
+  /// Jobs whose first commit failed and may have left files: by name, and the number they had.
+  std::map<std::string, std::map<std::uint64_t, Definition>> attempts;
   /// How often jobs name a shard.
   std::unordered_map<Digest, std::uint64_t> uses;
-  /// Bytes of the shards that jobs had and that none has now; their files may still be there.
+  /// Bytes of the shards that jobs had, or were to have, and that none has now; their files may
+  /// still be there.
   std::map<Digest, std::uint64_t> left_shards;
   /// Paths of the hidden folders of removed jobs that were too large to go at once.
   std::vector<std::string> left_folders;

@@ -198,7 +198,8 @@ TEST_F(ModelKeeperTest, AFileThatIsGoneFromTheStoreIsNamed) {
     FAIL();
   } catch (const Error& error) {
     EXPECT_STREQ(error.what(),
-                 "the file of version 1 of the model letters is damaged in the state folder");
+                 "the file of version 1 of the model letters is damaged in the state folder; "
+                 "importing a copy of it mends it");
   }
 }
 

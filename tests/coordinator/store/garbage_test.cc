@@ -164,16 +164,61 @@ TEST_F(StoreGarbage, DataOfARemovedJobStaysForAJobThatIsBeingSubmitted) {
   const JobAdded job = large("a");
   store->put_ahead(job.blobs);
   store->commit(std::vector<Record>{job});
-  store->put_ahead(job.blobs);
+  std::shared_ptr<void> written = store->put_ahead(job.blobs);
   store->commit(std::vector<Record>{JobRemoved{"a"}});
   static_cast<void>(tidy_all(*store));
   const std::uint64_t before = files.written_bytes();
   store->commit(std::vector<Record>{large("b")});
+  written.reset();
   EXPECT_TRUE(store->blob(job.blobs[0].ref));
   EXPECT_LT(files.written_bytes() - before, job.blobs[0].ref.bytes);
   store->commit(std::vector<Record>{JobRemoved{"b"}});
   static_cast<void>(tidy_all(*store));
   EXPECT_THAT(names_in(at("shards")), IsEmpty());
+}
+
+TEST_F(StoreGarbage, DataOfASubmissionThatCameToNothingGoByThemselves) {
+  const auto store = open_state_folder(path());
+  static_cast<void>(store->load());
+  const JobAdded job = large("a");
+  std::shared_ptr<void> written = store->put_ahead(job.blobs);
+  tidy_all(*store);
+  EXPECT_EQ(names_in(at("shards")).size(), 1U);
+  written.reset();
+  tidy_all(*store);
+  EXPECT_THAT(names_in(at("shards")), IsEmpty());
+
+  written = store->put_ahead(job.blobs);
+  store->put_ahead(job.blobs);  // Of a client who asked again.
+  store->commit(std::vector<Record>{job});
+  written.reset();
+  tidy_all(*store);
+  EXPECT_TRUE(store->blob(job.blobs[0].ref));
+  store->commit(std::vector<Record>{JobRemoved{"a"}});
+  tidy_all(*store);
+  EXPECT_THAT(names_in(at("shards")), IsEmpty());
+}
+
+TEST_F(StoreGarbage, NothingStaysOfAFirstCommitThatFailedAtAnyStep) {
+  FaultyFileSystem files;
+  const auto store = open_state_folder(path(), "", files);
+  static_cast<void>(store->load());
+  for (const bool comes_again : {false, true}) {
+    bool has_failed = true;
+    for (unsigned step = 1; has_failed; ++step) {
+      files.fail(FaultyFileSystem::Fault::kThrow, step);
+      has_failed = error_of([&] { store->commit(std::vector<Record>{added("a")}); }).has_value();
+      files.fail(FaultyFileSystem::Fault::kNone, 0);
+      if (comes_again) {
+        store->commit(std::vector<Record>{registered("m", step), added("a")});
+        EXPECT_EQ(names_in(at("jobs")).size(), 1U) << step;
+      }
+      store->commit(std::vector<Record>{JobRemoved{"a"}});
+      tidy_all(*store);
+      EXPECT_THAT(names_in(at("jobs")), IsEmpty()) << step;
+      EXPECT_THAT(names_in(at("shards")), IsEmpty()) << step;
+    }
+  }
 }
 
 TEST_F(StoreGarbage, WhatIsInThePlaceOfARemovedJobsDataStays) {

@@ -151,13 +151,25 @@ TEST_F(StoreMovedIn, AModelOutlivesAnInterruptedDeletionAndANewOneOfItsName) {
 TEST_F(StoreMovedIn, AStartWithoutTheDiskOfJobsOrModelsForgetsNothing) {
   commit({added("a"), added("b"), registered("m", 1), aliased("m", 1)});
   const std::string all = describe(path());
-  for (const std::string folder : {"jobs", "models"}) {
+  for (const std::string folder : {"jobs", "models", "shards"}) {
     fs::rename(at(folder), beside("disk"));
     EXPECT_THAT([&] { static_cast<void>(open_state_folder(path())->load()); },
                 testing::ThrowsMessage<Error>(HasSubstr("has nothing in " + folder + "/, though")));
     fs::rename(beside("disk"), at(folder));
     EXPECT_EQ(describe(path()), all);
   }
+}
+
+TEST_F(StoreMovedIn, AStartGoesOnOnceItIsToldThatTheFilesAreGone) {
+  commit({added("a"), added("b"), registered("m", 1)});
+  for (const std::string folder : {"jobs", "models", "shards"}) {
+    fs::remove_all(at(folder));
+    fs::create_directory(at(folder));
+    put(at(folder + "/gone"), "");
+  }
+  const StoredState state = open_state_folder(path())->load();
+  EXPECT_THAT(state.jobs, IsEmpty());
+  EXPECT_THAT(state.notes, testing::SizeIs(3));
 }
 
 TEST_F(StoreMovedIn, AJobThatWasAwayAtOneStartIsNotTakenForOneBeingDeleted) {

@@ -28,7 +28,8 @@ struct JobSubmission {
   Blob weights;                           ///< Where the first round starts from, or the model file.
   std::vector<Blob> blobs;                ///< The stored_blobs() of the specification.
   JobPriority priority{};
-  std::string model{};  ///< As in JobAdded.
+  std::string model{};  ///< As in JobAdded, as the next one.
+  std::shared_ptr<void> written_ahead{};
 };
 
 /// A change of state that is decided and waits to be durable and, where nodes must acknowledge it,

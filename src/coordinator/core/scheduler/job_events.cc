@@ -114,7 +114,8 @@ Actions Scheduler::submit(JobSubmission submission, TimePoint now) {
                       job.submitted_ms,
                       job.priority,
                       job.model,
-                      job.place},
+                      job.place,
+                      std::move(submission.written_ahead)},
              actions);
   turns_.newcomer_came(job);
   actions.emplace_back(job_note(job, "submitted", job.work->in_words()));

@@ -80,6 +80,30 @@ void drop_needless(const StatePaths& paths,
   }
 }
 
+void drop_attempts(const StatePaths& paths,
+                   FileSystem& files,
+                   std::span<const Record> records,
+                   StoreIndex& index) {
+  for (const Record& record : records) {
+    if (!std::holds_alternative<JobAdded>(record) && !std::holds_alternative<JobRemoved>(record)) {
+      continue;
+    }
+    const auto attempts = index.attempts.extract(job_of(record));
+    if (attempts.empty()) {
+      continue;
+    }
+    const auto stored = index.jobs.find(attempts.key());
+    for (const auto& [number, definition] : attempts.mapped()) {
+      if (stored == index.jobs.end() || stored->second.definition->number != number) {
+        try_remove_job(files, paths.job_folder(definition));
+      }
+      for (const BlobRef& ref : definition.specification->stored_blobs()) {
+        index.leave(ref);
+      }
+    }
+  }
+}
+
 void drop_some_of_jobs(FileSystem& files, StoreIndex& index) {
   if (index.left_folders.empty()) {
     return;

@@ -21,6 +21,12 @@ void drop_needless(const StatePaths& paths,
                    const CommitPlan& plan,
                    StoreIndex& index);
 
+/// Removes what failed commits left of the jobs that `records`, which are committed, add or remove.
+void drop_attempts(const StatePaths& paths,
+                   FileSystem& files,
+                   std::span<const Record> records,
+                   StoreIndex& index);
+
 /// Removes some files of the large folders that drop_needless() has left in `index.left_folders`.
 void drop_some_of_jobs(FileSystem& files, StoreIndex& index);
 

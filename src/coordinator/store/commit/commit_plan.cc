@@ -302,11 +302,6 @@ void CommitPlan::update(StoreIndex& index) const {
       index.jobs[job] = touched->entry;
     } else if (touched) {
       index.add(touched->entry);
-      for (const Blob& blob : touched->added->blobs) {
-        if (const auto one = index.ahead.find(blob.ref.digest); one != index.ahead.end()) {
-          index.ahead.erase(one);
-        }
-      }
     } else {
       index.remove(job);
     }
@@ -324,6 +319,16 @@ std::map<std::uint64_t, std::uint32_t> CommitPlan::generations() const {
     }
   }
   return rounds;
+}
+
+std::vector<Definition> CommitPlan::added() const {
+  std::vector<Definition> jobs;
+  for (const auto& [job, touched] : touched_) {
+    if (touched && touched->added != nullptr) {
+      jobs.push_back(*touched->entry.definition);
+    }
+  }
+  return jobs;
 }
 
 std::vector<StoreEntry> CommitPlan::advanced_ensembles() const {

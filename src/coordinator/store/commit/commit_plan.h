@@ -39,6 +39,8 @@ class CommitPlan {
   [[nodiscard]] std::map<std::uint64_t, std::uint32_t> generations() const;
   /// Ensembles that have gone on or ended, so that some of their fits may be needless.
   [[nodiscard]] std::vector<StoreEntry> advanced_ensembles() const;
+  /// Jobs that are new.
+  [[nodiscard]] std::vector<Definition> added() const;
   /// Jobs that are gone.
   [[nodiscard]] const std::vector<Definition>& removed() const { return removed_; }
   [[nodiscard]] const ModelPlan& models() const { return models_; }

@@ -17,7 +17,8 @@ std::optional<std::uint64_t> ModelPlan::number_of(const Key& key) const {
 
 void ModelPlan::apply(const ModelAdded& record, std::uint64_t& next_number) {
   const Key key{record.version.model, record.version.version};
-  if (number_of(key)) {
+  if (const std::optional<std::uint64_t> number = number_of(key)) {
+    added_.try_emplace(*number, &record);  // Its file may be damaged.
     return;
   }
   // Somebody else may have a file where that of the model would be.

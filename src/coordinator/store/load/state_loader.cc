@@ -67,14 +67,27 @@ void check_kernel(const std::string& root, const std::string& kernel) {
   }
 }
 
-/// A folder that is empty though it has `rows` is rather a disk that is not mounted yet than a
-/// loss.
-void require_files(const StatePaths& paths, const std::string& folder, std::size_t rows) {
-  if (rows > 0 && names_below(paths.at(folder)).empty()) {
+/// A folder that is empty though `users` have files in it is rather a disk that is not mounted yet
+/// than a loss.
+void require_files(const StatePaths& paths, const std::string& folder, const std::string& users) {
+  if (names_below(paths.at(folder)).empty()) {
     throw invalid_input("the state folder " + paths.root() + " has nothing in " + folder +
-                        "/, though its database lists " + std::to_string(rows) +
-                        "; mount that disk, or if they are gone for good, delete " +
-                        paths.database());
+                        "/, though its database lists " + users +
+                        "; mount that disk, or if the files are gone for good, go on with: touch " +
+                        paths.at(folder) + "/gone");
+  }
+}
+
+void require_disks(const StatePaths& paths, const DatabaseContent& content) {
+  if (!content.models.empty()) {
+    require_files(paths, "models", "models");
+  }
+  if (content.jobs.size() > 1) {  // The folder of one may have been deleted by hand.
+    require_files(paths, "jobs", "jobs");
+  }
+  if (std::ranges::any_of(content.jobs,
+                          [](const auto& job) { return !has_ended(job.second.state); })) {
+    require_files(paths, "shards", "unfinished jobs");
   }
 }
 
@@ -100,10 +113,7 @@ LoadedState StateLoader::load() {
   members_ = read_members(paths_);
   loaded_.index.next_number = std::max(loaded_.index.next_number, models_.next_number());
   read_database();
-  require_files(paths_, "models", content_.models.size());
-  if (content_.jobs.size() > 1) {  // The folder of one may have been deleted by hand.
-    require_files(paths_, "jobs", content_.jobs.size());
-  }
+  require_disks(paths_, content_);
   batch_ = std::make_unique<FileBatch>(files_);
   commit_ = loaded_.index.commits + 1;
   for (auto& [definition, progress] : content_.jobs) {
