@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "base/error.h"
+#include "table/decimal_vote.h"
 #include "table/read_table.h"
 
 namespace gradmill::engine {
@@ -21,6 +22,18 @@ namespace {
 struct UsualSizes {
   double least = 0;
   double most = std::numeric_limits<double>::infinity();
+  bool are_whole = false;
+
+  [[nodiscard]] bool is_surprise(double size) const {
+    // No number below 1 reads differently with the other sign.
+    return size >= 1 && (size < least || size > most || (are_whole && size != std::floor(size)));
+  }
+};
+
+/// Cells in the columns of numbers of one reading.
+struct ReadingCounts {
+  std::size_t surprises = 0;
+  std::size_t thousands = 0;  ///< Numbers of 1000 and more.
 };
 
 UsualSizes usual_sizes_of(const table::NumberInput& input) {
@@ -31,7 +44,9 @@ UsualSizes usual_sizes_of(const table::NumberInput& input) {
       least = edge == 0 ? least : std::min(least, std::abs(edge));
     }
     // Only if all numbers are on one side of zero is the least edge the least of them.
-    return {least / (edges.front() > 0 || edges.back() < 0 ? 10 : 100), 10 * most};
+    return {least / (edges.front() > 0 || edges.back() < 0 ? 10 : 100),
+            10 * most,
+            std::ranges::all_of(edges, [](double edge) { return edge == std::floor(edge); })};
   }
   // Of a column that is mostly zero only the deviation tells, and only if it was scaled.
   const double middle = std::abs(input.middle.value_or(0));
@@ -40,9 +55,9 @@ UsualSizes usual_sizes_of(const table::NumberInput& input) {
                       : UsualSizes{typical / 100, 100 * std::max(typical, input.deviation)};
 }
 
-std::size_t surprises_in(const table::Table& table, const table::Encoder& encoder) {
+ReadingCounts counts_of(const table::Table& table, const table::Encoder& encoder) {
   if (encoder.columns().empty()) {
-    return 0;
+    return {};
   }
   table::Table named{.columns = {}, .has_names = table.has_names};
   for (const table::Column& column : table.columns) {
@@ -51,7 +66,7 @@ std::size_t surprises_in(const table::Table& table, const table::Encoder& encode
   try {
     encoder.name_columns(named);
   } catch (const Error&) {
-    return 0;  // Whoever uses the table says what is wrong with it.
+    return {};  // Whoever uses the table says what is wrong with it.
   }
   std::map<std::string, UsualSizes> by_name;
   for (const table::EncodedColumn& known : encoder.columns()) {
@@ -60,18 +75,17 @@ std::size_t surprises_in(const table::Table& table, const table::Encoder& encode
       by_name[known.name] = usual_sizes_of(*input);
     }
   }
-  std::size_t count = 0;
+  ReadingCounts counts;
   for (std::size_t n = 0; n < table.columns.size(); ++n) {
     if (const auto usual = by_name.find(named.columns[n].name); usual != by_name.end()) {
       for (const table::Cell cell : table.columns[n].cells) {
         const double size = cell.is_number() ? std::abs(cell.number()) : 0;
-        // No number below 1 reads differently with the other sign.
-        const bool is_far = size >= 1 && (size < usual->second.least || size > usual->second.most);
-        count += cell.is_text() || is_far ? 1 : 0;
+        counts.surprises += cell.is_text() || usual->second.is_surprise(size) ? 1 : 0;
+        counts.thousands += size >= 1000 ? 1 : 0;
       }
     }
   }
-  return count;
+  return counts;
 }
 
 /// One that has the columns of numbers alone, and of these no more than usual_sizes_of() asks.
@@ -90,7 +104,11 @@ table::Encoder outline_of(const table::Table& training) {
     }
     if (sizes.size() > words) {
       table::NumberInput input;
-      input.edges = {std::ranges::min(sizes), std::ranges::max(sizes)};
+      constexpr std::size_t kBins = 32;
+      std::ranges::sort(sizes);
+      for (std::size_t n = 0; n <= kBins; ++n) {
+        input.edges.push_back(sizes[n * (sizes.size() - 1) / kBins]);
+      }
       columns.push_back({column.name, std::move(input)});
     }
   }
@@ -100,39 +118,46 @@ table::Encoder outline_of(const table::Table& training) {
 /// Gives the encoder, which may take a pass over the rows of training to make.
 using EncoderSource = std::function<const table::Encoder&()>;
 
-/// How many cells are a surprise, if the other sign could make them fewer.
-std::optional<std::size_t> doubts_in(const table::Table& voted, const EncoderSource& encoder) {
-  const std::size_t surprises = voted.other_sign_costs ? surprises_in(voted, encoder()) : 0;
-  return surprises > voted.other_sign_costs.value_or(0) ? std::optional(surprises) : std::nullopt;
+/// Those of the first reading, if the other sign could make its surprises fewer.
+std::optional<ReadingCounts> doubts_in(const table::Table& voted, const EncoderSource& encoder) {
+  if (!voted.other_sign_costs) {
+    return std::nullopt;
+  }
+  const ReadingCounts counts = counts_of(voted, encoder());
+  return counts.surprises > *voted.other_sign_costs ? std::optional(counts) : std::nullopt;
 }
 
-/// The reading with the other sign, if that has fewer than the `surprises` of the first one.
+/// The reading with the other sign, if that has clearly fewer surprises than the `first` one.
 std::optional<table::Table> better_reading(table::Table voted,
-                                           std::size_t surprises,
+                                           const ReadingCounts& first,
                                            const table::Encoder& encoder,
                                            const TableReading& read) {
   const std::size_t rows = voted.rows();  // A slip in the first one must not make names of it.
   voted = {};                             // Else the cells would be there twice.
   table::Table other = read(table::DecimalSign::kOther);
-  return other.rows() >= rows && surprises_in(other, encoder) < surprises
+  const ReadingCounts second = counts_of(other, encoder);
+  // As in the file's own vote, a few slips are no reason to read many numbers differently.
+  const auto [fewer, more] = std::minmax(first.thousands, second.thousands);
+  const std::size_t slips = (more - fewer) / table::kUnsureOfSlip;
+  return other.rows() >= rows && second.surprises + slips < first.surprises
              ? std::optional(std::move(other))
              : std::nullopt;
 }
 
 table::Table read_one(const EncoderSource& encoder, const TableReading& read) {
   table::Table voted = read(table::DecimalSign::kVoted);
-  const std::optional<std::size_t> surprises = doubts_in(voted, encoder);
-  if (!surprises) {
+  const std::optional<ReadingCounts> doubts = doubts_in(voted, encoder);
+  if (!doubts) {
     return voted;
   }
-  std::optional<table::Table> other = better_reading(std::move(voted), *surprises, encoder(), read);
+  std::optional<table::Table> other = better_reading(std::move(voted), *doubts, encoder(), read);
   return other ? *std::move(other) : read(table::DecimalSign::kVoted);
 }
 
 table::DecimalSign sign_of(const EncoderSource& encoder, const TableReading& read) try {
   table::Table voted = read(table::DecimalSign::kVoted);
-  const std::optional<std::size_t> surprises = doubts_in(voted, encoder);
-  return surprises && better_reading(std::move(voted), *surprises, encoder(), read)
+  const std::optional<ReadingCounts> doubts = doubts_in(voted, encoder);
+  return doubts && better_reading(std::move(voted), *doubts, encoder(), read)
              ? table::DecimalSign::kOther
              : table::DecimalSign::kVoted;
 } catch (const Error&) {

@@ -13,9 +13,9 @@ namespace gradmill::engine {
 /// Reads one and the same table, up to three times.
 using TableReading = std::function<table::Table(table::DecimalSign)>;
 
-/// The table, with the decimal sign by which fewer cells of columns of numbers are words, or far
-/// larger or smaller than those of the encoder's fit; of equals the file's own. Throws what `read`
-/// throws.
+/// The table, with the decimal sign by which fewer cells of columns of numbers are words, far
+/// larger or smaller than those of the encoder's fit, or fractions where these were whole; of about
+/// equals the file's own. Throws what `read` throws.
 [[nodiscard]] table::Table read_as_in_training(const table::Encoder& encoder,
                                                const TableReading& read);
 /// The same for a table with the columns of `training`.

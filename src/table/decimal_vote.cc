@@ -7,9 +7,6 @@
 namespace gradmill::table {
 namespace {
 
-// Of fractions with up to three places a tenth have fewer. Far fewer are slips.
-constexpr std::int64_t kUnsureOfSlip = 30;
-
 /// The votes that count, of all columns of numbers.
 struct Tally {
   std::int64_t commas = 0;

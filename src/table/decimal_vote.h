@@ -11,6 +11,9 @@
 
 namespace gradmill::table {
 
+/// Of fractions with up to three places a tenth have fewer. Far fewer are slips.
+inline constexpr std::int64_t kUnsureOfSlip = 30;
+
 /// What a field says about the decimal sign. 1.234 and 1,234 are unsure: numbers with either.
 enum class Vote : std::uint8_t { kWhole, kPoint, kUnsurePoint, kComma, kUnsureComma, kWord, kGap };
 

@@ -80,6 +80,21 @@ TEST(DecimalChoice, NumbersThatTrainingHadAreNoSurprise) {
             1.25);
 }
 
+TEST(DecimalChoice, OneSlipLeavesThousandsInAColumnOfAllSizes) {
+  table::NumberInput input;
+  input.middle = 700;
+  input.edges = {5, 60, 700, 8000, 99'000};
+  for (const int count : {10, 500}) {
+    EXPECT_EQ(
+        read_for(input, "46,783\t3\n12\t3\n", count, "1,23\t3\n").columns.at(0).cells[0].number(),
+        46'783)
+        << count;
+  }
+  input.edges.front() = 4.5;
+  EXPECT_EQ(read_for(input, "46,783\t3\n12\t3\n", 500, "1,23\t3\n").columns.at(0).cells[0].number(),
+            46'783);
+}
+
 TEST(DecimalChoice, MendsNoFileAtTheCostOfAnother) {
   const table::TableFile training("a;label\n1.5;x\n9.5;y\n");
   const table::TableFile sound("a;label\n7.492;x\n0.5;y\n");
