@@ -65,7 +65,7 @@ class StateFolderStore final : public JobStore {
       : paths_(path),
         files_(files),
         lock_(path, holder),
-        ahead_(path, files),
+        ahead_(paths_.jobs(), paths_.models(), files),
         scratch_(path),
         size_(path),
         reserve_(paths_.reserve()),
@@ -153,15 +153,14 @@ class StateFolderStore final : public JobStore {
   }
 
   void check_room(std::span<const BlobRef> blobs, std::uint64_t more) override {
-    std::uint64_t bytes = kBesideBlobs + more;
+    std::uint64_t bytes = 0;
     for (const BlobRef& ref : blobs) {
       bytes += identity_of(paths_.shard(ref.digest)) ? 0 : ref.bytes;
     }
-    std::error_code failure;
-    const auto space = std::filesystem::space(paths_.root(), failure);
-    if (!failure && space.available < bytes) {
-      throw errors_.no_room("it needs " + std::to_string(bytes) + " bytes, and there are " +
-                            std::to_string(space.available));
+    if (const auto disk = find_shortage(
+            {{paths_.root(), 0}, {paths_.shards(), bytes}, {paths_.jobs(), more}}, kBesideBlobs)) {
+      throw errors_.no_room("it needs " + std::to_string(disk->needed) + " bytes, and there are " +
+                            std::to_string(disk->available));
     }
   }
 
@@ -519,8 +518,8 @@ class StateFolderStore final : public JobStore {
 
   /// To be called after the search, since a file that was found has been known for longer.
   void spare_ahead(std::vector<UnneededFile>& found) const {
-    std::erase_if(found, [names = ahead_.names()](const UnneededFile& file) {
-      return names.contains(file.name);
+    std::erase_if(found, [this, ahead = ahead_.paths()](const UnneededFile& file) {
+      return ahead.contains(paths_.at(file.name));
     });
   }
 

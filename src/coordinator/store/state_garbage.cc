@@ -112,6 +112,7 @@ void find_in_jobs(const StatePaths& paths,
                   const Needed& needed,
                   bool some,
                   std::vector<UnneededFile>& files) {
+  add_from(files, paths, paths.jobs(), temporary_files_in(paths.jobs()));
   for (const FoundJob& job : find_jobs(paths)) {
     if (some && is_enough(files)) {
       return;
@@ -126,11 +127,7 @@ void find_in_jobs(const StatePaths& paths,
         continue;
       }
     }
-    for (const std::string& name : stays ? names_below(job.path) : leftovers_in(job)) {
-      if (!stays || (is_temporary_name(name) && is_own_file(job.path + "/" + name))) {
-        add(files, paths, "jobs/" + job.name + "/" + name);
-      }
-    }
+    add_from(files, paths, job.path, stays ? temporary_files_in(job.path) : leftovers_in(job));
   }
   for (const std::string& folder : find_unfinished_jobs(paths)) {
     if (!some || !is_enough(files)) {

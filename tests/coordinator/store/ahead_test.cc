@@ -1,6 +1,7 @@
 // Large files are written before the commit that needs them.
 #include <filesystem>
 #include <fstream>
+#include <list>
 #include <memory>
 #include <optional>
 #include <string>
@@ -62,6 +63,11 @@ class StoreAhead : public StateFolder {
   }
   [[nodiscard]] std::vector<std::string> left_over() const {
     std::vector<std::string> names = names_in(path());
+    for (const std::string folder : {"jobs", "models"}) {
+      for (const std::string& name : names_in(at(folder))) {
+        names.push_back(std::filesystem::path(folder) / name);
+      }
+    }
     std::erase_if(names, [](const std::string& name) { return !name.ends_with(".new"); });
     return names;
   }
@@ -192,6 +198,32 @@ TEST_F(StoreAhead, NoFileOfAJobStaysIfAnotherOneFails) {
 }
 
 /// Has a job "a" with two generations of weights on a disk of 6 MiB.
+TEST_F(StoreAhead, EachFolderMayBeADiskOfItsOwn) {
+  std::list<mounts::SmallFileSystem> disks;
+  std::filesystem::create_directory(path());
+  for (const auto& [folder, size] : {std::pair("jobs", "8m"), {"models", "4m"}, {"shards", "2m"}}) {
+    if (!disks.emplace_back(at(folder), size).mounted()) {
+      GTEST_SKIP() << "mounting is not permitted";
+    }
+  }
+  open();
+  for (const Record& record : std::vector<Record>{wide("a"), wide_round("a", 1), wide_model()}) {
+    store_->write_ahead({&record, 1});
+    EXPECT_THAT(store_->collect().files, IsEmpty());
+    store_->commit({&record, 1});
+  }
+  EXPECT_TRUE(store_->model(wide_model().version));
+  EXPECT_FALSE(error_of([&] { store_->check_room({}, 3U << 20U); }));
+  EXPECT_TRUE(error_of([&] { store_->check_room({}, 8U << 20U); }));
+  EXPECT_TRUE(error_of([&] { store_->check_room(std::array{BlobRef{{}, 3U << 20U}}, 0); }));
+  for (const std::string name : {"/weights-0", "/weights-1"}) {
+    put(job_folder("a") + name, "damaged");
+  }
+  open();
+  EXPECT_THAT(names_in(at("jobs/damaged")), testing::ElementsAre("1-a"));
+  store_.reset();
+}
+
 class StoreAheadOnASmallDisk : public StoreAhead {
  protected:
   void SetUp() override {

@@ -11,6 +11,7 @@
 
 #include "coordinator/store/files/file_identity.h"
 #include "coordinator/store/files/own_file.h"
+#include "coordinator/store/files/room_reserve.h"
 
 namespace gradmill::coordinator {
 namespace {
@@ -27,14 +28,6 @@ std::uint64_t bytes_missing(const std::string& path, std::uint64_t bytes) {
   std::error_code failure;
   const std::uintmax_t there = std::filesystem::file_size(path, failure);
   return failure ? bytes : bytes - std::min<std::uint64_t>(bytes, there);
-}
-
-void require_room(const std::string& folder, std::uint64_t bytes) {
-  std::error_code failure;
-  const auto space = std::filesystem::space(folder, failure);
-  if (!failure && space.available < bytes + kLeftForOthers) {
-    throw std::system_error(ENOSPC, std::generic_category());
-  }
 }
 
 }  // namespace
@@ -72,7 +65,7 @@ void AheadFiles::write(std::span<const LargeFile> files) {
 AheadFiles::Admitted AheadFiles::admit(std::span<const LargeFile> files) {
   const std::lock_guard lock(mutex_);
   std::list<Ahead> missing;
-  std::uint64_t to_come = 0;
+  std::map<std::string, std::uint64_t> to_come;
   for (const auto& [large, text_bytes] : files) {
     if (find(large.sections) == nullptr) {
       Ahead& ahead = missing.emplace_back();
@@ -82,16 +75,20 @@ AheadFiles::Admitted AheadFiles::admit(std::span<const LargeFile> files) {
       ahead.owners.assign(large.owners.begin(), large.owners.end());
       ahead.text_bytes = text_bytes;
       ahead.bytes = large.bytes() + text_bytes;
-      to_come += ahead.bytes;
+      to_come[folder_for(ahead.kind)] += ahead.bytes;
     }
   }
   if (missing.empty()) {
     return {};
   }
   for (const Ahead& ahead : ahead_) {
-    to_come += ahead.is_durable ? 0 : bytes_missing(ahead.file->path, ahead.bytes);
+    if (!ahead.is_durable) {
+      to_come[folder_for(ahead.kind)] += bytes_missing(ahead.file->path, ahead.bytes);
+    }
   }
-  require_room(folder_, to_come);
+  if (find_shortage(to_come, kLeftForOthers)) {
+    throw std::system_error(ENOSPC, std::generic_category());
+  }
   Admitted admitted;
   for (auto ahead = missing.begin(); ahead != missing.end(); ++ahead) {
     admitted.push_back(ahead);
@@ -113,7 +110,7 @@ std::vector<SectionSum> AheadFiles::write_file(const Ahead& ahead) {
 }
 
 std::string AheadFiles::next_path(FileKind kind) {
-  const std::string start = folder_ + "/" +
+  const std::string start = folder_for(kind) + "/" +
                             std::string(kind == FileKind::kWeights ? kWeightsPrefix
                                         : kind == FileKind::kFit   ? kFitPrefix
                                                                    : "");
@@ -178,13 +175,15 @@ void AheadFiles::tidy() {
   });
 }
 
-std::set<std::string> AheadFiles::names() const {
+std::set<std::string> AheadFiles::paths() const {
   const std::lock_guard lock(mutex_);
-  std::set<std::string> names;
+  std::set<std::string> paths;
   for (const Ahead& ahead : ahead_) {
-    names.insert(std::filesystem::path(ahead.file->path).filename());
+    if (!ahead.file->has_name) {
+      paths.insert(ahead.file->path);
+    }
   }
-  return names;
+  return paths;
 }
 
 }  // namespace gradmill::coordinator

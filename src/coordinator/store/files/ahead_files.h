@@ -37,7 +37,10 @@ struct LargeFile {
 /// nobody holds any more is removed. write() for any thread, the others for one at a time.
 class AheadFiles {
  public:
-  AheadFiles(std::string folder, FileSystem& files) : folder_(std::move(folder)), files_(files) {}
+  /// Models are written in the folder `models` and all else in `jobs`: each may be a disk of its
+  /// own, and a file cannot be renamed from one to another.
+  AheadFiles(std::string jobs, std::string models, FileSystem& files)
+      : jobs_(std::move(jobs)), models_(std::move(models)), files_(files) {}
 
   /// Makes the sections of those durable that are not: of all or of none, since some alone would
   /// take room and serve nobody. Throws std::system_error, also if others would be left without
@@ -52,8 +55,8 @@ class AheadFiles {
   void forget(std::span<const std::shared_ptr<RestOfFile>> committed);
   /// Removes what is no longer needed, as far as the disk obeys.
   void tidy();
-  /// Names of the others, in the folder.
-  [[nodiscard]] std::set<std::string> names() const;
+  /// Of the temporary files that are still needed.
+  [[nodiscard]] std::set<std::string> paths() const;
 
  private:
   struct Ahead {
@@ -77,10 +80,14 @@ class AheadFiles {
   /// Returns the sums of its sections.
   [[nodiscard]] std::vector<SectionSum> write_file(const Ahead& ahead);
   [[nodiscard]] const Ahead* find(std::span<const std::string_view> sections) const;
+  [[nodiscard]] const std::string& folder_for(FileKind kind) const {
+    return kind == FileKind::kModel ? models_ : jobs_;
+  }
   /// A name that is free.
   [[nodiscard]] std::string next_path(FileKind kind);
 
-  const std::string folder_;
+  const std::string jobs_;
+  const std::string models_;
   FileSystem& files_;
   mutable std::mutex mutex_;
   std::list<Ahead> ahead_;

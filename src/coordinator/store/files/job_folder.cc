@@ -60,6 +60,14 @@ std::vector<std::string> own_files_in(const std::string& folder) {
   return first_own_files(folder, SIZE_MAX);
 }
 
+std::vector<std::string> temporary_files_in(const std::string& folder) {
+  std::vector<std::string> names = names_below(folder);
+  std::erase_if(names, [&](const std::string& name) {
+    return !is_temporary_name(name) || !is_own_file(folder + "/" + name);
+  });
+  return names;
+}
+
 bool is_removed_in_parts(const std::string& folder) {
   const std::vector<std::string> names = names_below(folder);
   return count_at_once(folder, names) < names.size() && own_files_in(folder).size() == names.size();

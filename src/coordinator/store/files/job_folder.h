@@ -22,6 +22,8 @@ inline constexpr std::string_view kDefinitionName = "job";
 /// Names of the files in the folder of a job that the store wrote; that of its definition comes
 /// last.
 [[nodiscard]] std::vector<std::string> own_files_in(const std::string& folder);
+/// Those of them that do not have their names yet.
+[[nodiscard]] std::vector<std::string> temporary_files_in(const std::string& folder);
 
 /// Removes these files, in order, and with them the folder if nothing else is in it. Throws
 /// std::system_error.

@@ -20,6 +20,24 @@ constexpr std::uint64_t kStep = std::uint64_t{64} << 10U;
 
 }  // namespace
 
+std::optional<Shortage> find_shortage(const std::map<std::string, std::uint64_t>& bytes_by_folder,
+                                      std::uint64_t spare) {
+  std::map<dev_t, Shortage> disks;
+  for (const auto& [folder, bytes] : bytes_by_folder) {
+    std::error_code failure;
+    const std::uintmax_t available = std::filesystem::space(folder, failure).available;
+    if (struct stat status{}; !failure && ::stat(folder.c_str(), &status) == 0) {
+      disks.try_emplace(status.st_dev, Shortage{spare, available}).first->second.needed += bytes;
+    }
+  }
+  for (const auto& [device, disk] : disks) {
+    if (disk.available < disk.needed) {
+      return disk;
+    }
+  }
+  return std::nullopt;
+}
+
 bool is_no_room(const std::error_code& code) {
   return code == std::errc::no_space_on_device || code == std::errc::file_too_large ||
          code == std::error_code(EDQUOT, std::generic_category());

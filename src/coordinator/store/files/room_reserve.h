@@ -2,10 +2,23 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
+#include <optional>
 #include <string>
 #include <system_error>
 
 namespace gradmill::coordinator {
+
+/// A disk that has too little room, in bytes.
+struct Shortage {
+  std::uint64_t needed = 0;
+  std::uint64_t available = 0;
+};
+
+/// Of a disk that cannot take what is to go into those of the folders that are on it, and `spare`
+/// bytes. Nothing if all can, or do not tell.
+[[nodiscard]] std::optional<Shortage> find_shortage(
+    const std::map<std::string, std::uint64_t>& bytes_by_folder, std::uint64_t spare);
 
 /// Whether the disk, or the user's share of it, is full.
 [[nodiscard]] bool is_no_room(const std::error_code& code);

@@ -7,6 +7,7 @@
 
 #include "coordinator/store/files/file_identity.h"
 #include "coordinator/store/load/alias_recovery.h"
+#include "coordinator/store/load/damaged_files.h"
 
 namespace gradmill::coordinator {
 namespace {
@@ -160,9 +161,8 @@ void ModelLoader::tidy(LoadedState& loaded, std::vector<std::string>& left_alone
     kept.insert(aliases_name(key.first));
   }
   for (const std::uint64_t number : damaged_) {
-    files_.make_folder(paths_.damaged());
-    const std::string name = paths_.damaged() + "/model-" + std::to_string(number);
-    files_.rename(model_path(paths_, number), is_there(name) ? free_name(name + "-") : name);
+    const std::string name = "model-" + std::to_string(number);
+    keep_damaged(paths_, files_, model_path(paths_, number), name, loaded.state.notes);
   }
   bool changed = !damaged_.empty();
   const FoundModels found = find_models(paths_);

@@ -8,6 +8,7 @@
 
 #include "coordinator/store/files/file_identity.h"
 #include "coordinator/store/fit_files.h"
+#include "coordinator/store/load/damaged_files.h"
 #include "coordinator/store/load/state_loader.h"
 
 namespace gradmill::coordinator {
@@ -25,9 +26,8 @@ void StateLoader::tidy() {
   try {
     for (const std::uint64_t number : left_out_) {
       if (const auto folder = folders_.find(number); folder != folders_.end()) {
-        files_.make_folder(paths_.damaged());
-        const std::string name = paths_.damaged() + "/" + folder->second.found.name;
-        files_.rename(folder->second.found.path, is_there(name) ? free_name(name + "-") : name);
+        const FoundJob& found = folder->second.found;
+        keep_damaged(paths_, files_, found.path, found.name, loaded_.state.notes);
         folders_.erase(folder);
       }
     }
@@ -53,10 +53,13 @@ void StateLoader::tidy() {
     for (const std::string& folder : find_unfinished_jobs(paths_)) {
       remove_from(folder, own_files_in(folder), files_);
     }
+    for (const std::string& name : temporary_files_in(paths_.jobs())) {
+      files_.remove(paths_.jobs() + "/" + name);  // Large files whose commit never came.
+    }
     files_.sync(std::array{paths_.jobs()});
     models_.tidy(loaded_, left_alone);
     tell_of_left_alone(left_alone);
-    for (const std::string& name : paths_.names()) {  // Large files whose commit never came.
+    for (const std::string& name : paths_.names()) {
       if (is_temporary_name(name) && is_own_file(paths_.at(name))) {
         files_.remove(paths_.at(name));
       }
