@@ -102,8 +102,15 @@ std::optional<std::size_t> cost_of_other_decimal(std::span<const Votes> columns,
   const std::int64_t changed =
       all.unsure_points + all.unsure_commas + (decimal == ',' ? all.points : all.commas);
   const bool has_other = decimal == ',' || delimiter != ',' || all.commas + all.unsure_commas > 0;
-  return decimal && has_other && changed >= sure ? std::optional(static_cast<std::size_t>(sure))
-                                                 : std::nullopt;
+  return has_other && changed >= std::max<std::int64_t>(sure, 1)
+             ? std::optional(static_cast<std::size_t>(sure))
+             : std::nullopt;
+}
+
+char other_decimal(std::span<const Votes> columns, std::size_t rows, char delimiter) {
+  const Tally all = tally_of(columns, rows, delimiter);
+  const char guess = delimiter == ';' && all.unsure_commas > all.unsure_points ? ',' : '.';
+  return decimal_by(columns, rows, delimiter).value_or(guess) == ',' ? '.' : ',';
 }
 
 std::string doubt_about_decimal(std::span<const Votes> columns, std::size_t rows, char delimiter) {

@@ -19,6 +19,7 @@ struct FileTable {
   Fields comment_names;  ///< They count if there are no others.
   char delimiter = ',';
   std::optional<char> decimal;  ///< If a field has shown it.
+  char other_decimal = ',';     ///< What DecimalSign::kOther is.
   bool has_ambiguous_numbers = false;
 };
 

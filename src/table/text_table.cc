@@ -123,6 +123,7 @@ class TextReader {
       file_.table.notes.push_back(file_.name + ": " + doubt);
     }
     file_.table.other_sign_costs = cost_of_other_decimal(votes_, rows, dialect_.delimiter);
+    file_.other_decimal = other_decimal(votes_, rows, dialect_.delimiter);
   }
 
   /// Lets all rows decide, so that their order does not. Returns whether the cells hold with that.
@@ -482,7 +483,7 @@ FileTable read_text(ByteInput& bytes, WrittenRows* written, DecimalSign sign) {
     return file;
   }
   file.table = {};  // Else the cells would be there twice.
-  return TextReader(bytes, written, file.decimal == ',' ? '.' : ',').read().value();
+  return TextReader(bytes, written, file.other_decimal).read().value();
 }
 
 }  // namespace

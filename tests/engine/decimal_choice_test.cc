@@ -95,6 +95,16 @@ TEST(DecimalChoice, OneSlipLeavesThousandsInAColumnOfAllSizes) {
             46'783);
 }
 
+TEST(DecimalChoice, RowsThatShowNoSignAreReadAsThoseOfTraining) {
+  for (const std::string row : {"7.492;3\n", "7,492;3\n", "7.492\t3\n", "\"7,492\",3\n"}) {
+    for (const double usual : {7.492, 7492.0}) {
+      table::NumberInput input;
+      input.middle = usual;
+      EXPECT_EQ(read_for(input, row, 2, "").columns.at(0).cells[0].number(), usual) << row;
+    }
+  }
+}
+
 TEST(DecimalChoice, MendsNoFileAtTheCostOfAnother) {
   const table::TableFile training("a;label\n1.5;x\n9.5;y\n");
   const table::TableFile sound("a;label\n7.492;x\n0.5;y\n");
