@@ -67,7 +67,7 @@ bool is_of_first_start(const StatePaths& paths, const std::string& name) {
     return is_real_folder(path);
   }
   if (has(kFolders, name)) {
-    return is_real_folder(path) && fs::is_empty(path);
+    return is_real_folder(path) && is_bare(path);
   }
   if (is_database(name)) {  // Earlier programs made it before `identity`.
     return is_real_file(path) && is_new_database(paths.database());
@@ -171,6 +171,11 @@ void require_own_folder(const StatePaths& paths) {
     throw refusal(paths,
                   "cannot be read: " + error.code().message() + "; give --state-dir another one");
   }
+}
+
+bool is_bare(const std::string& folder) {
+  return std::ranges::all_of(names_below(folder),
+                             [](const std::string& name) { return name == "lost+found"; });
 }
 
 void make_private(const StatePaths& paths) {

@@ -149,7 +149,7 @@ TEST_F(StoreMovedIn, AModelOutlivesAnInterruptedDeletionAndANewOneOfItsName) {
 }
 
 TEST_F(StoreMovedIn, AStartWithoutTheDiskOfJobsOrModelsForgetsNothing) {
-  commit({added("a"), added("b"), registered("m", 1), aliased("m", 1)});
+  commit({added("a"), registered("m", 1), aliased("m", 1)});
   const std::string all = describe(path());
   for (const std::string folder : {"jobs", "models", "shards"}) {
     fs::rename(at(folder), beside("disk"));
@@ -178,6 +178,19 @@ TEST_F(StoreMovedIn, AJobThatWasAwayAtOneStartIsNotTakenForOneBeingDeleted) {
   static_cast<void>(open_state_folder(path())->load());
   fs::rename(beside("away"), at("jobs/1-a"));
   EXPECT_THAT(use(false), ElementsAre(HasSubstr("jobs/1-a is left alone")));
+}
+
+TEST_F(StoreMovedIn, TheDataOfAJobThatIsAwayOutliveSeveralStarts) {
+  commit({large("a"), added("b")});
+  const std::vector<std::string> shards = names_in(at("shards"));
+  fs::rename(at("jobs/1-a"), beside("away"));
+  static_cast<void>(use(false));
+  EXPECT_EQ(names_in(at("shards")), shards);
+}
+
+TEST_F(StoreMovedIn, NewDisksAreNoFilesOfOthers) {
+  fs::create_directories(at("jobs/lost+found"));
+  commit({added("a")});
 }
 
 TEST_F(StoreMovedIn, JobsAreReadOnceAndAFewAtATime) {

@@ -25,6 +25,7 @@ bool is_kept(const std::string& name, const StoreEntry& entry) {
 void StateLoader::tidy() {
   try {
     for (const std::uint64_t number : left_out_) {
+      files_.make_folder(paths_.damaged());  // Also of a job that is away: its data stay by that.
       if (const auto folder = folders_.find(number); folder != folders_.end()) {
         const FoundJob& found = folder->second.found;
         keep_damaged(paths_, files_, found.path, found.name, loaded_.state.notes);

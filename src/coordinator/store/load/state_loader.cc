@@ -70,7 +70,7 @@ void check_kernel(const std::string& root, const std::string& kernel) {
 /// A folder that is empty though `users` have files in it is rather a disk that is not mounted yet
 /// than a loss.
 void require_files(const StatePaths& paths, const std::string& folder, const std::string& users) {
-  if (names_below(paths.at(folder)).empty()) {
+  if (is_bare(paths.at(folder))) {
     throw invalid_input("the state folder " + paths.root() + " has nothing in " + folder +
                         "/, though its database lists " + users +
                         "; mount that disk, or if the files are gone for good, go on with: touch " +
@@ -82,7 +82,7 @@ void require_disks(const StatePaths& paths, const DatabaseContent& content) {
   if (!content.models.empty()) {
     require_files(paths, "models", "models");
   }
-  if (content.jobs.size() > 1) {  // The folder of one may have been deleted by hand.
+  if (!content.jobs.empty()) {
     require_files(paths, "jobs", "jobs");
   }
   if (std::ranges::any_of(content.jobs,
