@@ -18,46 +18,82 @@
 namespace gradmill::engine {
 namespace {
 
-/// Absolute values that are no surprise in a column. The wrong sign is off by a factor of 1000.
+using table::DecimalSign;
+
+constexpr double kThousand = 1000;  // The wrong sign is off by this factor.
+
+/// Absolute values that are no surprise in a column.
 struct UsualSizes {
   double least = 0;
   double most = std::numeric_limits<double>::infinity();
-  bool are_whole = false;
-
-  [[nodiscard]] bool is_surprise(double size) const {
-    // No number below 1 reads differently with the other sign.
-    return size >= 1 && (size < least || size > most || (are_whole && size != std::floor(size)));
-  }
+  bool are_mostly_whole = false;
 };
 
-/// Cells in the columns of numbers of one reading.
+/// Cells in the columns of numbers of one file, as it was read.
 struct ReadingCounts {
   std::size_t surprises = 0;
   std::size_t thousands = 0;  ///< Numbers of 1000 and more.
 };
 
+UsualSizes usual_sizes_by(const std::vector<double>& edges) {
+  constexpr std::size_t kEdgesToTell = 8;
+  const double most = std::max(-edges.front(), edges.back());
+  double least = most;
+  for (const double edge : edges) {
+    least = edge == 0 ? least : std::min(least, std::abs(edge));
+  }
+  // Only if all numbers are on one side of zero is the least edge the least of them. Else a small
+  // one is no worse than a thousand times it that is larger than all.
+  const bool reaches_zero = edges.front() <= 0 && edges.back() >= 0;
+  return {reaches_zero ? std::min(least / 100, most / kThousand) : least / 10,
+          10 * most,
+          edges.size() >= kEdgesToTell &&
+              std::ranges::all_of(edges, [](double edge) { return edge == std::floor(edge); })};
+}
+
 UsualSizes usual_sizes_of(const table::NumberInput& input) {
-  if (const std::vector<double>& edges = input.edges; !edges.empty()) {
-    const double most = std::max(-edges.front(), edges.back());
-    double least = most;
-    for (const double edge : edges) {
-      least = edge == 0 ? least : std::min(least, std::abs(edge));
-    }
-    // Only if all numbers are on one side of zero is the least edge the least of them.
-    return {least / (edges.front() > 0 || edges.back() < 0 ? 10 : 100),
-            10 * most,
-            std::ranges::all_of(edges, [](double edge) { return edge == std::floor(edge); })};
+  if (!input.edges.empty()) {
+    return usual_sizes_by(input.edges);
   }
   // Of a column that is mostly zero only the deviation tells, and only if it was scaled.
   const double middle = std::abs(input.middle.value_or(0));
   const double typical = middle == 0 && input.mean != 0 ? input.deviation : middle;
-  return typical == 0 ? UsualSizes{}
-                      : UsualSizes{typical / 100, 100 * std::max(typical, input.deviation)};
+  if (typical == 0) {
+    return {};
+  }
+  const double reach = 3 * input.deviation;
+  return {typical < reach ? std::min(typical / 100, (typical + reach) / kThousand) : typical / 100,
+          100 * std::max(typical, input.deviation)};
 }
 
-ReadingCounts counts_of(const table::Table& table, const table::Encoder& encoder) {
+/// Adds the cells of the rows from `begin` to `end`.
+void count_cells(const table::Cells& cells,
+                 std::size_t begin,
+                 std::size_t end,
+                 const UsualSizes& usual,
+                 ReadingCounts& counts) {
+  std::size_t fractions = 0;
+  for (std::size_t row = begin; row < end; ++row) {
+    const table::Cell cell = cells[row];
+    const double size = cell.is_number() ? std::abs(cell.number()) : 0;
+    // No number below 1 reads differently with the other sign.
+    const bool is_far = size >= 1 && (size < usual.least || size > usual.most);
+    counts.surprises += cell.is_text() || is_far ? 1 : 0;
+    counts.thousands += size >= kThousand ? 1 : 0;
+    fractions += size >= 1 && !is_far && size != std::floor(size) ? 1 : 0;
+  }
+  // Some fractions may have been between the edges.
+  constexpr std::size_t kFewFractions = 8;
+  if (usual.are_mostly_whole && fractions >= std::max(kFewFractions, (end - begin) / 4)) {
+    counts.surprises += fractions;
+  }
+}
+
+/// For each of the table's files.
+std::vector<ReadingCounts> counts_of(const table::Table& table, const table::Encoder& encoder) {
+  std::vector<ReadingCounts> files(table.file_ends.size());
   if (encoder.columns().empty()) {
-    return {};
+    return files;
   }
   table::Table named{.columns = {}, .has_names = table.has_names};
   for (const table::Column& column : table.columns) {
@@ -66,7 +102,7 @@ ReadingCounts counts_of(const table::Table& table, const table::Encoder& encoder
   try {
     encoder.name_columns(named);
   } catch (const Error&) {
-    return {};  // Whoever uses the table says what is wrong with it.
+    return files;  // Whoever uses the table says what is wrong with it.
   }
   std::map<std::string, UsualSizes> by_name;
   for (const table::EncodedColumn& known : encoder.columns()) {
@@ -75,17 +111,14 @@ ReadingCounts counts_of(const table::Table& table, const table::Encoder& encoder
       by_name[known.name] = usual_sizes_of(*input);
     }
   }
-  ReadingCounts counts;
   for (std::size_t n = 0; n < table.columns.size(); ++n) {
-    if (const auto usual = by_name.find(named.columns[n].name); usual != by_name.end()) {
-      for (const table::Cell cell : table.columns[n].cells) {
-        const double size = cell.is_number() ? std::abs(cell.number()) : 0;
-        counts.surprises += cell.is_text() || usual->second.is_surprise(size) ? 1 : 0;
-        counts.thousands += size >= 1000 ? 1 : 0;
-      }
+    const auto usual = by_name.find(named.columns[n].name);
+    for (std::size_t file = 0; usual != by_name.end() && file < files.size(); ++file) {
+      const std::size_t begin = file == 0 ? 0 : table.file_ends[file - 1];
+      count_cells(table.columns[n].cells, begin, table.file_ends[file], usual->second, files[file]);
     }
   }
-  return counts;
+  return files;
 }
 
 /// One that has the columns of numbers alone, and of these no more than usual_sizes_of() asks.
@@ -118,65 +151,83 @@ table::Encoder outline_of(const table::Table& training) {
 /// Gives the encoder, which may take a pass over the rows of training to make.
 using EncoderSource = std::function<const table::Encoder&()>;
 
-/// Those of the first reading, if the other sign could make its surprises fewer.
-std::optional<ReadingCounts> doubts_in(const table::Table& voted, const EncoderSource& encoder) {
+/// Reads the files of one table, each with its sign.
+using FilesReading = std::function<table::Table(std::span<const DecimalSign>)>;
+
+/// Those of the first reading, if another sign could make its surprises fewer; else none.
+std::vector<ReadingCounts> doubts_in(const table::Table& voted, const EncoderSource& encoder) {
   if (!voted.other_sign_costs) {
-    return std::nullopt;
+    return {};
   }
-  const ReadingCounts counts = counts_of(voted, encoder());
-  return counts.surprises > *voted.other_sign_costs ? std::optional(counts) : std::nullopt;
+  std::vector<ReadingCounts> files = counts_of(voted, encoder());
+  const auto has_many = [&](const ReadingCounts& file) {
+    return file.surprises > *voted.other_sign_costs;
+  };
+  return std::ranges::any_of(files, has_many) ? files : std::vector<ReadingCounts>();
 }
 
-/// The reading with the other sign, if that has clearly fewer surprises than the `first` one.
-std::optional<table::Table> better_reading(table::Table voted,
-                                           const ReadingCounts& first,
-                                           const table::Encoder& encoder,
-                                           const TableReading& read) {
-  const std::size_t rows = voted.rows();  // A slip in the first one must not make names of it.
-  voted = {};                             // Else the cells would be there twice.
-  table::Table other = read(table::DecimalSign::kOther);
-  const ReadingCounts second = counts_of(other, encoder);
-  // As in the file's own vote, a few slips are no reason to read many numbers differently.
-  const auto [fewer, more] = std::minmax(first.thousands, second.thousands);
-  const std::size_t slips = (more - fewer) / table::kUnsureOfSlip;
-  return other.rows() >= rows && second.surprises + slips < first.surprises
-             ? std::optional(std::move(other))
-             : std::nullopt;
+/// As in the file's own vote, a few slips are no reason to read many numbers differently.
+bool is_clearly_better(const ReadingCounts& other, const ReadingCounts& best) {
+  const auto [fewer, more] = std::minmax(other.thousands, best.thousands);
+  return other.surprises + (more - fewer) / table::kUnsureOfSlip < best.surprises;
+}
+
+/// Nothing if it has fewer than `rows`, or is no table: a slip must not make names of a first row.
+std::optional<table::Table> try_reading(const FilesReading& read,
+                                        const std::vector<DecimalSign>& signs,
+                                        std::size_t rows) try {
+  table::Table table = read(signs);
+  return table.rows() < rows ? std::nullopt : std::optional(std::move(table));
+} catch (const Error&) {
+  return std::nullopt;
+}
+
+/// `voted` is the first reading. What is returned is the last one.
+table::Table best_reading(table::Table voted,
+                          const EncoderSource& encoder,
+                          const FilesReading& read) {
+  std::vector<ReadingCounts> best = doubts_in(voted, encoder);
+  if (best.empty()) {
+    return voted;
+  }
+  const std::size_t rows = voted.rows();
+  voted = {};  // Else the cells would be there twice.
+  std::vector<DecimalSign> signs(best.size(), DecimalSign::kVoted);
+  for (const DecimalSign sign : {DecimalSign::kPoint, DecimalSign::kComma}) {
+    const std::vector<DecimalSign> tried(best.size(), sign);
+    std::optional<table::Table> other = try_reading(read, tried, rows);
+    const std::vector<ReadingCounts> counts =
+        other ? counts_of(*other, encoder()) : std::vector<ReadingCounts>();
+    for (std::size_t file = 0; file < counts.size(); ++file) {
+      if (is_clearly_better(counts[file], best[file])) {
+        best[file] = counts[file];
+        signs[file] = sign;
+      }
+    }
+    if (other && signs == tried) {
+      return *std::move(other);
+    }
+  }
+  return read(signs);
 }
 
 table::Table read_one(const EncoderSource& encoder, const TableReading& read) {
-  table::Table voted = read(table::DecimalSign::kVoted);
-  const std::optional<ReadingCounts> doubts = doubts_in(voted, encoder);
-  if (!doubts) {
-    return voted;
-  }
-  std::optional<table::Table> other = better_reading(std::move(voted), *doubts, encoder(), read);
-  return other ? *std::move(other) : read(table::DecimalSign::kVoted);
-}
-
-table::DecimalSign sign_of(const EncoderSource& encoder, const TableReading& read) try {
-  table::Table voted = read(table::DecimalSign::kVoted);
-  const std::optional<ReadingCounts> doubts = doubts_in(voted, encoder);
-  return doubts && better_reading(std::move(voted), *doubts, encoder(), read)
-             ? table::DecimalSign::kOther
-             : table::DecimalSign::kVoted;
-} catch (const Error&) {
-  return table::DecimalSign::kVoted;  // As a file of names alone: it is sound beside the others.
+  return best_reading(read(DecimalSign::kVoted), encoder, [&](std::span<const DecimalSign> signs) {
+    return read(signs.front());
+  });
 }
 
 table::Table read_all(const EncoderSource& encoder,
                       std::span<const std::string> paths,
                       std::span<const std::string> names) {
   table::RereadFiles files(paths, names);
-  std::vector<table::DecimalSign> signs(paths.size(), table::DecimalSign::kVoted);
-  if (table::Table voted = files.read(signs);
-      !files.can_be_read_again() || !doubts_in(voted, encoder)) {
+  table::Table voted = files.read(std::vector(paths.size(), DecimalSign::kVoted));
+  if (!files.can_be_read_again()) {
     return voted;
   }
-  for (std::size_t n = 0; n < paths.size(); ++n) {
-    signs[n] = sign_of(encoder, [&](table::DecimalSign sign) { return files.read_alone(n, sign); });
-  }
-  return files.read(signs);
+  return best_reading(std::move(voted), encoder, [&](std::span<const DecimalSign> signs) {
+    return files.read(signs);
+  });
 }
 
 EncoderSource source_of(const table::Table& training) {

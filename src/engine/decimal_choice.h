@@ -10,7 +10,7 @@
 
 namespace gradmill::engine {
 
-/// Reads one and the same table, up to three times.
+/// Reads one and the same table, up to four times.
 using TableReading = std::function<table::Table(table::DecimalSign)>;
 
 /// The table, with the decimal sign by which fewer cells of columns of numbers are words, far

@@ -107,12 +107,6 @@ std::optional<std::size_t> cost_of_other_decimal(std::span<const Votes> columns,
              : std::nullopt;
 }
 
-char other_decimal(std::span<const Votes> columns, std::size_t rows, char delimiter) {
-  const Tally all = tally_of(columns, rows, delimiter);
-  const char guess = delimiter == ';' && all.unsure_commas > all.unsure_points ? ',' : '.';
-  return decimal_by(columns, rows, delimiter).value_or(guess) == ',' ? '.' : ',';
-}
-
 std::string doubt_about_decimal(std::span<const Votes> columns, std::size_t rows, char delimiter) {
   const Tally all = tally_of(columns, rows, delimiter);
   const std::optional<char> decimal = decimal_by(columns, rows, delimiter);

@@ -61,9 +61,6 @@ class Votes {
                                                                std::size_t rows,
                                                                char delimiter);
 
-/// That other sign; where no number shows one, that which most are not read with.
-[[nodiscard]] char other_decimal(std::span<const Votes> columns, std::size_t rows, char delimiter);
-
 /// A sentence for people if a few numbers alone make many others a thousand times larger or
 /// smaller than they would be without them; else empty.
 [[nodiscard]] std::string doubt_about_decimal(std::span<const Votes> columns,

@@ -18,8 +18,8 @@ struct FileTable {
   Fields first_row;      ///< As it is written; empty if it cannot be a header.
   Fields comment_names;  ///< They count if there are no others.
   char delimiter = ',';
-  std::optional<char> decimal;  ///< If a field has shown it.
-  char other_decimal = ',';     ///< What DecimalSign::kOther is.
+  std::optional<char> decimal;        ///< If a field has shown it.
+  std::optional<char> voted_decimal;  ///< The same, unless the reader was given another one.
   bool has_ambiguous_numbers = false;
 };
 

@@ -31,7 +31,7 @@ void append_replaced(Cells& to, const Cells& cells, const std::vector<Cell>& rep
 void resolve_numbers(FileTable& file, std::span<const FileTable> files) {
   std::optional<char> decimal = file.decimal;
   for (const FileTable& other : files) {
-    decimal = !decimal && other.delimiter == file.delimiter ? other.decimal : decimal;
+    decimal = !decimal && other.delimiter == file.delimiter ? other.voted_decimal : decimal;
   }
   std::string guess;
   for (Column& column : file.table.columns) {

@@ -125,12 +125,6 @@ Table RereadFiles::read(std::span<const DecimalSign> signs) {
   return join_files(std::move(tables), wanted_);
 }
 
-Table RereadFiles::read_alone(std::size_t file, DecimalSign sign) {
-  std::vector<FileTable> tables;
-  tables.push_back(read_file_table(open(file), files_[file], wanted_.empty(), sign));
-  return join_files(std::move(tables), wanted_);
-}
-
 ByteInput RereadFiles::open(std::size_t file) {
   if (!pipes_.contains(file)) {
     ByteInput input(files_[file]);

@@ -41,7 +41,6 @@ class RereadFiles {
 
   /// All of them, each with its sign.
   [[nodiscard]] Table read(std::span<const DecimalSign> signs);
-  [[nodiscard]] Table read_alone(std::size_t file, DecimalSign sign);
   /// False once a pipe has been too long to keep.
   [[nodiscard]] bool can_be_read_again() const { return can_be_read_again_; }
 

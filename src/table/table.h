@@ -14,9 +14,9 @@
 
 namespace gradmill::table {
 
-/// The sign that the numbers of a file vote for, or the other one where Table::other_sign_costs
-/// says that it may be meant.
-enum class DecimalSign : std::uint8_t { kVoted, kOther };
+/// The sign that the numbers of a file vote for, or a given one. That holds only for a file that
+/// leaves a choice, as Table::other_sign_costs tells.
+enum class DecimalSign : std::uint8_t { kVoted, kPoint, kComma };
 
 struct Column {
   std::string name;

@@ -123,7 +123,7 @@ class TextReader {
       file_.table.notes.push_back(file_.name + ": " + doubt);
     }
     file_.table.other_sign_costs = cost_of_other_decimal(votes_, rows, dialect_.delimiter);
-    file_.other_decimal = other_decimal(votes_, rows, dialect_.delimiter);
+    file_.voted_decimal = decimal_by(votes_, rows, dialect_.delimiter);
   }
 
   /// Lets all rows decide, so that their order does not. Returns whether the cells hold with that.
@@ -479,11 +479,13 @@ FileTable read_text(ByteInput& bytes, WrittenRows* written) {
 
 FileTable read_text(ByteInput& bytes, WrittenRows* written, DecimalSign sign) {
   FileTable file = read_text(bytes, written);
-  if (sign == DecimalSign::kVoted || !file.table.other_sign_costs || !bytes.rewind()) {
+  const char given = sign == DecimalSign::kComma ? ',' : '.';
+  if (sign == DecimalSign::kVoted || file.decimal == given || !file.table.other_sign_costs ||
+      !bytes.rewind()) {
     return file;
   }
   file.table = {};  // Else the cells would be there twice.
-  return TextReader(bytes, written, file.other_decimal).read().value();
+  return TextReader(bytes, written, given).read().value();
 }
 
 }  // namespace

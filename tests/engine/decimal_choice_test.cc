@@ -83,7 +83,7 @@ TEST(DecimalChoice, NumbersThatTrainingHadAreNoSurprise) {
 TEST(DecimalChoice, OneSlipLeavesThousandsInAColumnOfAllSizes) {
   table::NumberInput input;
   input.middle = 700;
-  input.edges = {5, 60, 700, 8000, 99'000};
+  input.edges = {5, 17, 60, 200, 700, 2400, 8000, 28'000, 99'000};
   for (const int count : {10, 500}) {
     EXPECT_EQ(
         read_for(input, "46,783\t3\n12\t3\n", count, "1,23\t3\n").columns.at(0).cells[0].number(),
@@ -103,6 +103,34 @@ TEST(DecimalChoice, RowsThatShowNoSignAreReadAsThoseOfTraining) {
       EXPECT_EQ(read_for(input, row, 2, "").columns.at(0).cells[0].number(), usual) << row;
     }
   }
+}
+
+TEST(DecimalChoice, AFewFractionsAmongWholeNumbersStayFractions) {
+  table::NumberInput input;
+  input.edges = {1, 60, 120, 190, 250, 310, 380, 440, 500};
+  const std::string rows = "1.125;3\n7;3\n70;3\n170;3\n270;3\n370;3\n";
+  EXPECT_EQ(read_for(input, rows, 10, "2.5;3\n").columns.at(0).cells[0].number(), 1.125);
+  EXPECT_EQ(read_for(input, "1.125;3\n", 1, "").columns.at(0).cells[0].number(), 1.125);
+}
+
+TEST(DecimalChoice, NoNumberWithinThoseOfTrainingIsMovedBeyondThem) {
+  table::NumberInput input;
+  input.edges = {0, 150, 400, 900};
+  EXPECT_EQ(read_for(input, "1.250;3\n", 1, "").columns.at(0).cells[0].number(), 1.25);
+}
+
+TEST(DecimalChoice, EachFileIsJudgedAsItIsJoined) {
+  const table::TableFile training("price\tweight\tlabel\n5000\t1.5\tx\n9000\t9.5\ty\n");
+  const table::TableFile points("weight\tprice\tlabel\n2\t7.492\tx\n");
+  const table::TableFile commas("weight\tprice\tlabel\n2\t7,492\tx\n");
+  const table::TableFile without_names("7.492\t5000\tx\n");
+  DataFiles files;
+  files.training = {training.path()};
+  files.validation = {points.path(), commas.path(), without_names.path()};
+  const DataSet data = read_data_set(files);
+  EXPECT_EQ(data.validation->columns.at(1).cells[0].number(), 7492);
+  EXPECT_EQ(data.validation->columns.at(1).cells[1].number(), 7492);
+  EXPECT_EQ(data.validation->columns.at(0).cells[2].number(), 7.492);
 }
 
 TEST(DecimalChoice, MendsNoFileAtTheCostOfAnother) {
