@@ -29,6 +29,12 @@ AliasMove move_at(const ModelRegistry& registry,
   return {.alias = alias, .from = present, .to = present};
 }
 
+bool can_be_read(JobStore& store, const ModelVersion& version) try {
+  return store.model(version).has_value();
+} catch (const Error&) {
+  return false;
+}
+
 }  // namespace
 
 std::vector<wire::ModelSummary> ModelService::champions(const std::string& after,
@@ -62,7 +68,7 @@ ModelVersion ModelService::import_version(const std::string& model,
   const ModelVersion fresh = added.version;
   const std::shared_ptr<const ModelRegistry> before = models_.registry();
   const ModelVersion* const twin = before->with_file(model, added.file.ref);
-  const bool is_sound = twin != nullptr && store_.model(*twin);
+  const bool is_sound = twin != nullptr && can_be_read(store_, *twin);
   if (!is_sound) {
     added.version = twin == nullptr ? added.version : *twin;
     store_.write_ahead(std::vector<Record>{added});

@@ -82,6 +82,7 @@ bool AheadShards::write_missing(std::span<const Blob> blobs) {
   std::vector<std::string> temporary;
   std::vector<std::string> shards;
   std::vector<std::optional<FileIdentity>> found;  // In their place.
+  std::vector<BlobRef> fresh;
   try {
     for (const Blob& blob : blobs) {
       const std::string shard = paths_.shard(blob.ref.digest);
@@ -90,6 +91,9 @@ bool AheadShards::write_missing(std::span<const Blob> blobs) {
       if (is_new && !is_stored(paths_, blob)) {
         shards.push_back(shard);
         found.push_back(there);
+        if (!there) {
+          fresh.push_back(blob.ref);
+        }
         temporary.push_back(shard + std::string(kAheadSuffix));
         const std::string_view content = *blob.bytes;
         files_.write(temporary.back(), {&content, 1});
@@ -107,9 +111,7 @@ bool AheadShards::write_missing(std::span<const Blob> blobs) {
     const bool are_there = std::all_of(blobs.begin(), blobs.end(), [&](const Blob& blob) {
       return is_real_file(paths_.shard(blob.ref.digest));
     });
-    if (are_there) {
-      note_(blobs);
-    }
+    note_(are_there ? blobs : std::span<const Blob>(), fresh);
     return are_there;
   } catch (...) {
     for (const std::string& path : temporary) {

@@ -20,10 +20,11 @@ namespace gradmill::coordinator {
 /// for another one only while that writes one of the same blobs.
 class AheadShards {
  public:
-  using Note = std::function<void(std::span<const Blob>)>;
+  using Note = std::function<void(std::span<const Blob> there, std::span<const BlobRef> fresh)>;
 
   /// Files get their names under `writing`, which whoever commits or removes garbage holds; `note`
-  /// is told of blobs that are there before it is let go. All but `note` must outlive this.
+  /// is told of blobs that are there, and which of them are new, before it is let go. All but
+  /// `note` must outlive this.
   AheadShards(const StatePaths& paths, FileSystem& files, std::mutex& writing, Note note)
       : paths_(paths), files_(files), writing_(writing), note_(std::move(note)) {}
 

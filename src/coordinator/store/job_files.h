@@ -45,6 +45,8 @@ class StatePaths {
   [[nodiscard]] std::string models() const { return at("models"); }
   /// Where folders of jobs go that nothing can be made of.
   [[nodiscard]] std::string damaged() const { return at("damaged"); }
+  /// The empty file by which people tell one start that the files of the folder are gone for good.
+  [[nodiscard]] std::string gone(const std::string& folder) const { return at(folder + "/gone"); }
   [[nodiscard]] std::string shard(const Digest& digest) const;
   [[nodiscard]] std::string job_folder(const Definition& definition) const;
 

@@ -80,6 +80,7 @@ class StateFolderStore final : public JobStore {
       before_ = find_moved_databases(paths_);
       LoadedState loaded = relieved(0, [&] { return StateLoader(paths_, files_).load(); });
       loaded.database->fold_log();
+      reserve_.keep_also(paths_.jobs() + "/reserve");
       reserve_.grow();
       if (is_there(paths_.reserve()) && !is_reserve_file(paths_.reserve())) {
         loaded.state.notes.emplace_back(
@@ -370,10 +371,13 @@ class StateFolderStore final : public JobStore {
   }
 
   /// Under `writing_`.
-  void note_ahead(std::span<const Blob> blobs) {
+  void note_ahead(std::span<const Blob> blobs, std::span<const BlobRef> fresh) {
     const std::lock_guard reading(reading_);
     for (const Blob& blob : blobs) {
-      index_.ahead[blob.ref.digest] = blob.ref.bytes;
+      index_.ahead.try_emplace(blob.ref.digest);
+    }
+    for (const BlobRef& ref : fresh) {
+      index_.ahead[ref.digest] = ref.bytes;
     }
   }
 
@@ -534,7 +538,8 @@ class StateFolderStore final : public JobStore {
   StrayJobs strays_{paths_};
 
   std::mutex writing_;
-  AheadShards shards_{paths_, files_, writing_, [this](auto blobs) { note_ahead(blobs); }};
+  AheadShards shards_{
+      paths_, files_, writing_, std::bind_front(&StateFolderStore::note_ahead, this)};
   RoomReserve reserve_;
   bool loaded_ = false;
   std::unique_ptr<Database> database_;

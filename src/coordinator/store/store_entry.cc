@@ -23,10 +23,12 @@ void StoreIndex::keep_ahead(const std::set<Digest>& awaited) {
   for (auto shard = ahead.begin(); shard != ahead.end();) {
     if (awaited.contains(shard->first)) {
       ++shard;
-    } else {
-      leave({shard->first, shard->second});
-      shard = ahead.erase(shard);
+      continue;
     }
+    if (const std::optional<std::uint64_t>& bytes = shard->second) {
+      leave({shard->first, *bytes});
+    }
+    shard = ahead.erase(shard);
   }
 }
 

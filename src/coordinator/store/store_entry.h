@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <unordered_map>
@@ -47,8 +48,9 @@ struct StoreIndex {
   std::set<std::string> aliases_left_alone;
   /// Rounds of which there are weights, by the job's number.
   std::map<std::uint64_t, std::set<std::uint32_t>> generations;
-  /// Bytes of the shards that are known to be there whole, for jobs to come.
-  std::map<Digest, std::uint64_t> ahead;
+  /// Shards that are known to be there whole, for jobs to come; with their bytes if they are there
+  /// for these alone.
+  std::map<Digest, std::optional<std::uint64_t>> ahead;
   /// Jobs whose first commit failed and may have left files: by name, and the number they had.
   std::map<std::string, std::map<std::uint64_t, Definition>> attempts;
   /// How often jobs name a shard.

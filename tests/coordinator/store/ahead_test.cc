@@ -216,6 +216,9 @@ TEST_F(StoreAhead, EachFolderMayBeADiskOfItsOwn) {
   EXPECT_FALSE(error_of([&] { store_->check_room({}, 3U << 20U); }));
   EXPECT_TRUE(error_of([&] { store_->check_room({}, 8U << 20U); }));
   EXPECT_TRUE(error_of([&] { store_->check_room(std::array{BlobRef{{}, 3U << 20U}}, 0); }));
+  std::ofstream(at("jobs/filler")) << std::string(8U << 20U, 'x');
+  store_->commit(std::vector<Record>{moved("a", JobState::kPaused)});
+  std::filesystem::remove(at("jobs/filler"));
   for (const std::string name : {"/weights-0", "/weights-1"}) {
     put(job_folder("a") + name, "damaged");
   }

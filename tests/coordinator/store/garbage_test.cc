@@ -197,6 +197,11 @@ TEST_F(StoreGarbage, DataOfASubmissionThatCameToNothingGoByThemselves) {
   store->commit(std::vector<Record>{JobRemoved{"a"}});
   tidy_all(*store);
   EXPECT_THAT(names_in(at("shards")), IsEmpty());
+
+  put(shard_path(job.blobs[0]), *job.blobs[0].bytes);  // As of a job that is away.
+  store->put_ahead(job.blobs);
+  tidy_all(*store);
+  EXPECT_TRUE(store->blob(job.blobs[0].ref));
 }
 
 TEST_F(StoreGarbage, NothingStaysOfAFirstCommitThatFailedAtAnyStep) {
@@ -213,7 +218,9 @@ TEST_F(StoreGarbage, NothingStaysOfAFirstCommitThatFailedAtAnyStep) {
         store->commit(std::vector<Record>{registered("m", step), added("a")});
         EXPECT_EQ(names_in(at("jobs")).size(), 1U) << step;
       }
-      store->commit(std::vector<Record>{JobRemoved{"a"}});
+      const bool is_stored = comes_again || !has_failed;
+      store->commit(is_stored ? std::vector<Record>{JobRemoved{"a"}}
+                              : std::vector<Record>{moved("a", JobState::kCancelled)});
       tidy_all(*store);
       EXPECT_THAT(names_in(at("jobs")), IsEmpty()) << step;
       EXPECT_THAT(names_in(at("shards")), IsEmpty()) << step;

@@ -170,6 +170,7 @@ TEST_F(StoreMovedIn, AStartGoesOnOnceItIsToldThatTheFilesAreGone) {
   const StoredState state = open_state_folder(path())->load();
   EXPECT_THAT(state.jobs, IsEmpty());
   EXPECT_THAT(state.notes, testing::SizeIs(3));
+  EXPECT_THAT(names_in(at("jobs")), IsEmpty());
 }
 
 TEST_F(StoreMovedIn, AJobThatWasAwayAtOneStartIsNotTakenForOneBeingDeleted) {

@@ -85,7 +85,9 @@ void drop_attempts(const StatePaths& paths,
                    std::span<const Record> records,
                    StoreIndex& index) {
   for (const Record& record : records) {
-    if (!std::holds_alternative<JobAdded>(record) && !std::holds_alternative<JobRemoved>(record)) {
+    if (!std::holds_alternative<JobAdded>(record) &&
+        !std::holds_alternative<StateChanged>(record) &&
+        !std::holds_alternative<JobRemoved>(record)) {
       continue;
     }
     const auto attempts = index.attempts.extract(job_of(record));
@@ -155,7 +157,9 @@ void drop_some_shards(const StatePaths& paths,
          ++n) {
       const auto shard = index.left_shards.extract(index.left_shards.begin());
       const std::string path = paths.shard(shard.key());
-      if (!index.ahead.contains(shard.key()) && is_file_of(path, shard.mapped())) {
+      if (const auto ahead = index.ahead.find(shard.key()); ahead != index.ahead.end()) {
+        ahead->second = shard.mapped();
+      } else if (is_file_of(path, shard.mapped())) {
         files.remove(path);
         bytes += shard.mapped();
       }

@@ -21,7 +21,8 @@ void drop_needless(const StatePaths& paths,
                    const CommitPlan& plan,
                    StoreIndex& index);
 
-/// Removes what failed commits left of the jobs that `records`, which are committed, add or remove.
+/// Removes what failed commits left of the jobs that `records`, which are committed, add, end or
+/// remove.
 void drop_attempts(const StatePaths& paths,
                    FileSystem& files,
                    std::span<const Record> records,

@@ -71,7 +71,20 @@ RoomReserve::~RoomReserve() {
   }
 }
 
+void RoomReserve::keep_also(const std::string& path) {
+  struct stat own {};
+  struct stat other {};
+  if (::fstat(fd_, &own) == 0 &&
+      ::stat(std::filesystem::path(path).parent_path().c_str(), &other) == 0 &&
+      own.st_dev != other.st_dev) {
+    other_ = std::make_unique<RoomReserve>(path);
+  }
+}
+
 void RoomReserve::grow() {
+  if (other_ != nullptr) {
+    other_->grow();
+  }
   while (fd_ >= 0 && bytes_ < kBytes) {
     const std::uint64_t more = std::min(kStep, kBytes - bytes_);
     if (::posix_fallocate(fd_, static_cast<off_t>(bytes_), static_cast<off_t>(more)) != 0) {
@@ -84,8 +97,9 @@ void RoomReserve::grow() {
 }
 
 bool RoomReserve::shrink(std::uint64_t kept) {
+  const bool has_other = other_ != nullptr && other_->shrink(kept);
   if (fd_ < 0 || bytes_ <= kept || ::ftruncate(fd_, static_cast<off_t>(kept)) != 0) {
-    return false;
+    return has_other;
   }
   bytes_ = kept;
   return true;

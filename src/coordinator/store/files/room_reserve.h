@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <map>
+#include <memory>
 #include <optional>
 #include <string>
 #include <system_error>
@@ -42,12 +43,16 @@ class RoomReserve {
   RoomReserve& operator=(const RoomReserve&) = delete;
   ~RoomReserve();
 
+  /// From now on there is a second one at `path`, if that is on another disk.
+  void keep_also(const std::string& path);
+
   /// Takes as much room as there is, up to kBytes.
   void grow();
   /// Gives back all but `kept` bytes; whether that was anything.
   bool shrink(std::uint64_t kept);
 
  private:
+  std::unique_ptr<RoomReserve> other_;
   int fd_ = -1;
   std::uint64_t bytes_ = 0;
 };

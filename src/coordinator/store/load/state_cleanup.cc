@@ -25,7 +25,6 @@ bool is_kept(const std::string& name, const StoreEntry& entry) {
 void StateLoader::tidy() {
   try {
     for (const std::uint64_t number : left_out_) {
-      files_.make_folder(paths_.damaged());  // Also of a job that is away: its data stay by that.
       if (const auto folder = folders_.find(number); folder != folders_.end()) {
         const FoundJob& found = folder->second.found;
         keep_damaged(paths_, files_, found.path, found.name, loaded_.state.notes);
@@ -65,8 +64,12 @@ void StateLoader::tidy() {
         files_.remove(paths_.at(name));
       }
     }
-    if (is_empty_file(paths_.suspect())) {
-      files_.remove(paths_.suspect());
+    // A mark that files are gone would else hide the next disk that is not mounted.
+    for (const std::string& mark :
+         {paths_.suspect(), paths_.gone("jobs"), paths_.gone("models"), paths_.gone("shards")}) {
+      if (is_empty_file(mark)) {
+        files_.remove(mark);
+      }
     }
     find_left_shards();
   } catch (const std::system_error&) {

@@ -74,7 +74,7 @@ void require_files(const StatePaths& paths, const std::string& folder, const std
     throw invalid_input("the state folder " + paths.root() + " has nothing in " + folder +
                         "/, though its database lists " + users +
                         "; mount that disk, or if the files are gone for good, go on with: touch " +
-                        paths.at(folder) + "/gone");
+                        paths.gone(folder));
   }
 }
 

@@ -27,6 +27,9 @@ void StateLoader::write() {
                              .epoch = state.epoch,
                              .kernel = std::string(ml::name_of(ml::chosen_kernel())),
                              .folder = birth_of(paths_.lock())}));
+  if (!left_out_.empty()) {
+    batch_->make_folder(paths_.damaged());  // Also for a job that is away: its data stay by that.
+  }
   batch_->apply();
   files_.transact([&] { loaded_.database->transact([&] { write_rows(); }); });
   loaded_.index.commits = commit_;
