@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cmath>
 #include <cstddef>
+#include <cstdint>
 #include <limits>
 #include <map>
 #include <optional>
@@ -22,10 +23,22 @@ using table::DecimalSign;
 
 constexpr double kThousand = 1000;  // The wrong sign is off by this factor.
 
-/// Absolute values that are no surprise in a column.
-struct UsualSizes {
+/// Absolute values from one to another.
+struct SizeRange {
   double least = 0;
   double most = std::numeric_limits<double>::infinity();
+
+  /// No number below 1 reads differently with the other sign.
+  [[nodiscard]] bool rules_out(double size) const {
+    return size >= 1 && (size < least || size > most);
+  }
+};
+
+/// What is no surprise in a column.
+struct UsualSizes {
+  SizeRange of_all;
+  SizeRange of_most;  ///< Without the ends, where one code such as 9999 may be.
+  double middle = 0;
   bool are_mostly_whole = false;
 };
 
@@ -33,10 +46,11 @@ struct UsualSizes {
 struct ReadingCounts {
   std::size_t surprises = 0;
   std::size_t thousands = 0;  ///< Numbers of 1000 and more.
+  /// By how many more are on one side of their column's median than on the other.
+  std::size_t imbalance = 0;
 };
 
-UsualSizes usual_sizes_by(const std::vector<double>& edges) {
-  constexpr std::size_t kEdgesToTell = 8;
+SizeRange range_around(std::span<const double> edges) {
   const double most = std::max(-edges.front(), edges.back());
   double least = most;
   for (const double edge : edges) {
@@ -45,16 +59,10 @@ UsualSizes usual_sizes_by(const std::vector<double>& edges) {
   // Only if all numbers are on one side of zero is the least edge the least of them. Else a small
   // one is no worse than a thousand times it that is larger than all.
   const bool reaches_zero = edges.front() <= 0 && edges.back() >= 0;
-  return {reaches_zero ? std::min(least / 100, most / kThousand) : least / 10,
-          10 * most,
-          edges.size() >= kEdgesToTell &&
-              std::ranges::all_of(edges, [](double edge) { return edge == std::floor(edge); })};
+  return {reaches_zero ? std::min(least / 100, most / kThousand) : least / 10, 10 * most};
 }
 
-UsualSizes usual_sizes_of(const table::NumberInput& input) {
-  if (!input.edges.empty()) {
-    return usual_sizes_by(input.edges);
-  }
+SizeRange range_around_middle(const table::NumberInput& input) {
   // Of a column that is mostly zero only the deviation tells, and only if it was scaled.
   const double middle = std::abs(input.middle.value_or(0));
   const double typical = middle == 0 && input.mean != 0 ? input.deviation : middle;
@@ -66,26 +74,46 @@ UsualSizes usual_sizes_of(const table::NumberInput& input) {
           100 * std::max(typical, input.deviation)};
 }
 
+UsualSizes usual_sizes_of(const table::NumberInput& input) {
+  constexpr std::size_t kEdgesToTell = 8;
+  const std::span<const double> edges = input.edges;
+  const SizeRange all = edges.empty() ? range_around_middle(input) : range_around(edges);
+  if (edges.size() < kEdgesToTell) {
+    return {all, all, input.middle.value_or(0)};
+  }
+  return {all,
+          range_around(edges.subspan(1, edges.size() - 2)),
+          input.middle.value_or(0),
+          std::ranges::all_of(edges, [](double edge) { return edge == std::floor(edge); })};
+}
+
 /// Adds the cells of the rows from `begin` to `end`.
 void count_cells(const table::Cells& cells,
                  std::size_t begin,
                  std::size_t end,
                  const UsualSizes& usual,
                  ReadingCounts& counts) {
-  std::size_t fractions = 0;
+  std::size_t rare = 0;
+  std::int64_t above = 0;
   for (std::size_t row = begin; row < end; ++row) {
     const table::Cell cell = cells[row];
     const double size = cell.is_number() ? std::abs(cell.number()) : 0;
-    // No number below 1 reads differently with the other sign.
-    const bool is_far = size >= 1 && (size < usual.least || size > usual.most);
-    counts.surprises += cell.is_text() || is_far ? 1 : 0;
+    if (cell.is_number() && cell.number() != usual.middle) {
+      above += cell.number() > usual.middle ? 1 : -1;
+    }
     counts.thousands += size >= kThousand ? 1 : 0;
-    fractions += size >= 1 && !is_far && size != std::floor(size) ? 1 : 0;
+    if (cell.is_text() || usual.of_all.rules_out(size)) {
+      ++counts.surprises;
+    } else if (usual.of_most.rules_out(size) ||
+               (usual.are_mostly_whole && size >= 1 && size != std::floor(size))) {
+      ++rare;
+    }
   }
-  // Some fractions may have been between the edges.
-  constexpr std::size_t kFewFractions = 8;
-  if (usual.are_mostly_whole && fractions >= std::max(kFewFractions, (end - begin) / 4)) {
-    counts.surprises += fractions;
+  counts.imbalance += static_cast<std::size_t>(std::abs(above));
+  // Training may have had some of these between its edges, but not many.
+  constexpr std::size_t kFew = 8;
+  if (rare >= std::max(kFew, (end - begin) / 4)) {
+    counts.surprises += rare;
   }
 }
 
@@ -127,10 +155,14 @@ table::Encoder outline_of(const table::Table& training) {
   std::vector<table::EncodedColumn> columns;
   for (const table::Column& column : training.columns) {
     header.names.push_back(column.name);
+    std::vector<double> numbers;
     std::vector<double> sizes;
     std::size_t words = 0;
     for (const table::Cell cell : column.cells) {
       words += cell.is_text() ? 1 : 0;
+      if (cell.is_number()) {
+        numbers.push_back(cell.number());
+      }
       if (cell.is_number() && cell.number() != 0) {
         sizes.push_back(std::abs(cell.number()));
       }
@@ -138,6 +170,8 @@ table::Encoder outline_of(const table::Table& training) {
     if (sizes.size() > words) {
       table::NumberInput input;
       constexpr std::size_t kBins = 32;
+      std::ranges::sort(numbers);
+      input.middle = numbers[numbers.size() / 2];
       std::ranges::sort(sizes);
       for (std::size_t n = 0; n <= kBins; ++n) {
         input.edges.push_back(sizes[n * (sizes.size() - 1) / kBins]);
@@ -166,10 +200,13 @@ std::vector<ReadingCounts> doubts_in(const table::Table& voted, const EncoderSou
   return std::ranges::any_of(files, has_many) ? files : std::vector<ReadingCounts>();
 }
 
-/// As in the file's own vote, a few slips are no reason to read many numbers differently.
+/// As in the file's own vote, a few slips are no reason to read many numbers differently. Nor is
+/// anything a reason to move many to one side of the median.
 bool is_clearly_better(const ReadingCounts& other, const ReadingCounts& best) {
   const auto [fewer, more] = std::minmax(other.thousands, best.thousands);
-  return other.surprises + (more - fewer) / table::kUnsureOfSlip < best.surprises;
+  const std::size_t changed = more - fewer;
+  return other.surprises + changed / table::kUnsureOfSlip < best.surprises &&
+         (changed == 0 || other.imbalance <= best.imbalance + 2 + changed / 4);
 }
 
 /// Nothing if it has fewer than `rows`, or is no table: a slip must not make names of a first row.

@@ -132,9 +132,31 @@ bool may_be_number(std::string_view field) {
   return has_digit;
 }
 
+/// Of 7.492 or 7,492, which a file may be full of: nothing shows its decimal sign then, and no
+/// number of it goes the reader's fast way. Nothing for all other fields.
+std::optional<double> three_places_in(std::string_view field, char decimal) {
+  constexpr std::size_t kBehind = 4;
+  const bool is_negative = take_prefix(field, "-");
+  if (field.size() <= kBehind || field.size() >= 2 * kBehind || field.front() == '0') {
+    return std::nullopt;
+  }
+  const std::size_t sign = field.size() - kBehind;
+  int digits = 0;
+  for (std::size_t at = 0; at < field.size(); ++at) {
+    if (at == sign ? field[at] != '.' && field[at] != ',' : !is_digit(field[at])) {
+      return std::nullopt;
+    }
+    digits = at == sign ? digits : 10 * digits + (field[at] - '0');
+  }
+  return (is_negative ? -digits : digits) / (field[sign] == decimal ? 1000.0 : 1.0);
+}
+
 }  // namespace
 
 std::optional<double> number_in(std::string_view field, char decimal) {
+  if (const std::optional<double> number = three_places_in(field, decimal)) {
+    return number;
+  }
   if (!may_be_number(field)) {
     return std::nullopt;
   }

@@ -101,9 +101,15 @@ std::optional<std::size_t> cost_of_other_decimal(std::span<const Votes> columns,
   const std::int64_t sure = decimal == ',' ? all.commas : all.points;
   const std::int64_t changed =
       all.unsure_points + all.unsure_commas + (decimal == ',' ? all.points : all.commas);
+  // What many rows show is no slip.
+  const bool is_shown = std::ranges::any_of(columns, [&](const Votes& votes) {
+    return votes.are_of_numbers(rows) && votes[decimal == ',' ? Vote::kComma : Vote::kPoint] >
+                                             2 + static_cast<std::int64_t>(rows) / kUnsureOfSlip;
+  });
   const bool has_other = decimal == ',' || delimiter != ',' || all.commas + all.unsure_commas > 0;
-  return has_other && changed >= std::max<std::int64_t>(sure, 1)
-             ? std::optional(static_cast<std::size_t>(sure))
+  return has_other && !is_shown && changed >= std::max<std::int64_t>(sure, 1)
+             ? std::optional(static_cast<std::size_t>(
+                   sure + (all.unsure_points + all.unsure_commas) / kUnsureOfSlip))
              : std::nullopt;
 }
 

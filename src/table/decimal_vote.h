@@ -55,8 +55,10 @@ class Votes {
                                              std::size_t rows,
                                              char delimiter);
 
-/// How many numbers only decimal_by() reads, if more would be others, or numbers at all, with the
-/// other sign. Else nothing: then whoever knows what the numbers should be has no choice to make.
+/// How many cells the other sign must mend to be worth it: the numbers that only decimal_by()
+/// reads, and as many as are slips among those that would change. Nothing unless more would be
+/// others, or numbers at all, with the other sign: whoever knows what they should be then has no
+/// choice to make.
 [[nodiscard]] std::optional<std::size_t> cost_of_other_decimal(std::span<const Votes> columns,
                                                                std::size_t rows,
                                                                char delimiter);

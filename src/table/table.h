@@ -39,7 +39,7 @@ struct Table {
   /// Of a part of a table: where its rows were in the whole, which is how messages count them.
   std::vector<std::uint32_t> origins = {};
   bool has_dates_as_seconds = false;  ///< As Encoder::decode() gives them; no file has.
-  /// So many numbers would be words with the other decimal sign in one of its files, at least;
+  /// The other decimal sign is worth a look only if it could mend more cells of a file than this;
   /// none: it cannot be meant.
   std::optional<std::size_t> other_sign_costs = {};
 

@@ -478,14 +478,14 @@ FileTable read_text(ByteInput& bytes, WrittenRows* written) {
 }
 
 FileTable read_text(ByteInput& bytes, WrittenRows* written, DecimalSign sign) {
-  FileTable file = read_text(bytes, written);
-  const char given = sign == DecimalSign::kComma ? ',' : '.';
-  if (sign == DecimalSign::kVoted || file.decimal == given || !file.table.other_sign_costs ||
-      !bytes.rewind()) {
-    return file;
+  if (sign != DecimalSign::kVoted) {
+    const char given = sign == DecimalSign::kComma ? ',' : '.';
+    FileTable file = TextReader(bytes, written, given).read().value();
+    if (file.table.other_sign_costs || !bytes.rewind()) {
+      return file;
+    }
   }
-  file.table = {};  // Else the cells would be there twice.
-  return TextReader(bytes, written, given).read().value();
+  return read_text(bytes, written);
 }
 
 }  // namespace

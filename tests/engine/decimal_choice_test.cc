@@ -11,6 +11,7 @@
 
 #include "base/descriptor.h"
 #include "engine/clouds.h"
+#include "table/cell_text.h"
 #include "table/read_table.h"
 
 namespace gradmill::engine {
@@ -131,6 +132,49 @@ TEST(DecimalChoice, EachFileIsJudgedAsItIsJoined) {
   EXPECT_EQ(data.validation->columns.at(1).cells[0].number(), 7492);
   EXPECT_EQ(data.validation->columns.at(1).cells[1].number(), 7492);
   EXPECT_EQ(data.validation->columns.at(0).cells[2].number(), 7.492);
+}
+
+TEST(DecimalChoice, OneCodeInTrainingMakesNoThousandsUsual) {
+  table::NumberInput input;
+  input.edges = {5.01, 5.5, 6.02, 6.5, 7.01, 7.5, 8.03, 8.5, 9999};
+  EXPECT_EQ(read_for(input, "7.492\t3\n", 500, "1.234.567\t3\n").columns.at(0).cells[0].number(),
+            7.492);
+}
+
+TEST(DecimalChoice, OneWordAmongManyNumbersCostsNoSecondReading) {
+  std::string text = "unknown;3\n";
+  for (int n = 0; n < 100; ++n) {
+    text.insert(0, "750.777;3\n");
+  }
+  const table::Encoder encoder({{"a", "b", "label"}, {"label"}, true},
+                               {{"a", table::NumberInput{}}, {"b", table::NumberInput{}}});
+  int readings = 0;
+  static_cast<void>(read_as_in_training(encoder, [&](table::DecimalSign sign) {
+    ++readings;
+    return table::read_received_table({text, "rows"}, {}, sign);
+  }));
+  EXPECT_EQ(readings, 1);
+}
+
+TEST(DecimalChoice, NumbersOfThreePlacesAreExactlyThoseThatOthersRead) {
+  for (int digits = 1000; digits < 1'000'000; digits += 7) {
+    std::string text = std::to_string(digits);
+    text.insert(text.size() - 3, ".");
+    ASSERT_EQ(table::number_in("-" + text, '.'), -std::stod(text));
+    ASSERT_EQ(table::number_in(text, ','), digits);
+  }
+}
+
+TEST(DecimalChoice, AveragesOfCountsStayFractions) {
+  table::NumberInput input;
+  input.middle = 7;
+  input.edges = {0, 1, 2, 4, 7, 20, 300, 2000, 9000};
+  EXPECT_EQ(read_for(input, "9.492\t3\n3.125\t3\n", 100, "").columns.at(0).cells[0].number(),
+            9.492);
+  input.middle = 0;
+  EXPECT_EQ(
+      read_for(input, "9.492\t3\n3.125\t3\n0.5\t3\n", 100, "").columns.at(0).cells[0].number(),
+      9.492);
 }
 
 TEST(DecimalChoice, MendsNoFileAtTheCostOfAnother) {

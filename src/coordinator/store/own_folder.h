@@ -1,8 +1,6 @@
 // Whether a folder is ours to use, and for our user alone.
 #pragma once
 
-#include <string>
-
 #include "coordinator/store/job_files.h"
 
 namespace gradmill::coordinator {
@@ -15,8 +13,5 @@ void require_own_folder(const StatePaths& paths);
 
 /// Takes all rights on the folder, and on what the store wrote in it, from everybody but the owner.
 void make_private(const StatePaths& paths);
-
-/// Whether the folder has nothing but what a new file system has. Throws std::system_error.
-[[nodiscard]] bool is_bare(const std::string& folder);
 
 }  // namespace gradmill::coordinator
