@@ -60,6 +60,12 @@ bool is_own(const StatePaths& paths, const std::string& name) {
   return is_database(name) || is_moved_database(paths, name) || is_own_file(path);
 }
 
+/// Whether the folder has nothing but what a new file system has.
+bool is_bare(const std::string& folder) {
+  return std::ranges::all_of(names_below(folder),
+                             [](const std::string& name) { return name == "lost+found"; });
+}
+
 /// Whether the first start leaves this, if it is killed before it has written who it is.
 bool is_of_first_start(const StatePaths& paths, const std::string& name) {
   const std::string path = paths.at(name);
@@ -171,11 +177,6 @@ void require_own_folder(const StatePaths& paths) {
     throw refusal(paths,
                   "cannot be read: " + error.code().message() + "; give --state-dir another one");
   }
-}
-
-bool is_bare(const std::string& folder) {
-  return std::ranges::all_of(names_below(folder),
-                             [](const std::string& name) { return name == "lost+found"; });
 }
 
 void make_private(const StatePaths& paths) {

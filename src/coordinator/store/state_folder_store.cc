@@ -1,6 +1,7 @@
 #include "coordinator/store/state_folder_store.h"
 
 #include <algorithm>
+#include <array>
 #include <filesystem>
 #include <functional>
 #include <mutex>
@@ -81,16 +82,18 @@ class StateFolderStore final : public JobStore {
       LoadedState loaded = relieved(0, [&] { return StateLoader(paths_, files_).load(); });
       loaded.database->fold_log();
       reserve_.keep_also(paths_.jobs() + "/reserve");
+      reserve_.keep_also(paths_.models() + "/reserve");
       reserve_.grow();
       if (is_there(paths_.reserve()) && !is_reserve_file(paths_.reserve())) {
         loaded.state.notes.emplace_back(
             "the file reserve is none of gradmill's and is left alone: until it is moved away, no "
             "room is kept for a full disk");
       }
-      database_file_ = identity_of(paths_.database());
+      places_ = identify_places();
       const std::lock_guard reading(reading_);
       index_ = std::move(loaded.index);
       database_ = std::move(loaded.database);
+      first_commit_ = index_.commits + 1;
       left_behind_ = std::move(loaded.left_behind);
       names_removed_models_ = !loaded.models_removed.empty();
       loaded_ = true;
@@ -327,11 +330,20 @@ class StateFolderStore final : public JobStore {
   [[nodiscard]] std::uint64_t bytes() override { return size_.bytes(); }
 
  private:
+  /// Of the database and the folders, whose disks may be taken away.
+  using Places = std::array<std::optional<FileIdentity>, 4>;
+  [[nodiscard]] Places identify_places() const {
+    return {identity_of(paths_.database()),
+            identity_of(paths_.jobs()),
+            identity_of(paths_.models()),
+            identity_of(paths_.shards())};
+  }
+
   /// Throws if what people see under the names of the folder is no longer what is open here.
   void require_in_place() const {
     const bool has_folders = is_real_folder(paths_.jobs()) && is_real_folder(paths_.shards()) &&
                              is_real_folder(paths_.models());
-    if (!lock_.is_in_place() || identity_of(paths_.database()) != database_file_ || !has_folders) {
+    if (!lock_.is_in_place() || identify_places() != places_ || !has_folders) {
       throw errors_.failed(" is gone, or was replaced: restart the coordinator");
     }
   }
@@ -493,9 +505,13 @@ class StateFolderStore final : public JobStore {
     GRADMILL_CHECK(loaded_);
     require_in_place();
     Needed needed = needed_by(index_, without);
+    needed.first_commit = first_commit_;
+    for (const std::uint64_t number : left_models_) {
+      needed.removed.insert(std::to_string(number));
+    }
     const StrayJobs::List strays = strays_.find(index_.folders()).value();
     for (const auto& job : strays) {
-      if (is_of_another(job->owner, index_.coordinator)) {
+      if (needed.may_be_wanted(job->owner, job->commit)) {
         needed.foreign.insert(job->folder);
         for (const BlobRef& ref : job->blobs) {
           needed.shards.insert(ref.digest);
@@ -531,7 +547,7 @@ class StateFolderStore final : public JobStore {
   FileSystem& files_;
   const StoreErrors errors_{paths_, files_};
   const FolderLock lock_;
-  std::optional<FileIdentity> database_file_;  // Set by load().
+  Places places_;  // Set by load().
   AheadFiles ahead_;
   ScratchFiles scratch_;
   FolderSize size_;
@@ -542,6 +558,7 @@ class StateFolderStore final : public JobStore {
       paths_, files_, writing_, std::bind_front(&StateFolderStore::note_ahead, this)};
   RoomReserve reserve_;
   bool loaded_ = false;
+  std::uint64_t first_commit_ = 0;  // Of this process, after its start.
   std::unique_ptr<Database> database_;
   std::set<std::uint64_t> left_behind_;  // Removed jobs of which there may be rows, by number.
   bool names_removed_models_ = false;    // The table meta does.

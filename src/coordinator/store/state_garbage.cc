@@ -102,7 +102,8 @@ void find_shards(const StatePaths& paths,
 void find_models(const StatePaths& paths, const Needed& needed, std::vector<UnneededFile>& files) {
   for (const std::string& name : names_below(paths.models())) {
     const auto leftover = needed.models.contains(name) ? std::nullopt : find_leftover(paths, name);
-    if (leftover && !is_of_another(leftover->owner, needed.coordinator)) {
+    if (leftover && (is_temporary_name(name) || needed.removed.contains(name) ||
+                     !needed.may_be_wanted(leftover->owner, leftover->commit))) {
       add(files, paths, "models/" + name);
     }
   }
@@ -123,7 +124,7 @@ void find_in_jobs(const StatePaths& paths,
     const bool stays = needed.jobs.contains(job.name);
     if (!stays && !needed.removed.contains(job.name)) {
       const auto definition = read_definition(job.path);
-      if (definition && is_of_another(definition->owner, needed.coordinator)) {
+      if (definition && needed.may_be_wanted(definition->owner, definition->commit)) {
         continue;
       }
     }

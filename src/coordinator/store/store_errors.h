@@ -26,7 +26,7 @@ class StoreErrors {
   /// Runs `work`; whatever is wrong with the folder becomes an Error(kFailed). Damage also makes
   /// the next start check every page of the database.
   template <class Work>
-  auto translated(Work work) const -> decltype(work()) {
+  [[nodiscard]] auto translated(Work work) const -> decltype(work()) {
     try {
       return work();
     } catch (...) {

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <chrono>
+#include <cstdint>
 #include <filesystem>
 #include <map>
 #include <memory>
@@ -18,7 +19,8 @@ namespace gradmill::coordinator {
 /// A job with a sound definition that the store does not have.
 struct StrayJob {
   std::string folder;  ///< Its name.
-  std::string owner;   ///< As in FromFile.
+  std::string owner;   ///< As in FromFile, as the next one.
+  std::uint64_t commit = 0;
   std::vector<BlobRef> blobs;
 };
 

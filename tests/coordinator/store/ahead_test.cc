@@ -219,6 +219,8 @@ TEST_F(StoreAhead, EachFolderMayBeADiskOfItsOwn) {
   std::ofstream(at("jobs/filler")) << std::string(8U << 20U, 'x');
   store_->commit(std::vector<Record>{moved("a", JobState::kPaused)});
   std::filesystem::remove(at("jobs/filler"));
+  std::ofstream(at("models/filler")) << std::string(4U << 20U, 'x');
+  store_->commit(std::vector<Record>{ModelRemoved{"m", 1}, aliased("m", 1)});
   for (const std::string name : {"/weights-0", "/weights-1"}) {
     put(job_folder("a") + name, "damaged");
   }

@@ -301,11 +301,12 @@ TEST_F(StoreGarbage, LargeFilesAreNotReadWhileCommitsWait) {
   ModelAdded model = registered("m", 1);
   model.file = make_blob(std::string(kBytes, 'm'));
   model.version.file = model.file.ref;
-  commit({job, model});
-  const std::string copy = beside("model");
-  std::filesystem::copy(at("models/2"), copy);
+  commit({job});
   const auto store = open_state_folder(path());
   static_cast<void>(store->load());
+  store->commit(std::vector<Record>{model});
+  const std::string copy = beside("model");
+  std::filesystem::copy(at("models/2"), copy);
   store->commit(std::vector<Record>{ModelRemoved{"m"}});
   std::filesystem::copy(copy, at("models/2"));
   const Blob leftover = make_blob(std::string(kBytes, 'l'));

@@ -81,7 +81,7 @@ TEST_F(StoreMovedIn, WhatIsPutBackAfterItsDeletionIsLeftAlone) {
   EXPECT_THAT(open_state_folder(path())->load().notes, IsEmpty());
   fs::copy(beside("backup") + "/" + job, at(job));
   fs::copy(beside("backup") + "/" + model, at(model));
-  EXPECT_THAT(use(false), ElementsAre(HasSubstr(job + " (and 1 more) is left alone")));
+  EXPECT_THAT(use(true), ElementsAre(HasSubstr(job + " (and 1 more) is left alone")));
   EXPECT_EQ(names_in(at(job)), names_in(beside("backup") + "/" + job));
   EXPECT_EQ(content(at(model)), content(beside("backup") + "/" + model));
 }
@@ -153,8 +153,11 @@ TEST_F(StoreMovedIn, AStartWithoutTheDiskOfJobsOrModelsForgetsNothing) {
   const std::string all = describe(path());
   for (const std::string folder : {"jobs", "models", "shards"}) {
     fs::rename(at(folder), beside("disk"));
+    fs::create_directory(at(folder));
+    put(at(folder + "/NOT_MOUNTED"), "");
     EXPECT_THAT([&] { static_cast<void>(open_state_folder(path())->load()); },
-                testing::ThrowsMessage<Error>(HasSubstr("has nothing in " + folder + "/, though")));
+                testing::ThrowsMessage<Error>(HasSubstr("has nothing in " + folder + "/ of what")));
+    fs::remove_all(at(folder));
     fs::rename(beside("disk"), at(folder));
     EXPECT_EQ(describe(path()), all);
   }
@@ -187,6 +190,19 @@ TEST_F(StoreMovedIn, TheDataOfAJobThatIsAwayOutliveSeveralStarts) {
   fs::rename(at("jobs/1-a"), beside("away"));
   static_cast<void>(use(false));
   EXPECT_EQ(names_in(at("shards")), shards);
+}
+
+TEST_F(StoreMovedIn, NothingIsWrittenWhereADiskHasBeenTakenAway) {
+  const auto store = open_state_folder(path());
+  static_cast<void>(store->load());
+  const std::vector<Record> records = {added("a"), registered("m", 1)};
+  for (const std::string folder : {"jobs", "models", "shards"}) {
+    fs::rename(at(folder), beside("disk"));
+    fs::create_directory(at(folder));
+    EXPECT_TRUE(error_of([&] { store->commit(records); })) << folder;
+    fs::rename(beside("disk"), at(folder));
+  }
+  store->commit(records);
 }
 
 TEST_F(StoreMovedIn, NewDisksAreNoFilesOfOthers) {

@@ -77,14 +77,26 @@ void RoomReserve::keep_also(const std::string& path) {
   if (::fstat(fd_, &own) == 0 &&
       ::stat(std::filesystem::path(path).parent_path().c_str(), &other) == 0 &&
       own.st_dev != other.st_dev) {
-    other_ = std::make_unique<RoomReserve>(path);
+    others_.push_back(std::make_unique<RoomReserve>(path));
   }
 }
 
 void RoomReserve::grow() {
-  if (other_ != nullptr) {
-    other_->grow();
+  grow_file();
+  for (const auto& other : others_) {
+    other->grow_file();
   }
+}
+
+bool RoomReserve::shrink(std::uint64_t kept) {
+  bool has_shrunk = shrink_file(kept);
+  for (const auto& other : others_) {
+    has_shrunk = other->shrink_file(kept) || has_shrunk;
+  }
+  return has_shrunk;
+}
+
+void RoomReserve::grow_file() {
   while (fd_ >= 0 && bytes_ < kBytes) {
     const std::uint64_t more = std::min(kStep, kBytes - bytes_);
     if (::posix_fallocate(fd_, static_cast<off_t>(bytes_), static_cast<off_t>(more)) != 0) {
@@ -96,10 +108,9 @@ void RoomReserve::grow() {
   }
 }
 
-bool RoomReserve::shrink(std::uint64_t kept) {
-  const bool has_other = other_ != nullptr && other_->shrink(kept);
+bool RoomReserve::shrink_file(std::uint64_t kept) {
   if (fd_ < 0 || bytes_ <= kept || ::ftruncate(fd_, static_cast<off_t>(kept)) != 0) {
-    return has_other;
+    return false;
   }
   bytes_ = kept;
   return true;

@@ -7,6 +7,7 @@
 #include <optional>
 #include <string>
 #include <system_error>
+#include <vector>
 
 namespace gradmill::coordinator {
 
@@ -43,7 +44,7 @@ class RoomReserve {
   RoomReserve& operator=(const RoomReserve&) = delete;
   ~RoomReserve();
 
-  /// From now on there is a second one at `path`, if that is on another disk.
+  /// From now on there is one more at `path`, if that is on another disk.
   void keep_also(const std::string& path);
 
   /// Takes as much room as there is, up to kBytes.
@@ -52,7 +53,10 @@ class RoomReserve {
   bool shrink(std::uint64_t kept);
 
  private:
-  std::unique_ptr<RoomReserve> other_;
+  void grow_file();
+  [[nodiscard]] bool shrink_file(std::uint64_t kept);
+
+  std::vector<std::unique_ptr<RoomReserve>> others_;
   int fd_ = -1;
   std::uint64_t bytes_ = 0;
 };

@@ -67,28 +67,38 @@ void check_kernel(const std::string& root, const std::string& kernel) {
   }
 }
 
-/// A folder that is empty though `users` have files in it is rather a disk that is not mounted yet
-/// than a loss.
-void require_files(const StatePaths& paths, const std::string& folder, const std::string& users) {
-  if (is_bare(paths.at(folder))) {
-    throw invalid_input("the state folder " + paths.root() + " has nothing in " + folder +
-                        "/, though its database lists " + users +
-                        "; mount that disk, or if the files are gone for good, go on with: touch " +
-                        paths.gone(folder));
+/// A folder that has none of the files that rows name in it is rather a disk that is not mounted
+/// yet than a loss.
+void require_some(const StatePaths& paths,
+                  const std::string& folder,
+                  const std::vector<std::string>& listed) {
+  if (!listed.empty() && std::ranges::none_of(listed, is_there) && !is_there(paths.gone(folder))) {
+    throw invalid_input(
+        "the state folder " + paths.root() + " has nothing in " + folder +
+        "/ of what its database lists; mount the disk that has it, or if it is gone "
+        "for good, go on with: touch " +
+        paths.gone(folder));
   }
 }
 
 void require_disks(const StatePaths& paths, const DatabaseContent& content) {
-  if (!content.models.empty()) {
-    require_files(paths, "models", "models");
+  std::vector<std::string> models;
+  for (const NumberedModel& model : content.models) {
+    models.push_back(model_path(paths, model.number));
   }
-  if (!content.jobs.empty()) {
-    require_files(paths, "jobs", "jobs");
+  std::vector<std::string> jobs;
+  std::vector<std::string> shards;  // Jobs that have ended can do without.
+  for (const auto& [definition, progress] : content.jobs) {
+    jobs.push_back(paths.job_folder(definition));
+    if (!has_ended(progress.state)) {
+      for (const BlobRef& ref : definition.specification->shards) {
+        shards.push_back(paths.shard(ref.digest));
+      }
+    }
   }
-  if (std::ranges::any_of(content.jobs,
-                          [](const auto& job) { return !has_ended(job.second.state); })) {
-    require_files(paths, "shards", "unfinished jobs");
-  }
+  require_some(paths, "models", models);
+  require_some(paths, "jobs", jobs);
+  require_some(paths, "shards", shards);
 }
 
 }  // namespace
