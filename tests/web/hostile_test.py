@@ -164,7 +164,12 @@ class BadInput(Case):
         self.refused(400, "row 10 has 1 columns", "POST predictions", {"model": "fruit", "rows": [ROW] * 9 + [[1]]})
         line, names, csv = "POST predictions?model=fruit", b"weight,colour,picked,price\n", {"Content-Type": "text/csv"}
         self.refused(400, "dates as", line, names + b"1,red,20240517,2\n", csv)
-        self.assertIn("is read as 1250", self.ok(line, names + b'1,red,2024-05-17,"1,250"\n', csv)["notes"][0])
+        # The prices of training have one digit before the point. That decides the first, and not the last.
+        comma, point, neither = (self.ok(line, names + b"1,red,2024-05-17,%s\n" % price, csv)
+                                 for price in (b'"1,250"', b"1.25", b'"900,250"'))
+        self.assertEqual(comma["predictions"], point["predictions"])
+        self.assertIn("read with a decimal comma", comma["notes"][0])
+        self.assertIn("is read as 900250", neither["notes"][0])
         self.assertIn(b'version="1",code="400"} 2', self.ok("GET /metrics"))
 
     def test_of_many_wide_tables_at_once(self):
