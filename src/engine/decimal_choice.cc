@@ -241,7 +241,7 @@ table::Table best_reading(table::Table voted,
         signs[file] = sign;
       }
     }
-    if (other && signs == tried) {
+    if (other && signs == tried && sign == DecimalSign::kComma) {
       return *std::move(other);
     }
   }

@@ -156,6 +156,24 @@ Cut cut_of(std::string_view sample, char delimiter) {
   return {even / static_cast<double>(rows.size()), plausible / fields / (is_in_values ? 2 : 1)};
 }
 
+/// Whether a single name stands above numbers with decimal commas, as a spreadsheet writes one
+/// column. Rows that count 1, 2, 3 before their commas have the names that R gives them.
+bool is_column_of_fractions(std::string_view sample) {
+  const std::string_view name = sample.substr(0, sample.find_first_of("\r\n"));
+  if (name.find_first_of(",\"") != std::string_view::npos || spells_number(name)) {
+    return false;
+  }
+  const std::vector<Fields> rows = sample_rows(sample, {';'});
+  std::size_t fractions = 0;
+  std::size_t counted = 0;
+  for (std::size_t n = 1; n < rows.size(); ++n) {
+    fractions += rows[n].size() == 1 && vote_of(rows[n][0]) == Vote::kComma ? 1 : 0;
+    counted += rows[n][0].starts_with(std::to_string(n) + ",") ? 1 : 0;
+  }
+  return 4 * fractions >= rows.size() && fractions > 0 &&
+         counted < std::max<std::size_t>(rows.size() - 1, 2);
+}
+
 std::vector<Votes> votes_in(const std::vector<Fields>& rows) {
   std::vector<Votes> columns;
   for (const Fields& row : rows) {
@@ -258,7 +276,7 @@ Dialect dialect_of(std::string_view sample, std::optional<char> delimiter) {
       best = cut;
     }
   }
-  return dialect;
+  return dialect.delimiter == ',' && is_column_of_fractions(sample) ? Dialect{';'} : dialect;
 }
 
 std::vector<bool> number_columns(std::string_view sample, char delimiter) {

@@ -177,6 +177,19 @@ TEST(DecimalChoice, AveragesOfCountsStayFractions) {
       9.492);
 }
 
+TEST(DecimalChoice, OneColumnOfDecimalCommasIsNotTwo) {
+  const table::Table one = table::table_of_text("x\n5,25\n6\n8,5\n", "rows");
+  ASSERT_EQ(one.columns.size(), 1U);
+  EXPECT_EQ(one.columns[0].cells[0].number(), 5.25);
+  EXPECT_EQ(table::table_of_text("x\n1,25\n2,6\n3,5\n", "of R").columns.size(), 2U);
+}
+
+TEST(DecimalChoice, ASignThatMendsOneCellGivesWayToOneThatMendsAll) {
+  table::NumberInput input;
+  input.middle = 6000;
+  EXPECT_EQ(read_for(input, "6.098;3\n", 200, "1,234;3\n").columns.at(0).cells[0].number(), 6098);
+}
+
 TEST(DecimalChoice, MendsNoFileAtTheCostOfAnother) {
   const table::TableFile training("a;label\n1.5;x\n9.5;y\n");
   const table::TableFile sound("a;label\n7.492;x\n0.5;y\n");
