@@ -164,6 +164,12 @@ bool is_column_of_fractions(std::string_view sample) {
     return false;
   }
   const std::vector<Fields> rows = sample_rows(sample, {';'});
+  const auto has_several_names = [](const Fields& row) {
+    return row[0].find(',') != std::string::npos && !spells_number(row[0]);
+  };
+  if (std::ranges::any_of(rows, has_several_names)) {
+    return false;  // The first line is a title.
+  }
   std::size_t fractions = 0;
   std::size_t counted = 0;
   for (std::size_t n = 1; n < rows.size(); ++n) {

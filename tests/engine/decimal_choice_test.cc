@@ -182,6 +182,10 @@ TEST(DecimalChoice, OneColumnOfDecimalCommasIsNotTwo) {
   ASSERT_EQ(one.columns.size(), 1U);
   EXPECT_EQ(one.columns[0].cells[0].number(), 5.25);
   EXPECT_EQ(table::table_of_text("x\n1,25\n2,6\n3,5\n", "of R").columns.size(), 2U);
+  for (const std::string above : {"Doses\nx,y\n", "# doses\n", "\n", "Doses\n\nx,y\n"}) {
+    EXPECT_EQ(table::table_of_text(above + "5,1\n7,0\n8,1\n4,0\n", "two").columns.size(), 2U)
+        << above;
+  }
 }
 
 TEST(DecimalChoice, ASignThatMendsOneCellGivesWayToOneThatMendsAll) {
