@@ -241,7 +241,9 @@ table::Table best_reading(table::Table voted,
         signs[file] = sign;
       }
     }
-    if (other && signs == tried && sign == DecimalSign::kComma) {
+    const bool is_settled = sign == DecimalSign::kComma ||
+                            std::ranges::max(best, {}, &ReadingCounts::surprises).surprises == 0;
+    if (other && signs == tried && is_settled) {
       return *std::move(other);
     }
   }

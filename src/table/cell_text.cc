@@ -132,8 +132,8 @@ bool may_be_number(std::string_view field) {
   return has_digit;
 }
 
-/// Of 7.492 or 7,492, which a file may be full of: nothing shows its decimal sign then, and no
-/// number of it goes the reader's fast way. Nothing for all other fields.
+/// The value of a field such as 7.492 or 7,492; nothing for all others. A file may be full of
+/// these: nothing shows its decimal sign then, and no number of it goes the reader's fast way.
 std::optional<double> three_places_in(std::string_view field, char decimal) {
   constexpr std::size_t kBehind = 4;
   const bool is_negative = take_prefix(field, "-");

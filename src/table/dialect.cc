@@ -160,7 +160,10 @@ Cut cut_of(std::string_view sample, char delimiter) {
 /// column. Rows that count 1, 2, 3 before their commas have the names that R gives them.
 bool is_column_of_fractions(std::string_view sample) {
   const std::string_view name = sample.substr(0, sample.find_first_of("\r\n"));
-  if (name.find_first_of(",\"") != std::string_view::npos || spells_number(name)) {
+  // Where R writes a name in quotes, the names of rows have them too.
+  const bool has_quoted_rows =
+      name.starts_with('"') && sample.find("\",") != std::string_view::npos;
+  if (name.find(',') != std::string_view::npos || has_quoted_rows || spells_number(name)) {
     return false;
   }
   const std::vector<Fields> rows = sample_rows(sample, {';'});
@@ -173,7 +176,8 @@ bool is_column_of_fractions(std::string_view sample) {
   std::size_t fractions = 0;
   std::size_t counted = 0;
   for (std::size_t n = 1; n < rows.size(); ++n) {
-    fractions += rows[n].size() == 1 && vote_of(rows[n][0]) == Vote::kComma ? 1 : 0;
+    const Vote vote = rows[n].size() == 1 ? vote_of(rows[n][0]) : Vote::kWord;
+    fractions += vote == Vote::kComma || vote == Vote::kUnsureComma ? 1 : 0;
     counted += rows[n][0].starts_with(std::to_string(n) + ",") ? 1 : 0;
   }
   return 4 * fractions >= rows.size() && fractions > 0 &&
@@ -282,6 +286,7 @@ Dialect dialect_of(std::string_view sample, std::optional<char> delimiter) {
       best = cut;
     }
   }
+  // A semicolon cuts no row of one column, and goes with decimal commas.
   return dialect.delimiter == ',' && is_column_of_fractions(sample) ? Dialect{';'} : dialect;
 }
 
