@@ -40,6 +40,7 @@ gradmill_sources(gradmill_coordinator
           store/job_files.cc store/json/model_texts.cc store/json/prediction_texts.cc
           store/json/statistics_texts.cc store/json/stored_texts.cc store/large_files.cc
           store/ahead_shards.cc store/load/damaged_files.cc store/load/state_rebuild.cc
+          store/load/disk_check.cc
           store/load/alias_recovery.cc store/load/model_loader.cc store/load/predicted_loader.cc
           store/load/state_cleanup.cc store/load/state_loader.cc store/load/state_recovery.cc
           store/members_file.cc store/model_files.cc store/own_folder.cc store/predicted_files.cc

@@ -1,5 +1,7 @@
 #include "coordinator/store/state_folder_store.h"
 
+#include <fcntl.h>
+
 #include <algorithm>
 #include <array>
 #include <filesystem>
@@ -9,6 +11,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "base/descriptor.h"
 #include "base/error.h"
 #include "coordinator/store/ahead_shards.h"
 #include "coordinator/store/commit/cleanup.h"
@@ -79,21 +82,30 @@ class StateFolderStore final : public JobStore {
     const std::lock_guard writing(writing_);
     try {
       before_ = find_moved_databases(paths_);
+      const std::array reserves{paths_.jobs() + "/reserve", paths_.models() + "/reserve"};
+      for (const std::string& path : reserves) {
+        if (is_there(path)) {  // The load may need its room.
+          reserve_.keep_also(path);
+        }
+      }
       LoadedState loaded = relieved(0, [&] { return StateLoader(paths_, files_).load(); });
       loaded.database->fold_log();
-      reserve_.keep_also(paths_.jobs() + "/reserve");
-      reserve_.keep_also(paths_.models() + "/reserve");
+      for (const std::string& path : reserves) {
+        reserve_.keep_also(path);
+      }
       reserve_.grow();
       if (is_there(paths_.reserve()) && !is_reserve_file(paths_.reserve())) {
         loaded.state.notes.emplace_back(
             "the file reserve is none of gradmill's and is left alone: until it is moved away, no "
             "room is kept for a full disk");
       }
+      for (const std::string& folder : {paths_.jobs(), paths_.models(), paths_.shards()}) {
+        held_.emplace_back(::open(folder.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+      }
       places_ = identify_places();
       const std::lock_guard reading(reading_);
       index_ = std::move(loaded.index);
       database_ = std::move(loaded.database);
-      first_commit_ = index_.commits + 1;
       left_behind_ = std::move(loaded.left_behind);
       names_removed_models_ = !loaded.models_removed.empty();
       loaded_ = true;
@@ -130,7 +142,7 @@ class StateFolderStore final : public JobStore {
     return errors_.translated([&] {
       require_in_place();
       if (has_files) {
-        drop_some_models(paths_, files_, left_models_);
+        drop_some_models(paths_, files_, left_models_, index_);
         drop_some_of_jobs(files_, index_);
         drop_some_shards(paths_, files_, strays_, index_);
         reserve_.grow();
@@ -176,6 +188,7 @@ class StateFolderStore final : public JobStore {
     if (bytes < kWorthwhile && blobs.size() <= kFewBlobs) {
       return nullptr;
     }
+    require_in_place();
     try {
       return shards_.write(blobs);
     } catch (const std::system_error& error) {
@@ -298,6 +311,7 @@ class StateFolderStore final : public JobStore {
       spare_ahead(unneeded);
       forget_ahead(unneeded);  // First: some may be gone though the removal fails.
       remove_unneeded(paths_, files_, unneeded);
+      index_.forget_gone();
       reserve_.grow();
       return garbage_of(unneeded);
     });
@@ -439,8 +453,9 @@ class StateFolderStore final : public JobStore {
     }
     for (const std::string& path : plan.models().in_the_way()) {
       move_aside(files_, path);
-      index_.aliases_left_alone.erase(std::filesystem::path(path).filename());
     }
+    const std::vector<std::string> written = plan.new_paths();
+    index_.left_over.insert(written.begin(), written.end());
     FileBatch batch(files_);
     plan.gather_files(batch);
     batch.apply();
@@ -456,6 +471,9 @@ class StateFolderStore final : public JobStore {
         names_removed_models_ = true;
       }
     });
+    for (const std::string& path : written) {
+      index_.left_over.erase(path);
+    }
     ahead_.forget(batch.rests());
     for (const Definition& definition : plan.removed()) {
       left_behind_.insert(definition.number);
@@ -467,7 +485,8 @@ class StateFolderStore final : public JobStore {
     drop_needless(paths_, files_, plan, index_);
     drop_attempts(paths_, files_, records, index_);
     left_models_.insert(plan.models().removed().begin(), plan.models().removed().end());
-    drop_some_models(paths_, files_, left_models_);
+    drop_some_models(paths_, files_, left_models_, index_);
+    index_.forget_gone();
   }
 
   void change_rows(const std::function<void(Database&)>& change) {
@@ -505,13 +524,12 @@ class StateFolderStore final : public JobStore {
     GRADMILL_CHECK(loaded_);
     require_in_place();
     Needed needed = needed_by(index_, without);
-    needed.first_commit = first_commit_;
     for (const std::uint64_t number : left_models_) {
       needed.removed.insert(std::to_string(number));
     }
     const StrayJobs::List strays = strays_.find(index_.folders()).value();
     for (const auto& job : strays) {
-      if (needed.may_be_wanted(job->owner, job->commit)) {
+      if (!needed.removed.contains(job->folder)) {
         needed.foreign.insert(job->folder);
         for (const BlobRef& ref : job->blobs) {
           needed.shards.insert(ref.digest);
@@ -548,6 +566,8 @@ class StateFolderStore final : public JobStore {
   const StoreErrors errors_{paths_, files_};
   const FolderLock lock_;
   Places places_;  // Set by load().
+  // An open folder keeps its identity also on a disk that is mounted on demand.
+  std::vector<Descriptor> held_;
   AheadFiles ahead_;
   ScratchFiles scratch_;
   FolderSize size_;
@@ -558,7 +578,6 @@ class StateFolderStore final : public JobStore {
       paths_, files_, writing_, std::bind_front(&StateFolderStore::note_ahead, this)};
   RoomReserve reserve_;
   bool loaded_ = false;
-  std::uint64_t first_commit_ = 0;  // Of this process, after its start.
   std::unique_ptr<Database> database_;
   std::set<std::uint64_t> left_behind_;  // Removed jobs of which there may be rows, by number.
   bool names_removed_models_ = false;    // The table meta does.

@@ -101,9 +101,8 @@ void find_shards(const StatePaths& paths,
 
 void find_models(const StatePaths& paths, const Needed& needed, std::vector<UnneededFile>& files) {
   for (const std::string& name : names_below(paths.models())) {
-    const auto leftover = needed.models.contains(name) ? std::nullopt : find_leftover(paths, name);
-    if (leftover && (is_temporary_name(name) || needed.removed.contains(name) ||
-                     !needed.may_be_wanted(leftover->owner, leftover->commit))) {
+    const bool may_go = is_temporary_name(name) || needed.removed.contains(name);
+    if (may_go && !needed.models.contains(name) && find_leftover(paths, name)) {
       add(files, paths, "models/" + name);
     }
   }
@@ -122,11 +121,8 @@ void find_in_jobs(const StatePaths& paths,
       continue;
     }
     const bool stays = needed.jobs.contains(job.name);
-    if (!stays && !needed.removed.contains(job.name)) {
-      const auto definition = read_definition(job.path);
-      if (definition && needed.may_be_wanted(definition->owner, definition->commit)) {
-        continue;
-      }
+    if (!stays && !needed.removed.contains(job.name) && read_definition(job.path)) {
+      continue;
     }
     add_from(files, paths, job.path, stays ? temporary_files_in(job.path) : leftovers_in(job));
   }
@@ -141,7 +137,9 @@ void find_in_jobs(const StatePaths& paths,
 
 Needed needed_by(const StoreIndex& index, std::span<const std::string> without) {
   Needed needed;
-  needed.coordinator = index.coordinator;
+  for (const std::string& path : index.left_over) {
+    needed.removed.insert(std::filesystem::path(path).filename());
+  }
   for (const auto& [key, number] : index.models) {
     needed.models.insert(std::to_string(number));
     needed.models.insert(aliases_name(key.first));

@@ -23,17 +23,9 @@ struct UnneededFile {
 
 /// What is to stay.
 struct Needed {
-  /// Whether a whole job or model that is not stored, but was written by this commit of `owner`,
-  /// may be all that somebody has of it: only what this process wrote is known to be left over.
-  [[nodiscard]] bool may_be_wanted(const std::string& owner, std::uint64_t commit) const {
-    return is_of_another(owner, coordinator) || commit < first_commit;
-  }
-
-  std::string coordinator;
-  std::uint64_t first_commit = 0;  ///< Of this process.
-  std::set<std::string> jobs;      ///< Names of folders.
-  std::set<std::string> removed;   ///< Names of folders of jobs, and files of versions, that go.
-  std::set<std::string> foreign;   ///< Names of folders of jobs that may be wanted.
+  std::set<std::string> jobs;     ///< Names of folders.
+  std::set<std::string> removed;  ///< Names of folders of jobs, and files in models/, that go.
+  std::set<std::string> foreign;  ///< Names of folders of jobs that may be wanted.
   std::set<Digest> shards;
   std::set<Digest> submitted;  ///< Shards of jobs to come, also while they are being written.
   /// Others that the store is known to have written: their bytes, by names of files.
@@ -47,9 +39,9 @@ struct Needed {
 [[nodiscard]] Needed needed_by(const StoreIndex& index, std::span<const std::string> without);
 
 /// All that is not needed, by name: shards, models, files of jobs, temporary files and databases
-/// that were moved aside; but nothing that the store did not write, and no job or model that
-/// may be wanted. With `some`, as many as can be removed in a moment, and of a job's folder that
-/// is not hidden all or none. Throws std::system_error.
+/// that were moved aside; but nothing that the store did not write, and no whole job or model that
+/// is not in `needed.removed`. With `some`, as many as can be removed in a moment, and of a job's
+/// folder that is not hidden all or none. Throws std::system_error.
 [[nodiscard]] std::vector<UnneededFile> find_unneeded(const StatePaths& paths,
                                                       const Needed& needed,
                                                       bool some);

@@ -1,5 +1,6 @@
 #include "coordinator/store/store_entry.h"
 
+#include "coordinator/store/files/file_identity.h"
 #include "coordinator/store/job_files.h"
 
 namespace gradmill::coordinator {
@@ -30,6 +31,10 @@ void StoreIndex::keep_ahead(const std::set<Digest>& awaited) {
     }
     shard = ahead.erase(shard);
   }
+}
+
+void StoreIndex::forget_gone() {
+  std::erase_if(left_over, [](const std::string& path) { return !is_there(path); });
 }
 
 std::set<std::string> StoreIndex::folders() const {

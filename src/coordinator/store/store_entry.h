@@ -33,6 +33,8 @@ struct StoreIndex {
   void leave(const BlobRef& shard);
   /// Forgets, and leaves, what was written ahead and is not `awaited` any more.
   void keep_ahead(const std::set<Digest>& awaited);
+  /// Takes out of `left_over` what is no longer there: its name may be somebody else's next.
+  void forget_gone();
   /// The names of the folders of all jobs.
   [[nodiscard]] std::set<std::string> folders() const;
 
@@ -43,13 +45,14 @@ struct StoreIndex {
   StoredMembers members;
   /// Numbers of versions, by model and version.
   std::map<std::pair<std::string, std::uint32_t>, std::uint64_t> models;
-  /// Names of files of aliases that the start left alone, with versions that are not here; until a
-  /// commit moves them aside.
-  std::set<std::string> aliases_left_alone;
+  /// Paths of folders of jobs and of files in models/ that a failed commit of this process wrote,
+  /// or that it failed to remove. Any other job or model that is not stored may be all that
+  /// somebody has of it, and is neither removed nor written over.
+  std::set<std::string> left_over;
   /// Rounds of which there are weights, by the job's number.
   std::map<std::uint64_t, std::set<std::uint32_t>> generations;
-  /// Shards that are known to be there whole, for jobs to come; with their bytes if they are there
-  /// for these alone.
+  /// Shards that are known to be there whole, for jobs to come. One that has its bytes here is to
+  /// be removed if no job comes; the others were there before.
   std::map<Digest, std::optional<std::uint64_t>> ahead;
   /// Jobs whose first commit failed and may have left files: by name, and the number they had.
   std::map<std::string, std::map<std::uint64_t, Definition>> attempts;

@@ -50,10 +50,7 @@ std::shared_ptr<const StrayJob> StrayJobs::read(const std::string& name) const t
     return nullptr;
   }
   return std::make_shared<const StrayJob>(
-      StrayJob{name,
-               definition->owner,
-               definition->commit,
-               definition->value.specification->stored_blobs()});
+      StrayJob{name, definition->value.specification->stored_blobs()});
 } catch (const Error&) {
   return nullptr;  // It may not be read, so that it is no job of a coordinator of this user.
 }

@@ -2,7 +2,6 @@
 #pragma once
 
 #include <chrono>
-#include <cstdint>
 #include <filesystem>
 #include <map>
 #include <memory>
@@ -19,8 +18,6 @@ namespace gradmill::coordinator {
 /// A job with a sound definition that the store does not have.
 struct StrayJob {
   std::string folder;  ///< Its name.
-  std::string owner;   ///< As in FromFile, as the next one.
-  std::uint64_t commit = 0;
   std::vector<BlobRef> blobs;
 };
 

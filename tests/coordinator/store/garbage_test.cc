@@ -228,6 +228,28 @@ TEST_F(StoreGarbage, NothingStaysOfAFirstCommitThatFailedAtAnyStep) {
   }
 }
 
+TEST_F(StoreGarbage, GcRemovesWhatADeletionFailedToRemoveAtAnyStep) {
+  const std::vector<Record> removals = {JobRemoved{"a"}, ModelRemoved{"m"}};
+  bool has_failed = true;
+  for (unsigned step = 1; has_failed; ++step) {
+    commit({added("a"), registered("m", 1), aliased("m", 1)});
+    FaultyFileSystem files;
+    const auto store = open_state_folder(path(), "", files);
+    static_cast<void>(store->load());
+    files.fail(FaultyFileSystem::Fault::kThrow, step);
+    static_cast<void>(error_of([&] { store->commit(removals); }));
+    has_failed = files.failed();
+    files.fail(FaultyFileSystem::Fault::kNone, 0);
+    store->commit(removals);
+    static_cast<void>(store->collect());
+    for (const char* folder : {"jobs", "models", "shards"}) {
+      for (const auto& entry : std::filesystem::recursive_directory_iterator(at(folder))) {
+        ASSERT_TRUE(entry.is_directory()) << step << entry.path();
+      }
+    }
+  }
+}
+
 TEST_F(StoreGarbage, WhatIsInThePlaceOfARemovedJobsDataStays) {
   commit({added("a")});
   const auto store = open_state_folder(path());
@@ -302,13 +324,14 @@ TEST_F(StoreGarbage, LargeFilesAreNotReadWhileCommitsWait) {
   model.file = make_blob(std::string(kBytes, 'm'));
   model.version.file = model.file.ref;
   commit({job});
-  const auto store = open_state_folder(path());
+  FaultyFileSystem files;
+  const auto store = open_state_folder(path(), "", files);
   static_cast<void>(store->load());
-  store->commit(std::vector<Record>{model});
-  const std::string copy = beside("model");
-  std::filesystem::copy(at("models/2"), copy);
-  store->commit(std::vector<Record>{ModelRemoved{"m"}});
-  std::filesystem::copy(copy, at("models/2"));
+  for (unsigned step = 1; !std::filesystem::exists(at("models/2")); ++step) {
+    files.fail(FaultyFileSystem::Fault::kThrow, step);
+    ASSERT_TRUE(error_of([&] { store->commit(std::vector<Record>{model}); }));
+  }
+  files.fail(FaultyFileSystem::Fault::kNone, 0);
   const Blob leftover = make_blob(std::string(kBytes, 'l'));
   put(shard_path(leftover), *leftover.bytes);
   store->identify_garbage();

@@ -163,6 +163,23 @@ TEST_F(StoreMovedIn, AStartWithoutTheDiskOfJobsOrModelsForgetsNothing) {
   }
 }
 
+TEST_F(StoreMovedIn, WhatAMountPointStillHoldsIsNotTakenForItsDisk) {
+  commit({added("a"), registered("m", 1), aliased("m", 1)});
+  copy_folder(path(), beside("old"));
+  commit({large("b"), ended("b"), registered("m", 2), aliased("m", 2)});
+  const std::string all = describe(path());
+  for (const std::string folder : {"jobs", "models", "shards"}) {
+    fs::rename(at(folder), beside("disk"));
+    fs::rename(beside("old") + "/" + folder, at(folder));
+    EXPECT_THAT([&] { static_cast<void>(open_state_folder(path())->load()); },
+                testing::ThrowsMessage<Error>(HasSubstr("has another " + folder + "/ than")));
+    fs::remove_all(at(folder));
+    copy_folder(beside("disk"), at(folder));  // A new disk with all files is welcome.
+    fs::remove_all(beside("disk"));
+    EXPECT_EQ(describe(path()), all);
+  }
+}
+
 TEST_F(StoreMovedIn, AStartGoesOnOnceItIsToldThatTheFilesAreGone) {
   commit({added("a"), added("b"), registered("m", 1)});
   for (const std::string folder : {"jobs", "models", "shards"}) {
@@ -174,6 +191,36 @@ TEST_F(StoreMovedIn, AStartGoesOnOnceItIsToldThatTheFilesAreGone) {
   EXPECT_THAT(state.jobs, IsEmpty());
   EXPECT_THAT(state.notes, testing::SizeIs(3));
   EXPECT_THAT(names_in(at("jobs")), IsEmpty());
+}
+
+TEST_F(StoreMovedIn, LaterStartsRememberThatTheDataOfAPausedJobAreGone) {
+  commit({added("a"), moved("a", JobState::kPaused)});
+  fs::remove_all(at("shards"));
+  fs::create_directory(at("shards"));
+  put(at("shards/gone"), "");
+  for (int start = 0; start < 2; ++start) {
+    EXPECT_THAT(open_state_folder(path())->load().jobs, testing::SizeIs(1));
+  }
+  commit({large("b")});
+  fs::remove_all(at("shards"));
+  EXPECT_TRUE(error_of([&] { static_cast<void>(open_state_folder(path())->load()); }));
+}
+
+TEST_F(StoreMovedIn, WhatIsMadeDeletedAndPutBackWithoutAStartOutlivesGc) {
+  const auto store = open_state_folder(path());
+  static_cast<void>(store->load());
+  store->commit(std::vector<Record>{added("a"), registered("m", 1), aliased("m", 1)});
+  copy_folder(path(), beside("backup"));
+  store->commit(std::vector<Record>{JobRemoved{"a"}, ModelRemoved{"m"}});
+  while (store->tidy()) {
+  }
+  for (const std::string folder : {"/jobs", "/models", "/shards"}) {
+    fs::copy(beside("backup") + folder, path() + folder, fs::copy_options::recursive);
+  }
+  EXPECT_THAT(store->collect().files, IsEmpty());
+  const std::string aliases = "/models/" + names_in(at("models")).back();
+  store->commit(std::vector<Record>{registered("m", 1), aliased("m", 1)});
+  EXPECT_EQ(content(path() + aliases + ".left-alone-1"), content(beside("backup") + aliases));
 }
 
 TEST_F(StoreMovedIn, AJobThatWasAwayAtOneStartIsNotTakenForOneBeingDeleted) {
@@ -200,6 +247,7 @@ TEST_F(StoreMovedIn, NothingIsWrittenWhereADiskHasBeenTakenAway) {
     fs::rename(at(folder), beside("disk"));
     fs::create_directory(at(folder));
     EXPECT_TRUE(error_of([&] { store->commit(records); })) << folder;
+    EXPECT_TRUE(error_of([&] { store->put_ahead(large("b").blobs); })) << folder;
     fs::rename(beside("disk"), at(folder));
   }
   store->commit(records);

@@ -76,7 +76,13 @@ void drop_needless(const StatePaths& paths,
       drop(files, file);
     }
   } catch (const std::system_error&) {
-    return;  // The folder is sound, and client gc finds what is left.
+    // The folder is sound, and client gc finds what is left.
+    for (const Definition& definition : plan.removed()) {
+      index.left_over.insert(paths.job_folder(definition));
+    }
+    for (const std::string& file : plan.models().needless()) {
+      index.left_over.insert(file);
+    }
   }
 }
 
@@ -124,13 +130,15 @@ void drop_some_of_jobs(FileSystem& files, StoreIndex& index) {
 
 void drop_some_models(const StatePaths& paths,
                       FileSystem& files,
-                      std::set<std::uint64_t>& numbers) {
-  try {
-    for (std::size_t n = 0; n < kModelsAtOnce && !numbers.empty(); ++n) {
-      drop(files, model_path(paths, numbers.extract(numbers.begin()).value()));
+                      std::set<std::uint64_t>& numbers,
+                      StoreIndex& index) {
+  for (std::size_t n = 0; n < kModelsAtOnce && !numbers.empty(); ++n) {
+    const std::string file = model_path(paths, numbers.extract(numbers.begin()).value());
+    try {
+      drop(files, file);
+    } catch (const std::system_error&) {
+      index.left_over.insert(file);  // The folder is sound, and client gc finds what is left.
     }
-  } catch (const std::system_error&) {
-    return;  // The folder is sound, and client gc finds what is left.
   }
 }
 

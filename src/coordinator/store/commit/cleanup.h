@@ -33,7 +33,10 @@ void drop_some_of_jobs(FileSystem& files, StoreIndex& index);
 
 /// Removes the files of some deleted versions of models, and takes their numbers out of `numbers`:
 /// a model may have more than can be removed while others wait.
-void drop_some_models(const StatePaths& paths, FileSystem& files, std::set<std::uint64_t>& numbers);
+void drop_some_models(const StatePaths& paths,
+                      FileSystem& files,
+                      std::set<std::uint64_t>& numbers,
+                      StoreIndex& index);
 
 /// Removes the files of some of `index.left_shards`, and takes these out: thousands of jobs may go
 /// at once. A shard stays that was put ahead for a job to come, or that a job has which was moved

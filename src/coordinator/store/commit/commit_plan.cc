@@ -55,12 +55,15 @@ bool CommitPlan::is_taken(const std::string& job, std::uint64_t number) const {
   definition.number = number;
   definition.job = job;
   const std::string folder = paths_.job_folder(definition);
-  if (!is_there(folder)) {
-    return false;
+  return is_there(folder) && (!index_.left_over.contains(folder) || !read_definition(folder));
+}
+
+std::vector<std::string> CommitPlan::new_paths() const {
+  std::vector<std::string> paths = models_.new_paths();
+  for (const Definition& definition : added()) {
+    paths.push_back(paths_.job_folder(definition));
   }
-  const auto there = read_definition(folder);
-  return !there || there->value.number != number || there->value.job != job ||
-         is_of_another(there->owner, index_.coordinator);
+  return paths;
 }
 
 void CommitPlan::apply(const JobAdded& record) {

@@ -41,6 +41,8 @@ class CommitPlan {
   [[nodiscard]] std::vector<StoreEntry> advanced_ensembles() const;
   /// Jobs that are new.
   [[nodiscard]] std::vector<Definition> added() const;
+  /// Of the folders of these, and of the files of models that gather_files() adds.
+  [[nodiscard]] std::vector<std::string> new_paths() const;
   /// Jobs that are gone.
   [[nodiscard]] const std::vector<Definition>& removed() const { return removed_; }
   [[nodiscard]] const ModelPlan& models() const { return models_; }

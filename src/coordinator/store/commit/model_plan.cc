@@ -15,18 +15,17 @@ std::optional<std::uint64_t> ModelPlan::number_of(const Key& key) const {
   return stored == index_.models.end() ? std::nullopt : std::optional(stored->second);
 }
 
+bool ModelPlan::is_taken(const std::string& path) const {
+  return is_there(path) && (!index_.left_over.contains(path) || !is_own_file(path));
+}
+
 void ModelPlan::apply(const ModelAdded& record, std::uint64_t& next_number) {
   const Key key{record.version.model, record.version.version};
   if (const std::optional<std::uint64_t> number = number_of(key)) {
     added_.try_emplace(*number, &record);  // Its file may be damaged.
     return;
   }
-  // Somebody else may have a file where that of the model would be.
-  const auto is_ours = [&](const std::optional<LeftoverModel>& there) {
-    return there && !is_of_another(there->owner, index_.coordinator);
-  };
-  while (is_there(model_path(paths_, next_number)) &&
-         !is_ours(find_leftover(paths_, std::to_string(next_number)))) {
+  while (is_taken(model_path(paths_, next_number))) {
     ++next_number;
   }
   const NumberedModel model{next_number++, record.version};
@@ -86,6 +85,19 @@ void ModelPlan::gather_files(FileBatch& batch, std::uint64_t commit) const {
   }
 }
 
+std::vector<std::string> ModelPlan::new_paths() const {
+  std::vector<std::string> files;
+  for (const auto& [number, record] : added_) {
+    files.push_back(model_path(paths_, number));
+  }
+  for (const auto& [model, record] : aliases_) {
+    if (record != nullptr) {
+      files.push_back(paths_.models() + "/" + aliases_name(model));
+    }
+  }
+  return files;
+}
+
 void ModelPlan::write_rows(Database& database) const {
   for (const auto& change : rows_) {
     change(database);
@@ -107,11 +119,9 @@ std::vector<std::string> ModelPlan::in_the_way() const {
   for (const auto& [model, record] : aliases_) {
     const auto version = index_.models.lower_bound({model, 0});
     const bool is_new = version == index_.models.end() || version->first.first != model;
-    const std::string name = aliases_name(model);
-    const auto there = is_new ? find_leftover(paths_, name) : std::nullopt;
-    if (there && (index_.aliases_left_alone.contains(name) ||
-                  is_of_another(there->owner, index_.coordinator))) {
-      files.push_back(paths_.models() + "/" + name);
+    const std::string path = paths_.models() + "/" + aliases_name(model);
+    if (is_new && is_taken(path) && is_own_file(path)) {
+      files.push_back(path);
     }
   }
   return files;

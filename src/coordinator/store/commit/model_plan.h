@@ -31,6 +31,8 @@ class ModelPlan {
   void gather_files(FileBatch& batch, std::uint64_t commit) const;
   void write_rows(Database& database) const;
   void update(StoreIndex& index) const;
+  /// Of the files that gather_files() adds.
+  [[nodiscard]] std::vector<std::string> new_paths() const;
   /// Numbers of the versions that the commit removes; their files may go.
   [[nodiscard]] const std::vector<std::uint64_t>& removed() const { return removed_; }
   /// Files of aliases of models that are not here, whose names new models of the commit need.
@@ -42,6 +44,8 @@ class ModelPlan {
   using Key = std::pair<std::string, std::uint32_t>;
   [[nodiscard]] std::optional<std::uint64_t> number_of(const Key& key) const;
   void remove(const Key& key);
+  /// Whether somebody else has a file there, where no stored version or model has one.
+  [[nodiscard]] bool is_taken(const std::string& path) const;
 
   const StatePaths& paths_;
   const StoreIndex& index_;

@@ -74,23 +74,23 @@ RoomReserve::~RoomReserve() {
 void RoomReserve::keep_also(const std::string& path) {
   struct stat own {};
   struct stat other {};
-  if (::fstat(fd_, &own) == 0 &&
+  if (!others_.contains(path) && ::fstat(fd_, &own) == 0 &&
       ::stat(std::filesystem::path(path).parent_path().c_str(), &other) == 0 &&
       own.st_dev != other.st_dev) {
-    others_.push_back(std::make_unique<RoomReserve>(path));
+    others_.emplace(path, std::make_unique<RoomReserve>(path));
   }
 }
 
 void RoomReserve::grow() {
   grow_file();
-  for (const auto& other : others_) {
+  for (const auto& [path, other] : others_) {
     other->grow_file();
   }
 }
 
 bool RoomReserve::shrink(std::uint64_t kept) {
   bool has_shrunk = shrink_file(kept);
-  for (const auto& other : others_) {
+  for (const auto& [path, other] : others_) {
     has_shrunk = other->shrink_file(kept) || has_shrunk;
   }
   return has_shrunk;

@@ -7,7 +7,6 @@
 #include <optional>
 #include <string>
 #include <system_error>
-#include <vector>
 
 namespace gradmill::coordinator {
 
@@ -56,7 +55,7 @@ class RoomReserve {
   void grow_file();
   [[nodiscard]] bool shrink_file(std::uint64_t kept);
 
-  std::vector<std::unique_ptr<RoomReserve>> others_;
+  std::map<std::string, std::unique_ptr<RoomReserve>> others_;  // By path.
   int fd_ = -1;
   std::uint64_t bytes_ = 0;
 };

@@ -171,7 +171,7 @@ void ModelLoader::tidy(LoadedState& loaded, std::vector<std::string>& left_alone
     names.push_back(std::to_string(number));
   }
   names.insert(names.end(), found.aliases.begin(), found.aliases.end());
-  std::set<std::string>& wanted_aliases = loaded.index.aliases_left_alone;
+  std::set<std::string> wanted_aliases;
   for (const std::string& name : names) {
     const auto leftover = kept.contains(name) ? std::nullopt : find_leftover(paths_, name);
     if (leftover && (wanted_aliases.contains(name) || may_be_wanted(name, *leftover, loaded))) {

@@ -12,6 +12,7 @@
 #include "coordinator/store/files/sealed_file.h"
 #include "coordinator/store/fit_files.h"
 #include "coordinator/store/identity.h"
+#include "coordinator/store/load/disk_check.h"
 #include "coordinator/store/own_folder.h"
 #include "coordinator/store/sqlite/sqlite_session.h"
 
@@ -67,40 +68,6 @@ void check_kernel(const std::string& root, const std::string& kernel) {
   }
 }
 
-/// A folder that has none of the files that rows name in it is rather a disk that is not mounted
-/// yet than a loss.
-void require_some(const StatePaths& paths,
-                  const std::string& folder,
-                  const std::vector<std::string>& listed) {
-  if (!listed.empty() && std::ranges::none_of(listed, is_there) && !is_there(paths.gone(folder))) {
-    throw invalid_input(
-        "the state folder " + paths.root() + " has nothing in " + folder +
-        "/ of what its database lists; mount the disk that has it, or if it is gone "
-        "for good, go on with: touch " +
-        paths.gone(folder));
-  }
-}
-
-void require_disks(const StatePaths& paths, const DatabaseContent& content) {
-  std::vector<std::string> models;
-  for (const NumberedModel& model : content.models) {
-    models.push_back(model_path(paths, model.number));
-  }
-  std::vector<std::string> jobs;
-  std::vector<std::string> shards;  // Jobs that have ended can do without.
-  for (const auto& [definition, progress] : content.jobs) {
-    jobs.push_back(paths.job_folder(definition));
-    if (!has_ended(progress.state)) {
-      for (const BlobRef& ref : definition.specification->shards) {
-        shards.push_back(paths.shard(ref.digest));
-      }
-    }
-  }
-  require_some(paths, "models", models);
-  require_some(paths, "jobs", jobs);
-  require_some(paths, "shards", shards);
-}
-
 }  // namespace
 
 LoadedState StateLoader::load() {
@@ -123,7 +90,10 @@ LoadedState StateLoader::load() {
   members_ = read_members(paths_);
   loaded_.index.next_number = std::max(loaded_.index.next_number, models_.next_number());
   read_database();
-  require_disks(paths_, content_);
+  require_some_files(paths_, content_);
+  if (!is_copy_) {
+    require_same_disks(paths_, content_);
+  }
   batch_ = std::make_unique<FileBatch>(files_);
   commit_ = loaded_.index.commits + 1;
   for (auto& [definition, progress] : content_.jobs) {

@@ -5,6 +5,7 @@
 #include "base/random_id.h"
 #include "coordinator/store/files/file_identity.h"
 #include "coordinator/store/identity.h"
+#include "coordinator/store/load/disk_check.h"
 #include "coordinator/store/load/state_loader.h"
 
 namespace gradmill::coordinator {
@@ -46,6 +47,7 @@ void StateLoader::write_rows() {
   database.put_meta("epoch", std::to_string(loaded_.state.epoch));
   database.put_meta("commits", std::to_string(commit_));
   database.put_meta("number", std::to_string(loaded_.index.next_number));
+  note_disks(paths_, loaded_.index.next_number, database);
   if (replace_members_) {
     for (const StoredNode& node : content_.nodes) {
       database.remove_node(node.address);
