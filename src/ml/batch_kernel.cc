@@ -159,13 +159,14 @@ int BatchKernel<T>::threads_for(std::size_t rows) const {
   return rows < kThreadedRows || flop < kThreadedFlop ? 1 : threads_;
 }
 
-/// Calls f(first, count) for a slice of the rows on each thread.
+/// Calls f(first, count) for slices of the rows. Each reads all weights of its layer, so that there
+/// are no more of them than threads are likely to take.
 template <class T>
 template <class F>
 void BatchKernel<T>::for_each_slice(std::size_t rows, const F& f) const {
   const int threads = threads_for(rows);
-  const std::size_t slice =
-      (rows + static_cast<std::size_t>(threads) - 1) / static_cast<std::size_t>(threads);
+  const auto parts = static_cast<std::size_t>(useful_parts(threads));
+  const std::size_t slice = (rows + parts - 1) / parts;
   parallel_for((rows + slice - 1) / slice, threads, [&](std::size_t k, int) {
     f(k * slice, std::min(slice, rows - k * slice));
   });

@@ -27,6 +27,10 @@ void share_out(std::size_t count, int threads, const std::function<void(std::siz
   }
 }
 
+int useful_parts(int threads) {
+  return threads > 1 && !Team::is_at_work() ? team_of(threads).useful_parts() : 1;
+}
+
 void start_workers(int threads) {
   if (threads > 1) {
     static_cast<void>(team_of(threads));

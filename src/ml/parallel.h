@@ -30,6 +30,11 @@ void parallel_for(std::size_t count, int threads, const F& f) {
   }
 }
 
+/// Into how many parts, from 1 to `threads`, this thread should cut work for parallel_for() if each
+/// part costs something: few where few threads get a processor. It depends on timing, so no result
+/// may depend on it. Throws as parallel_for() does.
+[[nodiscard]] int useful_parts(int threads);
+
 /// Starts the threads that parallel_for() uses when this thread calls it with the same number, so
 /// that a server finds out before it has anything to lose whether there are enough. They stay until
 /// the thread ends or wants another number of them. Throws std::system_error. Thread-safe.

@@ -2,10 +2,12 @@
 
 #include <sched.h>
 
+#include <algorithm>
 #include <chrono>
 #include <utility>
 
 #include "base/check.h"
+#include "base/processors.h"
 #include "ml/flush_subnormals.h"
 #include "ml/parallel.h"
 
@@ -30,22 +32,32 @@ constexpr std::chrono::milliseconds kAway{3};
 
 thread_local bool is_in_piece = false;
 
+std::atomic<int> threads_at_work = 0;  // Of all teams of the process.
+
 /// The calling thread is within a piece for as long as this lives.
 class AtWork {
  public:
-  AtWork() { is_in_piece = true; }
+  AtWork() {
+    is_in_piece = true;
+    ++threads_at_work;
+  }
   AtWork(const AtWork&) = delete;
   AtWork& operator=(const AtWork&) = delete;
-  ~AtWork() { is_in_piece = false; }
+  ~AtWork() {
+    --threads_at_work;
+    is_in_piece = false;
+  }
 };
 
 }  // namespace
 
 // The other constructor makes it whole, so that the destructor ends what was started when one
 // fails.
-Team::Team() { ::sem_init(&calls_, 0, 0); }
+Team::Team() : processors_(usable_processors()) { ::sem_init(&calls_, 0, 0); }
 
 Team::Team(int threads) : Team() {
+  turnout_ = Turnout(threads);
+  asleep_ = helper_count_ = threads - 1;
   for (int worker = 1; worker < threads; ++worker) {
     helpers_.emplace_back([this, worker] { help(worker); });
   }
@@ -64,10 +76,16 @@ Team::~Team() {
 
 bool Team::is_at_work() noexcept { return is_in_piece; }
 
+int Team::useful_parts() const {
+  return balance_.pays(Clock::now()) ? std::min(threads(), turnout_.parts()) : 1;
+}
+
 void Team::run(std::size_t count, const Piece& piece) {
   GRADMILL_CHECK(count > 0 && count < kEndPiece);
   const Clock::time_point start = Clock::now();
-  if (!balance_.pays(start)) {
+  // Where the caller takes the last free processor, a helper could only take another team's.
+  if (!balance_.pays(start) || threads_at_work + 1 >= processors_) {
+    turnout_.add(1);
     const AtWork at_work;
     parallel_for(count, 1, piece);
     return;
@@ -81,6 +99,7 @@ void Team::run(std::size_t count, const Piece& piece) {
   const std::size_t own = work(0);
   const Clock::time_point done = Clock::now();
   wait_for_helpers();
+  turnout_.add(1 + came_.exchange(0));
   if (failure_) {
     std::rethrow_exception(std::exchange(failure_, nullptr));
   }
@@ -90,6 +109,7 @@ void Team::run(std::size_t count, const Piece& piece) {
 }
 
 void Team::help(int worker) {
+  sleep_until_called();
   while (!stopping_) {
     if (!has_pieces()) {
       wait_for_pieces();
@@ -98,7 +118,11 @@ void Team::help(int worker) {
       std::this_thread::sleep_for(kAway);
     } else {
       call_helper();
-      if (work(worker) > 0 && open_.fetch_sub(kOneHelper) < 2 * kOneHelper) {
+      if (work(worker) == 0) {
+        continue;
+      }
+      ++came_;
+      if (open_.fetch_sub(kOneHelper) < 2 * kOneHelper) {
         ++ends_;
         ends_.notify_one();
       }
@@ -139,10 +163,16 @@ void Team::do_piece(std::size_t i, int worker) noexcept {
   }
 }
 
-/// Wakes one that sleeps and that nobody has called; it wakes the next.
+void Team::sleep_until_called() {
+  while (::sem_wait(&calls_) != 0) {  // A signal came.
+  }
+}
+
+/// Wakes one that sleeps and that nobody has called; it wakes the next. No more are awake than
+/// there are processors.
 void Team::call_helper() {
   int asleep = asleep_;
-  while (asleep > 0) {
+  while (asleep > 0 && helper_count_ - asleep < processors_) {
     if (asleep_.compare_exchange_weak(asleep, asleep - 1)) {
       ::sem_post(&calls_);
       return;
@@ -160,8 +190,7 @@ void Team::wait_for_pieces() {
     if (has_pieces()) {
       call_helper();  // The caller may have come before it could know of this one.
     }
-    while (::sem_wait(&calls_) != 0) {  // A signal came.
-    }
+    sleep_until_called();
   }
 }
 

@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "ml/help_balance.h"
+#include "ml/turnout.h"
 
 namespace gradmill::ml {
 
@@ -21,7 +22,8 @@ namespace gradmill::ml {
 ///
 /// Whoever is free claims the next piece. The caller does so too, and in the end waits only for
 /// pieces that a helper has begun: one that gets no processor delays nobody. Helpers look for the
-/// next loop for a moment, and then sleep.
+/// next loop for a moment, and then sleep. None is called while other teams keep all processors
+/// busy.
 class Team {
  public:
   using Piece = std::function<void(std::size_t i, int worker)>;
@@ -33,6 +35,8 @@ class Team {
   ~Team();
 
   [[nodiscard]] int threads() const { return static_cast<int>(helpers_.size()) + 1; }
+  /// As useful_parts() says.
+  [[nodiscard]] int useful_parts() const;
   /// Calls piece(i, worker) as parallel_for() says.
   void run(std::size_t count, const Piece& piece);
 
@@ -44,6 +48,7 @@ class Team {
   void help(int worker);
   std::size_t work(int worker);
   void do_piece(std::size_t i, int worker) noexcept;
+  void sleep_until_called();
   void call_helper();
   void wait_for_pieces();
   void wait_for_helpers();
@@ -56,7 +61,11 @@ class Team {
   alignas(64) std::atomic<std::uint64_t> open_ = 0;
   const Piece* piece_ = nullptr;     // read by those alone who have claimed one
   std::atomic<int> processor_ = -1;  // the caller's
+  std::atomic<int> came_ = 0;        // helpers that had a piece of this loop
   HelpBalance balance_;              // used by the caller alone
+  Turnout turnout_{1};               // likewise
+  const int processors_;             // that the process may use
+  int helper_count_ = 0;             // set before the first one starts
   std::vector<std::thread> helpers_;
 
   // Helpers that sleep, or are about to, and that nobody has called; they wait for calls_. Not an

@@ -13,6 +13,7 @@
 #include <cstdlib>
 #include <filesystem>
 #include <iterator>
+#include <latch>
 #include <limits>
 #include <new>
 #include <numeric>
@@ -24,6 +25,9 @@
 #include <gtest/gtest.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
+
+#include "base/processors.h"
+#include "ml/turnout.h"
 
 namespace {
 bool is_forked = false;
@@ -265,6 +269,57 @@ TEST(ParallelFor, CostsLittleWhereThreadsShareAProcessor) {
   });
 }
 
+TEST(ParallelFor, WorkIsCutForFewWhereThreadsShareAProcessor) {
+  std::jthread([] {
+    const OneProcessor one;
+    EXPECT_EQ(useful_parts(16), 16);
+    for (int loop = 0; loop < 2 * Turnout::kLoops; ++loop) {
+      parallel_for(16, 16, [](std::size_t, int) { EXPECT_EQ(useful_parts(16), 1); });
+    }
+    EXPECT_LE(useful_parts(16), 2);
+  });
+}
+
+TEST(ParallelFor, CallsNoHelperWhileOtherCallersHaveAllProcessors) {
+  const int others = usable_processors() - 1;
+  std::latch begun(others);
+  std::latch done(1);
+  std::vector<std::jthread> callers;
+  callers.reserve(static_cast<std::size_t>(others));
+  for (int n = 0; n < others; ++n) {
+    callers.emplace_back([&] {
+      parallel_for(2, 2, [&](std::size_t i, int /*worker*/) {
+        if (i == 0) {
+          begun.count_down();
+          done.wait();
+        }
+      });
+    });
+  }
+  begun.wait();
+  parallel_for(20, 4, [](std::size_t, int worker) {
+    EXPECT_EQ(worker, 0);
+    std::this_thread::sleep_for(std::chrono::milliseconds(1));  // Time for a helper to come.
+  });
+  done.count_down();
+}
+
+TEST(Turnout, OutlastsShortLoopsAndGrowsAgainAtOnce) {
+  Turnout turnout(16);
+  for (int loop = 1; loop < 10 * Turnout::kLoops; ++loop) {
+    turnout.add(loop % Turnout::kLoops == 7 ? 8 : 1);
+    EXPECT_GE(turnout.parts(), 16) << loop;
+  }
+  for (int loop = 0; loop < 2 * Turnout::kLoops; ++loop) {
+    turnout.add(1);
+  }
+  EXPECT_EQ(turnout.parts(), 2);
+  for (int loop = 0; loop < 3; ++loop) {
+    turnout.add(turnout.parts());
+  }
+  EXPECT_EQ(turnout.parts(), 16);
+}
+
 void move_to(pid_t thread, std::size_t processor) {
   cpu_set_t one;
   CPU_ZERO(&one);
@@ -281,7 +336,7 @@ TEST(ParallelFor, AHelperWithoutAProcessorCallsTheNextOne) {
       processors.push_back(k);
     }
   }
-  if (processors.size() < 2) {
+  if (usable_processors() < 2) {
     GTEST_SKIP() << "there is one processor";
   }
   std::jthread([&] {
