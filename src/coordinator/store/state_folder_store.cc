@@ -1,7 +1,5 @@
 #include "coordinator/store/state_folder_store.h"
 
-#include <fcntl.h>
-
 #include <algorithm>
 #include <array>
 #include <filesystem>
@@ -11,7 +9,6 @@
 #include <utility>
 
 #include "base/check.h"
-#include "base/descriptor.h"
 #include "base/error.h"
 #include "coordinator/store/ahead_shards.h"
 #include "coordinator/store/commit/cleanup.h"
@@ -81,6 +78,7 @@ class StateFolderStore final : public JobStore {
   [[nodiscard]] StoredState load() override {
     const std::lock_guard writing(writing_);
     try {
+      lock_.hold_also({"jobs", "models", "shards"});
       before_ = find_moved_databases(paths_);
       const std::array reserves{paths_.jobs() + "/reserve", paths_.models() + "/reserve"};
       for (const std::string& path : reserves) {
@@ -99,9 +97,7 @@ class StateFolderStore final : public JobStore {
             "the file reserve is none of gradmill's and is left alone: until it is moved away, no "
             "room is kept for a full disk");
       }
-      for (const std::string& folder : {paths_.jobs(), paths_.models(), paths_.shards()}) {
-        held_.emplace_back(::open(folder.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
-      }
+      lock_.hold_also({"jobs", "models", "shards"});  // A first start has only now made them.
       places_ = identify_places();
       const std::lock_guard reading(reading_);
       index_ = std::move(loaded.index);
@@ -564,10 +560,8 @@ class StateFolderStore final : public JobStore {
   const StatePaths paths_;
   FileSystem& files_;
   const StoreErrors errors_{paths_, files_};
-  const FolderLock lock_;
+  FolderLock lock_;
   Places places_;  // Set by load().
-  // An open folder keeps its identity also on a disk that is mounted on demand.
-  std::vector<Descriptor> held_;
   AheadFiles ahead_;
   ScratchFiles scratch_;
   FolderSize size_;

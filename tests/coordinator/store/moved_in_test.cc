@@ -223,6 +223,34 @@ TEST_F(StoreMovedIn, WhatIsMadeDeletedAndPutBackWithoutAStartOutlivesGc) {
   EXPECT_EQ(content(path() + aliases + ".left-alone-1"), content(beside("backup") + aliases));
 }
 
+TEST_F(StoreMovedIn, AliasesOutliveStartsAtWhichTheirVersionsAreAway) {
+  commit({registered("m", 1), aliased("m", 1), registered("n", 1), aliased("n", 1)});
+  const std::vector<std::string> files = names_in(at("models"));
+  fs::rename(at("models/1"), beside("away"));
+  static_cast<void>(use(true));
+  {
+    const auto store = open_state_folder(path());
+    static_cast<void>(store->load());
+    store->commit(std::vector<Record>{ModelRemoved{"n"}, registered("n", 1), aliased("n", 1)});
+  }  // The next start finds a deletion that has not been tidied.
+  static_cast<void>(use(true));
+  EXPECT_THAT(names_in(at("models")), testing::IsSupersetOf({files[2], files[3]}));
+}
+
+TEST_F(StoreMovedIn, ADiskServesOneCoordinator) {
+  commit({added("a")});
+  for (const std::string folder : {"jobs", "models", "shards"}) {
+    const std::string other = beside("other-" + folder);
+    const auto running = open_state_folder(other);
+    static_cast<void>(running->load());
+    fs::rename(at(folder), beside("own"));
+    fs::rename(other + "/" + folder, at(folder));  // As if it were mounted at both.
+    EXPECT_THAT([&] { static_cast<void>(open_state_folder(path())->load()); },
+                testing::ThrowsMessage<Error>(HasSubstr("shares " + folder + "/ with another")));
+    fs::rename(beside("own"), at(folder));
+  }
+}
+
 TEST_F(StoreMovedIn, AJobThatWasAwayAtOneStartIsNotTakenForOneBeingDeleted) {
   commit({added("a"), finished("a", 1), added("b")});
   fs::rename(at("jobs/1-a"), beside("away"));

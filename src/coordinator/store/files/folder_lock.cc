@@ -7,6 +7,7 @@
 #include <cerrno>
 #include <string_view>
 #include <system_error>
+#include <utility>
 
 #include <sys/file.h>
 #include <sys/stat.h>
@@ -100,7 +101,7 @@ bool is_lock_file(const std::string& path) {
 }
 
 FolderLock::FolderLock(const std::string& folder, const std::string& holder)
-    : file_(folder + "/lock") {
+    : folder_(folder), file_(folder + "/lock") {
   fd_ = ::open(file_.c_str(), O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
   if (fd_ < 0) {
     throw refusal(folder,
@@ -124,7 +125,26 @@ FolderLock::FolderLock(const std::string& folder, const std::string& holder)
                  (holder.empty() ? std::string() : " (" + holder + ")") + "\n");
 }
 
-FolderLock::~FolderLock() { ::close(fd_); }
+FolderLock::~FolderLock() {
+  held_.clear();  // Before the next process can get as far as these.
+  ::close(fd_);
+}
+
+void FolderLock::hold_also(const std::vector<std::string>& names) {
+  for (const std::string& name : names) {
+    const std::string path = folder_ + "/" + name;
+    Descriptor open(::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC | O_NOFOLLOW));
+    if (open.get() < 0 || held_.contains(name)) {
+      continue;
+    }
+    // Not every file system locks folders; those that do not are used all the same.
+    if (::flock(open.get(), LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK) {
+      throw refusal(folder_,
+                    "shares " + name + "/ with another coordinator; give each a folder of its own");
+    }
+    held_.emplace(name, std::move(open));
+  }
+}
 
 bool FolderLock::is_in_place() const { return identity_of(file_) == identity_of(fd_); }
 

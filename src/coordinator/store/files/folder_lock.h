@@ -1,7 +1,11 @@
 // One process a state folder.
 #pragma once
 
+#include <map>
 #include <string>
+#include <vector>
+
+#include "base/descriptor.h"
 
 namespace gradmill::coordinator {
 
@@ -23,10 +27,17 @@ class FolderLock {
   FolderLock& operator=(const FolderLock&) = delete;
   ~FolderLock();
 
+  /// Holds those of these folders in it that are there: each may be a disk, which must not serve
+  /// two state folders, nor be unmounted for being idle. Throws Error(kInvalidInput) if another has
+  /// one.
+  void hold_also(const std::vector<std::string>& names);
+
   /// Whether the folder that was locked is still the one of that name.
   [[nodiscard]] bool is_in_place() const;
 
  private:
+  std::string folder_;
+  std::map<std::string, Descriptor> held_;  // By name.
   std::string file_;
   int fd_ = -1;
 };

@@ -103,6 +103,8 @@ void ModelLoader::recover(DatabaseContent& content,
   for (ModelAliases& stored : content.aliases) {
     if (const auto known = aliases.find(stored.model); known != aliases.end()) {
       known->second = std::move(stored);
+    } else {
+      without_versions_.insert(aliases_name(stored.model));
     }
   }
   std::map<std::string, std::vector<const ModelVersion*>> versions;
@@ -151,7 +153,15 @@ bool ModelLoader::may_be_wanted(const std::string& name,
     return false;
   }
   const bool was_interrupted = leftover.commit == loaded.index.commits;
-  return is_of_another(leftover.owner, coordinator_) || (number && !was_interrupted);
+  if (is_of_another(leftover.owner, coordinator_)) {
+    return true;
+  }
+  if (number) {
+    return !was_interrupted;
+  }
+  // Aliases whose versions are away stay for their return, unless a deletion was cut short.
+  const bool may_be_deleted = !loaded.models_removed.empty() && !without_versions_.contains(name);
+  return aliases_.contains(name) && !was_interrupted && !may_be_deleted;
 }
 
 void ModelLoader::tidy(LoadedState& loaded, std::vector<std::string>& left_alone) {

@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -53,9 +54,10 @@ class ModelLoader {
   const std::string& coordinator_;
   FoundModels found_;
   std::map<std::string, FromFile<ModelAliases>> aliases_;  // Sound files, by name.
-  std::vector<ModelAliases> mended_;                       // Rows that say something else.
-  std::vector<std::uint64_t> left_out_;                    // Numbers.
-  std::vector<std::uint64_t> damaged_;                     // Numbers; their files are kept.
+  std::set<std::string> without_versions_;  // Names of those that rows have, and no version.
+  std::vector<ModelAliases> mended_;        // Rows that say something else.
+  std::vector<std::uint64_t> left_out_;     // Numbers.
+  std::vector<std::uint64_t> damaged_;      // Numbers; their files are kept.
 };
 
 }  // namespace gradmill::coordinator
