@@ -32,7 +32,7 @@ constexpr std::chrono::milliseconds kAway{3};
 
 thread_local bool is_in_piece = false;
 
-std::atomic<int> threads_at_work = 0;  // Of all teams of the process.
+alignas(64) std::atomic<int> threads_at_work = 0;  // Of all teams of the process.
 
 /// The calling thread is within a piece for as long as this lives.
 class AtWork {
@@ -168,8 +168,8 @@ void Team::sleep_until_called() {
   }
 }
 
-/// Wakes one that sleeps and that nobody has called; it wakes the next. No more are awake than
-/// there are processors.
+/// Wakes one that sleeps and that nobody has called; it wakes the next. No more helpers are awake
+/// than there are processors.
 void Team::call_helper() {
   int asleep = asleep_;
   while (asleep > 0 && helper_count_ - asleep < processors_) {

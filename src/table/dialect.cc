@@ -159,29 +159,28 @@ Cut cut_of(std::string_view sample, char delimiter) {
 /// Whether a single name stands above numbers with decimal commas, as a spreadsheet writes one
 /// column. Rows that count 1, 2, 3 before their commas have the names that R gives them.
 bool is_column_of_fractions(std::string_view sample) {
-  const std::string_view name = sample.substr(0, sample.find_first_of("\r\n"));
-  // Where R writes a name in quotes, the names of rows have them too.
-  const bool has_quoted_rows =
-      name.starts_with('"') && sample.find("\",") != std::string_view::npos;
-  if (name.find(',') != std::string_view::npos || has_quoted_rows || spells_number(name)) {
+  const std::vector<Fields> whole = sample_rows(sample, {';'});
+  const std::vector<Fields> cut = sample_rows(sample, {','});
+  const bool has_quoted_row_names = sample.find("\",") != std::string_view::npos;
+  if (whole.size() != cut.size() || has_quoted_row_names) {
     return false;
   }
-  const std::vector<Fields> rows = sample_rows(sample, {';'});
-  const auto has_several_names = [](const Fields& row) {
-    return row[0].find(',') != std::string::npos && !spells_number(row[0]);
-  };
-  if (std::ranges::any_of(rows, has_several_names)) {
-    return false;  // The first line is a title.
+  std::size_t first = 0;
+  for (; first < whole.size() && !spells_number(whole[first][0]); ++first) {
+    if (cut[first].size() > 1) {
+      return false;  // Several names, perhaps below a title.
+    }
   }
   std::size_t fractions = 0;
   std::size_t counted = 0;
-  for (std::size_t n = 1; n < rows.size(); ++n) {
-    const Vote vote = rows[n].size() == 1 ? vote_of(rows[n][0]) : Vote::kWord;
+  for (std::size_t n = first; n < whole.size(); ++n) {
+    const Vote vote =
+        whole[n].size() == 1 && cut[n].size() > 1 ? vote_of(whole[n][0]) : Vote::kWord;
     fractions += vote == Vote::kComma || vote == Vote::kUnsureComma ? 1 : 0;
-    counted += rows[n][0].starts_with(std::to_string(n) + ",") ? 1 : 0;
+    counted += cut[n][0] == std::to_string(n) ? 1 : 0;
   }
-  return 4 * fractions >= rows.size() && fractions > 0 &&
-         counted < std::max<std::size_t>(rows.size() - 1, 2);
+  return first > 0 && 4 * fractions >= whole.size() &&
+         counted < std::max<std::size_t>(whole.size() - 1, 2);
 }
 
 std::vector<Votes> votes_in(const std::vector<Fields>& rows) {

@@ -181,10 +181,15 @@ TEST(DecimalChoice, OneColumnOfDecimalCommasIsNotTwo) {
   const table::Table one = table::table_of_text("x\n5,25\n6\n8,5\n", "rows");
   ASSERT_EQ(one.columns.size(), 1U);
   EXPECT_EQ(one.columns[0].cells[0].number(), 5.25);
-  for (const char* text : {"x\n5,250\n7,125\n", "\"x\"\n5,25\n7,5\n"}) {
+  for (const char* text : {"x\n5,250\n7,125\n",
+                           "\"x\"\n5,25\n7,5\n",
+                           "x\n5,25\n7,5\n<0,5\n8,75\n",
+                           "\"x, kg\"\n5,25\n7,5\n"}) {
     EXPECT_EQ(table::table_of_text(text, "one").columns.size(), 1U) << text;
   }
   EXPECT_EQ(table::table_of_text("\"x\"\n\"3\",25\n\"7\",6\n", "of R").columns.size(), 2U);
+  const table::Table quoted = table::table_of_text("x\n\"1,250\"\n\"12,000\"\n", "of Excel");
+  EXPECT_EQ(quoted.columns.at(0).cells[0].number(), 1250);
   EXPECT_EQ(table::table_of_text("x\n1,25\n2,6\n3,5\n", "of R").columns.size(), 2U);
   for (const std::string above : {"Doses\nx,y\n", "# doses\n", "\n", "Doses\n\nx,y\n"}) {
     EXPECT_EQ(table::table_of_text(above + "5,1\n7,0\n8,1\n4,0\n", "two").columns.size(), 2U)
