@@ -164,13 +164,16 @@ TEST_F(StoreMovedIn, AStartWithoutTheDiskOfJobsOrModelsForgetsNothing) {
 }
 
 TEST_F(StoreMovedIn, WhatAMountPointStillHoldsIsNotTakenForItsDisk) {
-  commit({added("a"), registered("m", 1), aliased("m", 1)});
+  commit(
+      {added("a"), large("b"), ended("b"), predicting("p"), registered("m", 1), aliased("m", 1)});
   copy_folder(path(), beside("old"));
-  commit({large("b"), ended("b"), registered("m", 2), aliased("m", 2)});
+  fs::remove(beside("old") + "/shards/" + large("b").blobs[0].ref.digest.hex());
+  commit({finished("a", 1), registered("m", 2), aliased("m", 2)});
   const std::string all = describe(path());
   for (const std::string folder : {"jobs", "models", "shards"}) {
     fs::rename(at(folder), beside("disk"));
     fs::rename(beside("old") + "/" + folder, at(folder));
+    fs::remove(at("lock"));  // As people do after a crash.
     EXPECT_THAT([&] { static_cast<void>(open_state_folder(path())->load()); },
                 testing::ThrowsMessage<Error>(HasSubstr("has another " + folder + "/ than")));
     fs::remove_all(at(folder));
@@ -194,16 +197,16 @@ TEST_F(StoreMovedIn, AStartGoesOnOnceItIsToldThatTheFilesAreGone) {
 }
 
 TEST_F(StoreMovedIn, LaterStartsRememberThatTheDataOfAPausedJobAreGone) {
-  commit({added("a"), moved("a", JobState::kPaused)});
-  fs::remove_all(at("shards"));
-  fs::create_directory(at("shards"));
+  commit({large("b"), moved("b", JobState::kPaused), added("a")});
+  fs::remove(at("shards/" + large("b").blobs[0].ref.digest.hex()));
   put(at("shards/gone"), "");
-  for (int start = 0; start < 2; ++start) {
-    EXPECT_THAT(open_state_folder(path())->load().jobs, testing::SizeIs(1));
-  }
-  commit({large("b")});
-  fs::remove_all(at("shards"));
-  EXPECT_TRUE(error_of([&] { static_cast<void>(open_state_folder(path())->load()); }));
+  commit({});
+  fs::rename(at("shards"), beside("disk"));
+  EXPECT_TRUE(error_of([&] { static_cast<void>(open_state_folder(path())->load()); })) << "for a";
+  fs::remove(at("shards"));
+  fs::rename(beside("disk"), at("shards"));
+  commit_and_tidy({JobRemoved{"a"}});
+  EXPECT_THAT(open_state_folder(path())->load().jobs, testing::SizeIs(1));
 }
 
 TEST_F(StoreMovedIn, WhatIsMadeDeletedAndPutBackWithoutAStartOutlivesGc) {

@@ -3,6 +3,7 @@
 #include <fcntl.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <array>
 #include <cerrno>
 #include <string_view>
@@ -134,7 +135,10 @@ void FolderLock::hold_also(const std::vector<std::string>& names) {
   for (const std::string& name : names) {
     const std::string path = folder_ + "/" + name;
     Descriptor open(::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC | O_NOFOLLOW));
-    if (open.get() < 0 || held_.contains(name)) {
+    const auto is_it = [&](const Descriptor& held) {
+      return identity_of(held.get()) == identity_of(open.get());
+    };
+    if (open.get() < 0 || std::ranges::any_of(held_, is_it)) {
       continue;
     }
     // Not every file system locks folders; those that do not are used all the same.
@@ -142,7 +146,7 @@ void FolderLock::hold_also(const std::vector<std::string>& names) {
       throw refusal(folder_,
                     "shares " + name + "/ with another coordinator; give each a folder of its own");
     }
-    held_.emplace(name, std::move(open));
+    held_.push_back(std::move(open));
   }
 }
 

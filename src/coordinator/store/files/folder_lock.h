@@ -1,7 +1,6 @@
 // One process a state folder.
 #pragma once
 
-#include <map>
 #include <string>
 #include <vector>
 
@@ -37,7 +36,7 @@ class FolderLock {
 
  private:
   std::string folder_;
-  std::map<std::string, Descriptor> held_;  // By name.
+  std::vector<Descriptor> held_;
   std::string file_;
   int fd_ = -1;
 };

@@ -1,12 +1,15 @@
 #include "coordinator/store/load/disk_check.h"
 
 #include <algorithm>
+#include <cstdint>
+#include <iterator>
 #include <map>
+#include <set>
+#include <sstream>
 #include <string>
 #include <vector>
 
 #include "base/error.h"
-#include "base/number.h"
 #include "coordinator/store/files/file_identity.h"
 #include "coordinator/store/model_files.h"
 
@@ -14,68 +17,84 @@ namespace gradmill::coordinator {
 namespace {
 
 // Names in the table meta. The name of a folder follows the second.
-constexpr const char* kDataGoneBelow = "data_gone_below";
+constexpr const char* kDataGone = "data_gone";
 constexpr const char* kBirthOf = "birth_of_";
 
 /// Paths of what rows name in one folder.
 struct ListedFiles {
   std::vector<std::string> all;
-  std::vector<std::string> needed;  ///< Jobs that have ended can do without their data.
+  std::vector<std::string> needed;  ///< Without any of these the folder is taken for empty.
 };
+
+std::set<std::uint64_t> jobs_without_data(const DatabaseContent& content) {
+  const auto words = content.meta.find(kDataGone);
+  std::istringstream numbers(words == content.meta.end() ? "" : words->second);
+  return {std::istream_iterator<std::uint64_t>(numbers), {}};
+}
+
+std::vector<std::string> data_of(const StatePaths& paths, const Definition& job) {
+  std::vector<std::string> files;
+  for (const BlobRef& ref : job.specification->shards) {
+    files.push_back(paths.shard(ref.digest));
+  }
+  return files;
+}
 
 /// By the name of the folder.
 std::map<std::string, ListedFiles> listed_files(const StatePaths& paths,
                                                 const DatabaseContent& content) {
-  std::vector<std::string> models;
+  ListedFiles models;
   for (const NumberedModel& model : content.models) {
-    models.push_back(model_path(paths, model.number));
+    models.all.push_back(model_path(paths, model.number));
   }
-  const auto gone = content.meta.find(kDataGoneBelow);
-  const std::uint64_t first_with_data =
-      gone == content.meta.end() ? 0 : parse_integer<std::uint64_t>(gone->second).value_or(0);
-  std::vector<std::string> jobs;
+  models.needed = models.all;
+  const std::set<std::uint64_t> without_data = jobs_without_data(content);
+  ListedFiles jobs;
   ListedFiles shards;
   for (const auto& [definition, progress] : content.jobs) {
-    jobs.push_back(paths.job_folder(definition));
-    if (definition.number < first_with_data) {
+    jobs.needed.push_back(paths.job_folder(definition));
+    jobs.all.push_back(weights_path(paths.job_folder(definition), progress.round));
+    if (without_data.contains(definition.number)) {
       continue;
     }
-    for (const BlobRef& ref : definition.specification->shards) {
-      shards.all.push_back(paths.shard(ref.digest));
-      if (!has_ended(progress.state)) {
-        shards.needed.push_back(shards.all.back());
+    for (const std::string& file : data_of(paths, definition)) {
+      shards.all.push_back(file);
+      if (!has_ended(progress.state)) {  // The others can do without their data.
+        shards.needed.push_back(file);
       }
     }
   }
-  return {{"jobs", {jobs, jobs}}, {"models", {models, models}}, {"shards", shards}};
+  return {{"jobs", jobs}, {"models", models}, {"shards", shards}};
+}
+
+bool is_another(const StatePaths& paths,
+                const DatabaseContent& content,
+                const std::string& folder) {
+  const auto birth = content.meta.find(kBirthOf + folder);
+  return birth != content.meta.end() && birth->second != birth_of(paths.at(folder));
 }
 
 void refuse_unless_gone(const StatePaths& paths,
                         const std::string& folder,
                         const std::string& why) {
-  if (!is_there(paths.gone(folder))) {
+  if (!is_empty_file(paths.gone(folder))) {
     throw invalid_input(
         "the state folder " + paths.root() + why +
-        "; mount the disk that has it, or if it is gone for good, go on with: touch " +
+        "; mount the disk that has it, or if it is gone for good, say so by an empty file: touch " +
         paths.gone(folder));
   }
 }
 
 }  // namespace
 
-void require_some_files(const StatePaths& paths, const DatabaseContent& content) {
+void require_disks(const StatePaths& paths, const DatabaseContent& content) {
+  const bool is_copy = is_another(paths, content, ".");
   for (const auto& [folder, files] : listed_files(paths, content)) {
     if (!files.needed.empty() && std::ranges::none_of(files.needed, is_there)) {
       refuse_unless_gone(
           paths, folder, " has nothing in " + folder + "/ of what its database lists");
     }
-  }
-}
-
-void require_same_disks(const StatePaths& paths, const DatabaseContent& content) {
-  for (const auto& [folder, files] : listed_files(paths, content)) {
-    const auto birth = content.meta.find(kBirthOf + folder);
-    if (birth != content.meta.end() && birth->second != birth_of(paths.at(folder)) &&
+    if (!is_copy && is_another(paths, content, folder) &&
         !std::ranges::all_of(files.all, is_there)) {
       refuse_unless_gone(paths,
                          folder,
@@ -85,13 +104,20 @@ void require_same_disks(const StatePaths& paths, const DatabaseContent& content)
   }
 }
 
-void note_disks(const StatePaths& paths, std::uint64_t next_number, Database& database) {
-  for (const std::string folder : {"jobs", "models", "shards"}) {
+void note_disks(const StatePaths& paths, const DatabaseContent& content, Database& database) {
+  for (const std::string folder : {".", "jobs", "models", "shards"}) {
     database.put_meta(kBirthOf + folder, birth_of(paths.at(folder)));
   }
-  if (is_there(paths.gone("shards"))) {
-    database.put_meta(kDataGoneBelow, std::to_string(next_number));
+  if (!is_empty_file(paths.gone("shards"))) {
+    return;
   }
+  std::string numbers;
+  for (const auto& [definition, progress] : content.jobs) {
+    if (!std::ranges::all_of(data_of(paths, definition), is_there)) {
+      numbers += std::to_string(definition.number) + " ";
+    }
+  }
+  database.put_meta(kDataGone, numbers);
 }
 
 }  // namespace gradmill::coordinator

@@ -160,8 +160,8 @@ bool ModelLoader::may_be_wanted(const std::string& name,
     return !was_interrupted;
   }
   // Aliases whose versions are away stay for their return, unless a deletion was cut short.
-  const bool may_be_deleted = !loaded.models_removed.empty() && !without_versions_.contains(name);
-  return aliases_.contains(name) && !was_interrupted && !may_be_deleted;
+  return without_versions_.contains(name) ||
+         (aliases_.contains(name) && !was_interrupted && loaded.models_removed.empty());
 }
 
 void ModelLoader::tidy(LoadedState& loaded, std::vector<std::string>& left_alone) {

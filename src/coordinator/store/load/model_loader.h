@@ -54,10 +54,11 @@ class ModelLoader {
   const std::string& coordinator_;
   FoundModels found_;
   std::map<std::string, FromFile<ModelAliases>> aliases_;  // Sound files, by name.
-  std::set<std::string> without_versions_;  // Names of those that rows have, and no version.
-  std::vector<ModelAliases> mended_;        // Rows that say something else.
-  std::vector<std::uint64_t> left_out_;     // Numbers.
-  std::vector<std::uint64_t> damaged_;      // Numbers; their files are kept.
+  // Names of the files of aliases whose model is in the database, with no version left.
+  std::set<std::string> without_versions_;
+  std::vector<ModelAliases> mended_;     // Rows that say something else.
+  std::vector<std::uint64_t> left_out_;  // Numbers.
+  std::vector<std::uint64_t> damaged_;   // Numbers; their files are kept.
 };
 
 }  // namespace gradmill::coordinator

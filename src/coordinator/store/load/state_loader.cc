@@ -90,10 +90,7 @@ LoadedState StateLoader::load() {
   members_ = read_members(paths_);
   loaded_.index.next_number = std::max(loaded_.index.next_number, models_.next_number());
   read_database();
-  require_some_files(paths_, content_);
-  if (!is_copy_) {
-    require_same_disks(paths_, content_);
-  }
+  require_disks(paths_, content_);
   batch_ = std::make_unique<FileBatch>(files_);
   commit_ = loaded_.index.commits + 1;
   for (auto& [definition, progress] : content_.jobs) {

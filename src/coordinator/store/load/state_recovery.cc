@@ -47,7 +47,7 @@ void StateLoader::write_rows() {
   database.put_meta("epoch", std::to_string(loaded_.state.epoch));
   database.put_meta("commits", std::to_string(commit_));
   database.put_meta("number", std::to_string(loaded_.index.next_number));
-  note_disks(paths_, loaded_.index.next_number, database);
+  note_disks(paths_, content_, database);
   if (replace_members_) {
     for (const StoredNode& node : content_.nodes) {
       database.remove_node(node.address);
