@@ -197,9 +197,10 @@ TEST_F(ModelKeeperTest, AFileThatIsGoneFromTheStoreIsNamed) {
     static_cast<void>(keeper_.file(keeper_.resolve("letters")->file));
     FAIL();
   } catch (const Error& error) {
-    EXPECT_STREQ(error.what(),
-                 "the file of version 1 of the model letters is damaged in the state folder; "
-                 "importing a copy of it mends it");
+    EXPECT_STREQ(
+        error.what(),
+        "the file of version 1 of the model letters is damaged in the state folder, or missing; "
+        "importing a copy of it mends it");
   }
 }
 

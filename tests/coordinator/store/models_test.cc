@@ -131,12 +131,13 @@ TEST_F(StoreModels, ADamagedFileIsNeverGivenOut) {
   }
 }
 
-TEST_F(StoreModels, AMissingFileLeavesItsVersionOut) {
+TEST_F(StoreModels, AFileThatIsGoneLeavesItsVersionOut) {
   std::filesystem::remove(at("models/2"));
+  put(at("models/gone"), "");
   const StoredState state = open_state_folder(path())->load();
   EXPECT_EQ(state.models.size(), 2U);
   EXPECT_THAT(state.notes,
-              ElementsAre("version 1 of the model letters is left out: its file is missing",
+              ElementsAre("version 1 of the model letters is left out: its file is gone",
                           "the alias champion of the model letters stood for version 1, which is "
                           "not there; it stood for no other"));
   EXPECT_THAT(open_state_folder(path())->load().notes, IsEmpty());

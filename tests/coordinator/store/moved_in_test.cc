@@ -230,6 +230,7 @@ TEST_F(StoreMovedIn, AliasesOutliveStartsAtWhichTheirVersionsAreAway) {
   commit({registered("m", 1), aliased("m", 1), registered("n", 1), aliased("n", 1)});
   const std::vector<std::string> files = names_in(at("models"));
   fs::rename(at("models/1"), beside("away"));
+  put(at("models/gone"), "");
   static_cast<void>(use(true));
   {
     const auto store = open_state_folder(path());
@@ -238,6 +239,31 @@ TEST_F(StoreMovedIn, AliasesOutliveStartsAtWhichTheirVersionsAreAway) {
   }  // The next start finds a deletion that has not been tidied.
   static_cast<void>(use(true));
   EXPECT_THAT(names_in(at("models")), testing::IsSupersetOf({files[2], files[3]}));
+}
+
+TEST_F(StoreMovedIn, TheChampionIsStillThatWhenItsFileIsBack) {
+  commit({registered("m", 1), registered("m", 2), aliased("m", 2)});
+  const std::string all = describe(path());
+  fs::rename(at("models/2"), beside("away"));
+  EXPECT_THAT(use(true), ElementsAre(HasSubstr("its file models/2 is missing")));
+  fs::rename(beside("away"), at("models/2"));
+  EXPECT_EQ(describe(path()), all);
+}
+
+TEST_F(StoreMovedIn, WhatWasAwayAtARebuildIsNotTakenForAnInterruptedCommit) {
+  commit({registered("m", 1)});
+  commit({});
+  commit({registered("n", 1)});
+  fs::rename(at("models/2"), beside("away"));
+  put(at("gradmill.db"), "no database");
+  for (int starts = 0; starts < 6; ++starts) {
+    static_cast<void>(open_state_folder(path())->load());
+    copy_folder(path(), beside("copy"));
+    fs::copy(beside("away"), beside("copy") + "/models/2");
+    static_cast<void>(open_state_folder(beside("copy"))->load());
+    EXPECT_TRUE(fs::exists(beside("copy") + "/models/2")) << starts;
+    fs::remove_all(beside("copy"));
+  }
 }
 
 TEST_F(StoreMovedIn, ADiskServesOneCoordinator) {

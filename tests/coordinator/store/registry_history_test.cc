@@ -221,6 +221,7 @@ TEST_F(RegistryHistory, TellsOfAnAliasWhoseVersionIsLost) {
           version(2, 0.1, 2),
           ModelAliases{"letters", 2, {}, {{"champion", {1, 2}}, {"canary", {2}}}}});
   std::filesystem::remove(at("models/2"));
+  put(at("models/gone"), "");
   const StoredState state = open_state_folder(path())->load();
   EXPECT_THAT(state.aliases.at(0).stations, ElementsAre(std::pair("champion", AliasStations{1})));
   EXPECT_THAT(

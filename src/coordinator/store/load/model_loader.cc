@@ -92,9 +92,15 @@ void ModelLoader::recover(DatabaseContent& content,
   for (NumberedModel& model : content.models) {
     ModelVersion& version = model.version;
     if (!std::binary_search(found_.numbers.begin(), found_.numbers.end(), model.number)) {
-      loaded.state.notes.push_back(words_for(version) + " is left out: its file is missing");
-      left_out_.push_back(model.number);
-      continue;
+      if (is_empty_file(paths_.gone("models"))) {
+        loaded.state.notes.push_back(words_for(version) + " is left out: its file is gone");
+        left_out_.push_back(model.number);
+        continue;
+      }
+      // It keeps its aliases: else another version would answer, also once the file is back.
+      loaded.state.notes.push_back(
+          words_for(version) + " cannot be used: its file models/" + std::to_string(model.number) +
+          " is missing; put that back, import a copy, or delete the version");
     }
     loaded.index.models[{version.model, version.version}] = model.number;
     aliases[version.model].model = version.model;

@@ -116,6 +116,7 @@ void StateLoader::read_identity() {
     loaded_.state.coordinator = identity.coordinator;
     owner_ = identity.coordinator;
     epoch_before_ = identity.epoch;
+    last_start_ = sealed->commit;
     is_copy_ = !identity.folder.empty() && identity.folder != birth_of(paths_.lock());
   } catch (const Damage&) {
     note("the file identity was damaged and is made anew");

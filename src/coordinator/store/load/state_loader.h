@@ -104,6 +104,7 @@ class StateLoader {
   bool make_tables_ = false;
   bool replace_members_ = false;  // Their rows.
   std::uint64_t epoch_before_ = 0;
+  std::uint64_t last_start_ = 0;                    // Its commit.
   bool is_copy_ = false;                            // Of another folder, which may be in use, too.
   std::uint64_t commit_ = 0;                        // Of what is mended.
   std::unique_ptr<FileBatch> batch_;                // Files that are mended.

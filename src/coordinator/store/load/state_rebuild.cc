@@ -70,7 +70,12 @@ void StateLoader::rebuild(const std::string& why) {
     }
   }
   models_.rebuild(content_, loaded_.index.commits, loaded_.state.notes);
-  loaded_.index.commits = std::max(loaded_.index.commits, members_ ? members_->commit : 0);
+  // Files that are away may be of later commits. Were such a number given again, a start would take
+  // the file for what an interrupted commit left, and remove it.
+  constexpr std::uint64_t kBeyondAllOfOneRun = std::uint64_t{1} << 32U;
+  loaded_.index.commits =
+      std::max({loaded_.index.commits, last_start_, members_ ? members_->commit : 0}) +
+      kBeyondAllOfOneRun;
   note("the database was damaged (" + why +
        ") and is made anew from the files beside it: the figures of rounds and the events of jobs "
        "are lost" +
