@@ -106,7 +106,9 @@ std::optional<std::size_t> cost_of_other_decimal(std::span<const Votes> columns,
     return votes.are_of_numbers(rows) && votes[decimal == ',' ? Vote::kComma : Vote::kPoint] >
                                              2 + static_cast<std::int64_t>(rows) / kUnsureOfSlip;
   });
-  const bool has_other = decimal == ',' || delimiter != ',' || all.commas + all.unsure_commas > 0;
+  const bool has_commas_between = delimiter == ',' && columns.size() > 1;
+  const bool has_other =
+      decimal == ',' || !has_commas_between || all.commas + all.unsure_commas > 0;
   return has_other && !is_shown && changed >= std::max<std::int64_t>(sure, 1)
              ? std::optional(static_cast<std::size_t>(
                    sure + (all.unsure_points + all.unsure_commas) / kUnsureOfSlip))

@@ -197,6 +197,18 @@ TEST(DecimalChoice, OneColumnOfDecimalCommasIsNotTwo) {
   }
 }
 
+TEST(DecimalChoice, OneColumnOfThousandsWithPointsIsReadAsInTraining) {
+  for (const double usual : {16.407, 16407.0}) {
+    table::NumberInput input;
+    input.middle = usual;
+    const table::Encoder encoder({{"a", "label"}, {"label"}, true}, {{"a", input}});
+    const table::Table rows = read_as_in_training(encoder, [](table::DecimalSign sign) {
+      return table::read_received_table({"a\n16.407\n21.500\n9.120\n", "rows"}, {}, sign);
+    });
+    EXPECT_EQ(rows.columns.at(0).cells[0].number(), usual);
+  }
+}
+
 TEST(DecimalChoice, ASignThatMendsOneCellGivesWayToOneThatMendsAll) {
   table::NumberInput input;
   input.middle = 6000;
