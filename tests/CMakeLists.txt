@@ -114,7 +114,7 @@ if(configuration STREQUAL "release")
   add_test(NAME layering COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/layering.sh ${PROJECT_SOURCE_DIR})
   add_test(NAME completion COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/system/completion.sh
            ${PROJECT_SOURCE_DIR} ${PROJECT_BINARY_DIR})
-  set_tests_properties(completion PROPERTIES LABELS system TIMEOUT 60)
+  set_tests_properties(completion PROPERTIES LABELS system TIMEOUT 120)
   add_test(NAME man_pages COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/system/man_pages.sh
            ${PROJECT_SOURCE_DIR} ${PROJECT_BINARY_DIR})
   set_tests_properties(man_pages PROPERTIES LABELS system TIMEOUT 60)

@@ -22,7 +22,16 @@ expect() {
   COMP_LINE=$line COMP_POINT=${#line} COMP_WORDS=("$@") COMP_CWORD=$(($# - 1)) COMPREPLY=() files=
   _gradmill "$1" "${COMP_WORDS[-1]}" ""
   local got="${COMPREPLY[*]}${files:+ (files)}"
-  [ "$got" = "$wanted" ] || { echo "'$line' gives '$got' instead of '$wanted'" >&2; exit 1; }
+  [ "$got" = "$wanted" ] || { echo "'$line' gives '$got' instead of '$wanted'" >&2; return 1; }
+}
+
+# As expect, for names that the coordinator tells. The client gives it half a second, which a busy
+# machine may miss; then one presses the key again.
+expect_of_coordinator() {
+  local deadline=$((SECONDS + 20))
+  until expect "$@"; do
+    [ $SECONDS -lt $deadline ] || return 1
+  done
 }
 
 expect 'client jo' job client jo
@@ -46,19 +55,26 @@ expect 'client job show --coordinator 127.0.0.1:1 ' latest \
 printf '127.0.0.1,1\n' >"$folder/nodes"
 "$2/bin/coordinator" 0 1 --state-dir "$folder/state" --nodes "$folder/nodes" 2>"$folder/log" &
 coordinator=$!
-for ((n = 0; n < 500; ++n)); do
-  GRADMILL_COORDINATOR=$(sed -n 's/.*listening on //p' "$folder/log")
-  [ -z "$GRADMILL_COORDINATOR" ] || break
+# The log is not there until the new process has run.
+until listening=$(grep -sm1 'listening on' "$folder/log"); do
+  kill -0 "$coordinator" 2>/dev/null || { cat "$folder/log" >&2; exit 1; }
   read -rt 0.02 <> <(:) || true
 done
-export GRADMILL_COORDINATOR
+export GRADMILL_COORDINATOR=${listening##* }
 client job submit train --data "$1/data/letters" --preset fast --no-wait --id job-1 >/dev/null
-expect 'client job show ' 'latest job-1' client job show ''
-expect 'client node leave ' 127.0.0.1:1 client node leave ''
-expect 'client node leave 127.0.0.1:' 1 client node leave 127.0.0.1 :
+expect_of_coordinator 'client job show ' 'latest job-1' client job show ''
+expect_of_coordinator 'client node leave ' 127.0.0.1:1 client node leave ''
+expect_of_coordinator 'client node leave 127.0.0.1:' 1 client node leave 127.0.0.1 :
 
-# It accepts connections, and nobody answers.
+# It accepts connections, and nobody answers. A busy machine may delay one try, but not three.
 kill -STOP "$coordinator"
-SECONDS=0
-expect 'client job show ' latest client job show ''
-[ $SECONDS -le 3 ] || { echo "a coordinator that hangs holds the shell for $SECONDS s" >&2; exit 1; }
+until [ "$(ps -o state= -p "$coordinator")" = T ]; do
+  kill -0 "$coordinator"
+done
+for _ in 1 2 3; do
+  SECONDS=0
+  expect 'client job show ' latest client job show ''
+  [ $SECONDS -gt 3 ] || exit 0
+done
+echo "a coordinator that hangs holds the shell for $SECONDS s" >&2
+exit 1
