@@ -130,15 +130,14 @@ class StateFolderStore final : public JobStore {
   [[nodiscard]] bool tidy() override {
     const std::lock_guard writing(writing_);
     release_ahead();
-    const bool has_files =
-        !left_models_.empty() || !index_.left_shards.empty() || !index_.left_folders.empty();
+    const bool has_files = index_.has_files_left();
     if (!has_files && left_behind_.empty() && !names_removed_models_) {
       return false;
     }
     return errors_.translated([&] {
       require_in_place();
       if (has_files) {
-        drop_some_models(paths_, files_, left_models_, index_);
+        drop_some_models(paths_, files_, index_);
         drop_some_of_jobs(files_, index_);
         drop_some_shards(paths_, files_, strays_, index_);
         reserve_.grow();
@@ -461,7 +460,7 @@ class StateFolderStore final : public JobStore {
     change_rows([&](Database& database) {
       plan.write_rows(database);
       if (!plan.models().removed().empty()) {
-        std::set<std::uint64_t> removed = left_models_;
+        std::set<std::uint64_t> removed = index_.left_models;
         removed.insert(plan.models().removed().begin(), plan.models().removed().end());
         database.put_models_removed(removed);
         names_removed_models_ = true;
@@ -480,8 +479,8 @@ class StateFolderStore final : public JobStore {
     }
     drop_needless(paths_, files_, plan, index_);
     drop_attempts(paths_, files_, records, index_);
-    left_models_.insert(plan.models().removed().begin(), plan.models().removed().end());
-    drop_some_models(paths_, files_, left_models_, index_);
+    index_.left_models.insert(plan.models().removed().begin(), plan.models().removed().end());
+    drop_some_models(paths_, files_, index_);
     index_.forget_gone();
   }
 
@@ -520,18 +519,7 @@ class StateFolderStore final : public JobStore {
     GRADMILL_CHECK(loaded_);
     require_in_place();
     Needed needed = needed_by(index_, without);
-    for (const std::uint64_t number : left_models_) {
-      needed.removed.insert(std::to_string(number));
-    }
-    const StrayJobs::List strays = strays_.find(index_.folders()).value();
-    for (const auto& job : strays) {
-      if (!needed.removed.contains(job->folder)) {
-        needed.foreign.insert(job->folder);
-        for (const BlobRef& ref : job->blobs) {
-          needed.shards.insert(ref.digest);
-        }
-      }
-    }
+    spare_strays(strays_.find(index_.folders()).value(), needed);
     needed.submitted = shards_.awaited();
     needed.known_shards.insert(identified_.begin(), identified_.end());
     needed.files = find_moved_databases(paths_);
@@ -575,7 +563,6 @@ class StateFolderStore final : public JobStore {
   std::unique_ptr<Database> database_;
   std::set<std::uint64_t> left_behind_;  // Removed jobs of which there may be rows, by number.
   bool names_removed_models_ = false;    // The table meta does.
-  std::set<std::uint64_t> left_models_;  // Removed versions of which there may be files, by number.
   std::set<std::string> before_;         // Databases that an earlier start moved aside.
   std::map<std::string, std::uint64_t> identified_;  // As Needed::known_shards has them.
 

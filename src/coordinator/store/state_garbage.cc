@@ -140,6 +140,9 @@ Needed needed_by(const StoreIndex& index, std::span<const std::string> without) 
   for (const std::string& path : index.left_over) {
     needed.removed.insert(std::filesystem::path(path).filename());
   }
+  for (const std::uint64_t number : index.left_models) {
+    needed.removed.insert(std::to_string(number));
+  }
   for (const auto& [key, number] : index.models) {
     needed.models.insert(std::to_string(number));
     needed.models.insert(aliases_name(key.first));
@@ -163,6 +166,17 @@ Needed needed_by(const StoreIndex& index, std::span<const std::string> without) 
     }
   }
   return needed;
+}
+
+void spare_strays(const StrayJobs::List& strays, Needed& needed) {
+  for (const auto& job : strays) {
+    if (!needed.removed.contains(job->folder)) {
+      needed.foreign.insert(job->folder);
+      for (const BlobRef& ref : job->blobs) {
+        needed.shards.insert(ref.digest);
+      }
+    }
+  }
 }
 
 std::vector<UnneededFile> find_unneeded(const StatePaths& paths, const Needed& needed, bool some) {

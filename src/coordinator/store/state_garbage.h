@@ -12,6 +12,7 @@
 #include "coordinator/store/files/file_system.h"
 #include "coordinator/store/job_files.h"
 #include "coordinator/store/store_entry.h"
+#include "coordinator/store/stray_jobs.h"
 
 namespace gradmill::coordinator {
 
@@ -37,6 +38,9 @@ struct Needed {
 /// What the models of `index` need, and its jobs but those in `without`; no copies of the database.
 /// Shards that these alone have, and those that earlier jobs left, are known.
 [[nodiscard]] Needed needed_by(const StoreIndex& index, std::span<const std::string> without);
+
+/// Adds those of these jobs that `needed` does not know as removed, with their data.
+void spare_strays(const StrayJobs::List& strays, Needed& needed);
 
 /// All that is not needed, by name: shards, models, files of jobs, temporary files and databases
 /// that were moved aside; but nothing that the store did not write, and no whole job or model that

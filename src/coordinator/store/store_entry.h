@@ -35,6 +35,10 @@ struct StoreIndex {
   void keep_ahead(const std::set<Digest>& awaited);
   /// Takes out of `left_over` what is no longer there: its name may be somebody else's next.
   void forget_gone();
+  /// Whether removed jobs or models have left files, which go some at a time.
+  [[nodiscard]] bool has_files_left() const {
+    return !left_models.empty() || !left_shards.empty() || !left_folders.empty();
+  }
   /// The names of the folders of all jobs.
   [[nodiscard]] std::set<std::string> folders() const;
 
@@ -63,6 +67,8 @@ struct StoreIndex {
   std::map<Digest, std::uint64_t> left_shards;
   /// Paths of the hidden folders of removed jobs that were too large to go at once.
   std::vector<std::string> left_folders;
+  /// Numbers of removed versions of models whose files may still be there.
+  std::set<std::uint64_t> left_models;
 };
 
 }  // namespace gradmill::coordinator

@@ -128,10 +128,8 @@ void drop_some_of_jobs(FileSystem& files, StoreIndex& index) {
   }
 }
 
-void drop_some_models(const StatePaths& paths,
-                      FileSystem& files,
-                      std::set<std::uint64_t>& numbers,
-                      StoreIndex& index) {
+void drop_some_models(const StatePaths& paths, FileSystem& files, StoreIndex& index) {
+  std::set<std::uint64_t>& numbers = index.left_models;
   for (std::size_t n = 0; n < kModelsAtOnce && !numbers.empty(); ++n) {
     const std::string file = model_path(paths, numbers.extract(numbers.begin()).value());
     try {

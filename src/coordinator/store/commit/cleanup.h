@@ -1,8 +1,6 @@
 // Files of a state folder that a commit leaves without use.
 #pragma once
 
-#include <cstdint>
-#include <set>
 #include <span>
 
 #include "coordinator/core/record.h"
@@ -31,12 +29,9 @@ void drop_attempts(const StatePaths& paths,
 /// Removes some files of the large folders that drop_needless() has left in `index.left_folders`.
 void drop_some_of_jobs(FileSystem& files, StoreIndex& index);
 
-/// Removes the files of some deleted versions of models, and takes their numbers out of `numbers`:
-/// a model may have more than can be removed while others wait.
-void drop_some_models(const StatePaths& paths,
-                      FileSystem& files,
-                      std::set<std::uint64_t>& numbers,
-                      StoreIndex& index);
+/// Removes the files of some of `index.left_models`, and takes these out: a model may have more
+/// versions than can be removed while others wait.
+void drop_some_models(const StatePaths& paths, FileSystem& files, StoreIndex& index);
 
 /// Removes the files of some of `index.left_shards`, and takes these out: thousands of jobs may go
 /// at once. A shard stays that was put ahead for a job to come, or that a job has which was moved
