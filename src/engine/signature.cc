@@ -87,6 +87,55 @@ std::string shift_in(const table::Column& column, const table::EncodedColumn& kn
          number_text(input->edges.back()) + "; is it another unit, or decimal sign?";
 }
 
+/// Those of the labels that are numbers.
+std::set<double> numbers_among(const std::vector<std::string>& labels) {
+  std::set<double> numbers;
+  table::TextPool texts;
+  for (const std::string& label : labels) {
+    if (const table::Cell cell = table::cell_of(label, '.', texts); cell.is_number()) {
+      numbers.insert(cell.number());
+    }
+  }
+  return numbers;
+}
+
+/// A line if a column that was taken by its place has several of the labels and nothing else, where
+/// training had mostly other numbers; else empty.
+std::string labels_in(const table::Column& column,
+                      const table::EncodedColumn& known,
+                      const std::set<double>& labels) {
+  constexpr std::size_t kFewest = 20;
+  const auto* const input = std::get_if<table::NumberInput>(&known.input);
+  if (input == nullptr || !input->middle || labels.contains(*input->middle) ||
+      column.cells.size() < kFewest) {
+    return "";
+  }
+  const auto is_label = [&](table::Cell cell) {
+    return cell.is_number() && labels.contains(cell.number());
+  };
+  const auto is_as_first = [&](table::Cell cell) { return cell == column.cells[0]; };
+  const auto edges_of_labels = static_cast<std::size_t>(
+      std::ranges::count_if(input->edges, [&](double edge) { return labels.contains(edge); }));
+  if (2 * edges_of_labels >= input->edges.size() ||
+      !std::all_of(column.cells.begin(), column.cells.end(), is_label) ||
+      std::all_of(column.cells.begin(), column.cells.end(), is_as_first)) {
+    return "";
+  }
+  return "column " + formats::in_quotes(column.name) +
+         " has nothing but labels, where training had such as " + number_text(*input->middle) +
+         "; columns are taken by their place: is one missing, or the label elsewhere?";
+}
+
+/// A line about the most telling way in which a column is unlike that of training; empty if in
+/// none. `labels` are those to look for.
+std::string surprise_in(const table::Column& column,
+                        const table::EncodedColumn& known,
+                        const std::set<double>& labels) {
+  std::string line = labels_in(column, known, labels);
+  line = line.empty() ? shift_in(column, known) : line;
+  return line.empty() ? news_in(column, known) : line;
+}
+
 /// Whether there are odd cells, and not so many that the column is rather another one.
 bool are_a_few(std::size_t odd, const table::Column& column) {
   return odd > 0 && 4 * odd <= column.cells.size();
@@ -241,6 +290,8 @@ void Signature::adopt(table::Table& table, const std::string& name, Rows* incomp
   for (table::Column& column : table.columns) {
     by_name.emplace(column.name, &column);
   }
+  const bool is_by_name = table.has_names && encoder.header().has_names;
+  const std::set<double> misplaced = is_by_name ? std::set<double>() : numbers_among(labels);
   std::set<std::uint32_t> filled;
   for (const table::EncodedColumn& known : encoder.columns()) {
     const auto column = by_name.find(known.name);
@@ -254,8 +305,7 @@ void Signature::adopt(table::Table& table, const std::string& name, Rows* incomp
         incomplete == nullptr ? "" : fill_unfit_cells(*column->second, known, filled);
     std::string line = blank_odd_cells(*column->second, known);
     if (line.empty() && table.notes.size() < kNotesMax) {
-      line = unfit.empty() ? shift_in(*column->second, known) : unfit;
-      line = line.empty() ? news_in(*column->second, known) : line;
+      line = unfit.empty() ? surprise_in(*column->second, known, misplaced) : unfit;
     }
     if (!line.empty()) {
       table.notes.push_back(std::move(line));

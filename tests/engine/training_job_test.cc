@@ -1,4 +1,5 @@
 #include <algorithm>
+#include <cmath>
 #include <cstddef>
 #include <random>
 #include <string>
@@ -237,6 +238,20 @@ TEST(TrainingJob, SaysIfValidationHasAColumnInAnotherUnit) {
       Contains(HasSubstr("'x': 20 of 20 values, as 1.25, are far beyond those of training")));
   EXPECT_THAT(job_of({training}, small_recipe(), rows_on_a_line(20, 1200.5)).schema.notes,
               testing::Not(Contains(HasSubstr("beyond"))));
+}
+
+TEST(TrainingJob, SaysIfATableWithoutNamesHasItsLabelsInAnotherPlace) {
+  std::string label_last;
+  std::string label_first;
+  for (int n = 0; n < 60; ++n) {
+    const std::string features = std::to_string(std::sin(n)) + ',' + std::to_string(std::cos(n));
+    label_last += features + ',' + std::to_string(n % 2) + '\n';
+    label_first += std::to_string(n % 2) + ',' + features + '\n';
+  }
+  EXPECT_THAT(job_of({label_last}, small_recipe(), label_first).schema.notes,
+              Contains(HasSubstr("column '1' has nothing but labels")));
+  EXPECT_THAT(job_of({label_last}, small_recipe(), label_last).schema.notes,
+              testing::Not(Contains(HasSubstr("nothing but labels"))));
 }
 
 }  // namespace
