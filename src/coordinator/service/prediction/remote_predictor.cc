@@ -47,6 +47,13 @@ void check(const Predictions& predictions, std::uint64_t rows, const ServedModel
   }
 }
 
+bool is_deleted(ModelSource& models, const ServedModel& model) try {
+  static_cast<void>(models.resolve(version_reference(model.model, model.version)));
+  return false;
+} catch (const Error& error) {
+  return error.code() == ErrorCode::kNotFound;
+}
+
 /// The coordinator itself lacks the model's file: no fault of the node that was to have it.
 class NoModelFile final : public Error {
  public:
@@ -227,11 +234,14 @@ void RemotePredictor::record(const Request& request) const {
                               .compute = compute,
                               .total = now - request.arrived,
                               .rows = request.rows.rows};
-  if (recorders_ != nullptr) {
-    recorders_->add_request(request.model->model, request.model->version, timing, now);
+  const ServedModel& model = *request.model;
+  // Nobody else would forget a version that was deleted while the request was under way.
+  if (recorders_ != nullptr && recorders_->add_request(model.model, model.version, timing, now) &&
+      is_deleted(models_, model)) {
+    recorders_->forget(model.model, model.version);
   }
   if (listener_ != nullptr) {
-    listener_->predicted(*request.model, timing);
+    listener_->predicted(model, timing);
   }
 }
 

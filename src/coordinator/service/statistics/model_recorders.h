@@ -16,13 +16,13 @@ class ModelStatisticsResponse;
 
 namespace gradmill::coordinator {
 
-/// Of 256 versions at most. The half that is used most stays, so that no sweep over old versions
-/// pushes out a champion; of the others, the one used longest ago goes. Thread-safe; its lock is a
+/// Of each version that was asked, until it is deleted: none pushes out another. That takes some
+/// 5 kB for the requests of a version, and as much for its batches. Thread-safe; its lock is a
 /// leaf.
 class ModelRecorders {
  public:
-  /// A request was answered at once.
-  void add_request(const std::string& model,
+  /// A request was answered at once. Returns whether it is the first one of that version.
+  bool add_request(const std::string& model,
                    std::uint32_t version,
                    const QueryTiming& timing,
                    TimePoint now);
@@ -39,19 +39,11 @@ class ModelRecorders {
   void forget(const std::string& model);
 
  private:
-  struct Recorders {
-    QueryRecorder requests;
-    QueryRecorder batches;
-    TimePoint used_at{};
-    std::uint64_t uses = 0;
-  };
-  using Key = std::pair<std::string, std::uint32_t>;
-
-  [[nodiscard]] Recorders& at(const std::string& model, std::uint32_t version, TimePoint now);
-  void forget_one();
+  using Recorders = std::map<std::pair<std::string, std::uint32_t>, QueryRecorder>;
 
   mutable std::mutex mutex_;
-  std::map<Key, Recorders> models_;  // guarded by mutex_
+  Recorders requests_;  // by model and version; guarded by mutex_, as the next
+  Recorders batches_;
 };
 
 }  // namespace gradmill::coordinator

@@ -134,10 +134,10 @@ class FakeLink final : public NodeLink {
 class FakeModels final : public ModelSource {
  public:
   std::shared_ptr<const ServedModel> resolve(const std::string& reference) override {
-    if (reference != "m" && reference != "large") {
+    if (reference != "m" && reference != "m@7" && reference != "large") {
       throw Error(ErrorCode::kNotFound, "there is no model '" + reference + "'");
     }
-    return reference == "m" ? model_ : large_;
+    return reference == "large" ? large_ : model_;
   }
   Blob file(const BlobRef& ref) override { return make_blob(ref == model_->file ? "m" : "large"); }
 
@@ -219,6 +219,14 @@ TEST_F(PredictorTest, ARequestGoesToANodeThatIsGivenTheModelFirst) {
   EXPECT_EQ(ask({5, 9, 0}), (std::vector{5, 9, 0}));
   EXPECT_EQ(ask({1}), (std::vector{1}));
   EXPECT_EQ(nodes_[0].batches, (std::vector{3U, 1U}));
+}
+
+TEST_F(PredictorTest, KeepsNoStatisticsOfAVersionThatIsGoneWhenItsAnswerComes) {
+  ModelRecorders recorders;
+  predictor_->record_in(recorders);
+  serve(0);
+  static_cast<void>(ask({1}, "large"));  // The fake has no large@7.
+  EXPECT_EQ(recorders.statistics("large", 7, std::chrono::steady_clock::now()).requests.queries, 0);
 }
 
 TEST_F(PredictorTest, CountsAnsweredRequestsAndTellsWhenNodesAnswered) {

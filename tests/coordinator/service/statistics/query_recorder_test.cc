@@ -122,27 +122,18 @@ TEST(ModelRecorders, TellRequestsFromBatchesAndVersionsFromEachOther) {
   EXPECT_EQ(models.statistics("m", 1, at(1)).requests.queries, 0U);
 }
 
-TEST(ModelRecorders, LetGoOfTheVersionThatWasUsedLongestAgo) {
-  ModelRecorders models;
-  for (std::uint32_t version = 1; version <= 257; ++version) {
-    models.add_request("m", version, timing(1), at(version));
-    models.add_request("m", 1, timing(1), at(version));
-  }
-  EXPECT_EQ(models.statistics("m", 1, at(300)).requests.queries, 258U);
-  EXPECT_EQ(models.statistics("m", 2, at(300)).requests.queries, 0U);
-  EXPECT_EQ(models.statistics("m", 257, at(300)).requests.queries, 1U);
-}
-
 TEST(ModelRecorders, KeepTheVersionInUseThroughASweepOverAllOthers) {
   ModelRecorders models;
   for (int n = 0; n < 50; ++n) {
     models.add_request("champion", 1, timing(1), at(0));
   }
   for (std::uint32_t version = 1; version <= 1000; ++version) {
-    models.add_request("old", version, timing(1), at(version));
+    for (int n = 0; n < 60; ++n) {
+      models.add_request("old", version, timing(1), at(version));
+    }
   }
   EXPECT_EQ(models.statistics("champion", 1, at(1000)).requests.queries, 50U);
-  EXPECT_EQ(models.statistics("old", 999, at(1000)).requests.queries, 1U);
+  EXPECT_EQ(models.statistics("old", 1, at(1000)).requests.queries, 60U);
 }
 
 TEST(ModelRecorders, LoseNothingOfManyThreads) {
