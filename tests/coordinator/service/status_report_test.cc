@@ -148,6 +148,21 @@ TEST(OldJobs, AreForgottenInTheOrderOfTheirEndsAlsoAfterARestart) {
       << "the short one ended first";
 }
 
+TEST(OldJobs, WhoseResultsSomebodyHasGoByTheirEndsWhicheverWasFetchedFirst) {
+  Scheduler scheduler({.retention = {.jobs = 1}, .wall_ms = kBefore + kHourMs},
+                      make_policy("random", 1));
+  std::vector jobs = {job_of("old", JobState::kSucceeded, kBefore),
+                      job_of("young", JobState::kSucceeded, kBefore + 1)};
+  for (StoredJob& job : jobs) {
+    job.checkpoint.round = 5;
+  }
+  static_cast<void>(scheduler.restore(jobs, {}, TimePoint{}));
+  scheduler.result_taken("young");
+  scheduler.result_taken("old");
+  static_cast<void>(scheduler.tick(TimePoint{} + 1s));
+  EXPECT_THAT(scheduler.jobs().all(), ElementsAre("young"));
+}
+
 TEST(OldJobs, GoAfterThoseWhoseResultSomebodyHasOrThatHaveNone) {
   std::vector<StoredJob> jobs;
   for (const char* const id : {"first", "taken", "empty", "last"}) {
@@ -164,7 +179,7 @@ TEST(OldJobs, GoAfterThoseWhoseResultSomebodyHasOrThatHaveNone) {
     scheduler.check_invariants();
     return scheduler.jobs().all();
   };
-  EXPECT_THAT(jobs_after(3), ElementsAre("first", "taken", "last"));
+  EXPECT_THAT(jobs_after(3), ElementsAre("first", "empty", "last"));
   EXPECT_THAT(jobs_after(2), ElementsAre("first", "last"));
   EXPECT_THAT(jobs_after(1), ElementsAre("last")) << "the number of jobs is the bound";
 }

@@ -83,6 +83,7 @@ struct Job {
   NodeTallies tallies;
   std::map<std::string, NodeTally> earlier_tallies;  ///< From before the coordinator's start.
   EndReason end;
+  std::uint64_t end_number = 0;  ///< Rises with the order in which jobs have ended.
   bool is_spent = false;  ///< It has ended, and nobody is known to need its result from here.
 
   [[nodiscard]] bool registers_model() const { return !model.empty() && work->makes_model(); }

@@ -101,9 +101,9 @@ class JobTable {
   /// Ids of the jobs that have ended, the one that ended first at the front.
   [[nodiscard]] const std::deque<std::string>& ended() const { return ended_; }
   /// The one of them that is the first to be forgotten: of those that are spent, or else of all,
-  /// the one that is so for longest.
+  /// the one that ended first.
   [[nodiscard]] const std::string& first_to_go() const {
-    return spent_.empty() ? ended_.front() : spent_.front();
+    return spent_.empty() ? ended_.front() : spent_.begin()->second;
   }
   /// Ids of all jobs, in order of submission.
   [[nodiscard]] const std::vector<std::string>& all() const { return all_; }
@@ -149,22 +149,26 @@ class JobTable {
   void spend(Job& job) {
     if (!job.is_spent) {
       job.is_spent = true;
-      spent_.push_back(job.id);
+      spent_.emplace(job.end_number, job.id);
     }
   }
   /// Puts those that have ended in the order of their ends. They come from the store in that of
-  /// their submission, and the first one at the front is the first to be forgotten.
+  /// their submission, and the first one at the front is the first to be forgotten. Before any is
+  /// spent.
   void sort_ended() {
     std::stable_sort(ended_.begin(), ended_.end(), [this](const auto& one, const auto& two) {
       return jobs_.at(one).ended_ms < jobs_.at(two).ended_ms;
     });
+    for (const std::string& id : ended_) {
+      jobs_.at(id).end_number = ++last_end_;
+    }
   }
   /// Forgets a job that has ended.
   void remove(const std::string& id) {
     const auto place = std::find(ended_.begin(), ended_.end(), id);
     GRADMILL_CHECK(place != ended_.end());
     ended_.erase(place);
-    std::erase(spent_, id);
+    spent_.erase(jobs_.at(id).end_number);
     all_.erase(std::find(all_.begin(), all_.end(), id));
     jobs_.erase(id);
   }
@@ -179,7 +183,7 @@ class JobTable {
       GRADMILL_CHECK(job->state == JobState::kPending && !job->round);
     }
     GRADMILL_CHECK(std::is_sorted(line_.begin(), line_.end(), comes_first));
-    for (const std::string& id : spent_) {
+    for (const auto& [end, id] : spent_) {
       GRADMILL_CHECK(has_ended(jobs_.at(id).state) && jobs_.at(id).is_spent);
     }
     for (const std::string& id : ended_) {
@@ -202,6 +206,7 @@ class JobTable {
   }
   void place(Job& job) {
     if (has_ended(job.state)) {
+      job.end_number = ++last_end_;
       ended_.push_back(job.id);
     } else if (job.state != JobState::kPaused) {
       GRADMILL_CHECK(job.state == JobState::kPending);
@@ -216,7 +221,9 @@ class JobTable {
   std::map<JobNumber, Job*> running_;
   std::deque<Job*> line_;
   std::deque<std::string> ended_;
-  std::deque<std::string> spent_;  // of those, in the order in which they became so
+  // Of those, by Job::end_number: a restart knows when jobs ended, but not when they were spent.
+  std::map<std::uint64_t, std::string> spent_;
+  std::uint64_t last_end_ = 0;
   JobNumber last_number_ = 0;
   std::uint64_t last_place_ = 0;
 };
