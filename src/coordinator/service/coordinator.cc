@@ -185,7 +185,7 @@ void Coordinator::drop_unsaved(const std::string& job) {
 void Coordinator::change_models(const CallMade& call,
                                 const ModelService::Edit& edit,
                                 const ModelService::Again& again) {
-  journal_.run([&] {
+  calls_.run_in_journal(call.call, [&] {
     std::unique_lock lock = scheduler_.lock();
     const std::optional<std::int64_t> made_ms = calls_.made(call.call);
     lock.unlock();

@@ -11,12 +11,48 @@ namespace {
 // Whoever asked makes the call again.
 constexpr std::chrono::seconds kDurableWait{2};
 
+/// `trouble` is as the journal tells it.
+NotDurableYet not_durable_yet(const std::string& trouble) {
+  return NotDurableYet("accepted, but not durable yet: " +
+                       (trouble.empty() ? "the state folder is slow" : trouble));
+}
+
 }  // namespace
 
 void DurableCalls::check_store() {
   if (const std::string trouble = journal_.trouble(); !trouble.empty()) {
     throw Error(ErrorCode::kFailed, trouble);
   }
+}
+
+void DurableCalls::run_in_journal(const std::string& call, const std::function<void()>& work) {
+  bool has_begun = false;
+  try {
+    journal_.run([&] {
+      has_begun = true;
+      set_in_journal(call);
+      try {
+        work();
+      } catch (...) {
+        set_in_journal({});
+        throw;
+      }
+      set_in_journal({});
+    });
+  } catch (const Error&) {
+    const std::unique_lock lock = scheduler_.lock();
+    const bool is_of_earlier_try = !call.empty() && (in_journal_ == call || made(call));
+    if (has_begun || !is_of_earlier_try) {
+      throw;
+    }
+    scheduler_.check_running();
+    throw not_durable_yet({});
+  }
+}
+
+void DurableCalls::set_in_journal(const std::string& call) {
+  const std::unique_lock lock = scheduler_.lock();
+  in_journal_ = call;
 }
 
 std::uint64_t DurableCalls::ticket_of(const std::string& job) const {
@@ -41,9 +77,7 @@ void DurableCalls::await_durable(std::unique_lock<std::mutex>& lock, const std::
     return;
   }
   scheduler_.check_running();
-  const std::string trouble = journal_.trouble_of(job);
-  throw NotDurableYet("accepted, but not durable yet: " +
-                      (trouble.empty() ? "the state folder is slow" : trouble));
+  throw not_durable_yet(journal_.trouble_of(job));
 }
 
 void DurableCalls::save(Save action) {

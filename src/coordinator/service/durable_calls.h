@@ -3,6 +3,7 @@
 
 #include <chrono>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <optional>
 #include <string>
@@ -19,7 +20,7 @@ namespace gradmill::coordinator {
 /// gives none makes a change of his own. One that throws NotDurableYet is made, and will be durable
 /// once the store can take it; the same call again waits on for that.
 ///
-/// All but journal() and check_store() needs the scheduler's lock.
+/// All but journal(), check_store() and run_in_journal() needs the scheduler's lock.
 class DurableCalls {
  public:
   /// `earlier` are those that the store had. The first two must outlive it.
@@ -38,6 +39,10 @@ class DurableCalls {
   }
   /// A call was made and committed without the scheduler.
   void add(const CallMade& call) { recent_calls_.add(call); }
+  /// As Journal::run(), for `work` that commits what `call` asks for, unless that is made. If its
+  /// turn does not come, and an earlier try is being committed or has been, throws NotDurableYet:
+  /// the same call again learns the outcome.
+  void run_in_journal(const std::string& call, const std::function<void()>& work);
   /// Decides on what a client asks for by `call`, which was not made yet, of `job` if it is about
   /// one that is here. The call is durable with the change that it makes, and not before.
   template <class Event>
@@ -72,6 +77,7 @@ class DurableCalls {
 
  private:
   [[nodiscard]] std::uint64_t ticket_of(const std::string& job) const;
+  void set_in_journal(const std::string& call);
 
   SharedScheduler& scheduler_;
   Journal& journal_;
@@ -79,6 +85,7 @@ class DurableCalls {
   bool asking_ = false;                         // ask() is under way
   CallMade asked_by_;                           // of make(), until its change has it
   std::string asked_about_;                     // the job, if any
+  std::string in_journal_;                      // the call whose work runs there
   RecentCalls recent_calls_;
   bool is_journal_closed_ = false;
 };

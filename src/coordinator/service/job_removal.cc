@@ -46,7 +46,7 @@ void JobRemoval::remove(const std::string& id, const std::string& call) {
       throw Error(ErrorCode::kUnavailable, "a node has yet to let go of job '" + id + "'");
     }
   }
-  calls_.journal().run([&] {
+  calls_.run_in_journal(call, [&] {
     std::unique_lock lock = scheduler_.lock();
     if (!calls_.made(call)) {
       lock.unlock();

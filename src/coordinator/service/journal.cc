@@ -103,7 +103,7 @@ void Journal::run(const std::function<void()>& work) {
     filled_.notify_one();
   }
   if (done.wait_for(kPatience) == std::future_status::timeout && withdraw(task)) {
-    throw Error(ErrorCode::kUnavailable, "the state folder is busy; nothing was changed");
+    throw Error(ErrorCode::kUnavailable, "the state folder is busy; this request changed nothing");
   }
   done.get();
   if (failure) {

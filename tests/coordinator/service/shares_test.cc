@@ -1,4 +1,5 @@
 // What the coordinator itself does for one job holds up no other, and every change has one outcome.
+#include <array>
 #include <chrono>
 #include <future>
 #include <string>
@@ -169,6 +170,35 @@ TEST_F(SharesTest, ASubmissionThatIsSlowToBeDurableIsAskedForAgainAndIsOneJob) {
   EXPECT_THAT(coordinator_->submissions().submit("job", specification_), IsEmpty());
   EXPECT_EQ(finish("job").state, wire::JobState::SUCCEEDED);
   EXPECT_THAT(coordinator_->jobs().list(0), SizeIs(1));
+}
+
+TEST_F(SharesTest, ACallThatIsMadeAgainWhileItIsCommittedIsNotToldThatNothingWasChanged) {
+  start("load-balancing", {{0, Fault::kNone}});
+  submit("job", specification_);
+  static_cast<void>(finish("job"));
+  ASSERT_TRUE(coordinator_->jobs().logs("job", 0, seconds(10)).ended);
+  store_->held = true;
+  const auto remove = [&](const char* call) -> std::string {
+    try {
+      coordinator_->removal().remove("job", call);
+    } catch (const Error& error) {
+      return error.what();
+    }
+    return "done";
+  };
+  // One of the two gets into the store, and stays there.
+  std::array tries = {std::async(std::launch::async, remove, "call"),
+                      std::async(std::launch::async, remove, "call")};
+  std::size_t later = 0;
+  while (tries.at(later).wait_for(milliseconds(10)) == std::future_status::timeout) {
+    later = 1 - later;
+  }
+  EXPECT_THAT(tries.at(later).get(), HasSubstr("accepted, but not durable yet"));
+  EXPECT_THAT(remove("another"), HasSubstr("changed nothing"));
+  store_->release();
+  EXPECT_EQ(tries.at(1 - later).get(), "done");
+  EXPECT_EQ(remove("call"), "done");
+  EXPECT_THAT(coordinator_->jobs().list(0), IsEmpty());
 }
 
 TEST_F(SharesTest, ASubmissionThatTheLastCommitMakesDurableIsAccepted) {
