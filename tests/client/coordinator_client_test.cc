@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include "base/error.h"
@@ -143,17 +144,18 @@ TEST_F(CoordinatorClientTest, AChangeThatIsAskedForAgainIsOneChange) {
   EXPECT_EQ(inner_.ids.size(), 2U);
 }
 
-TEST_F(CoordinatorClientTest, ABlobIsSentAgainFromItsBeginning) {
+TEST_F(CoordinatorClientTest, ABlobIsSentAgainWithTheCallThatNamesIt) {
   reach();
-  inner_.failures = {ErrorCode::kUnreachable};
-  link_.put_blob(make_blob("bytes"));
-  EXPECT_EQ(inner_.calls, 2);
+  inner_.hangs_up_at = 2;
+  link_.call_with_blob(make_blob("bytes"), &Service::importModel, [](auto& /*ask*/) {});
+  EXPECT_EQ(inner_.calls, 4) << "put and asked, twice";
 }
 
 TEST_F(CoordinatorClientTest, AJobIsSubmittedUntilAllOfItsDataFindRoomTogether) {
   const Blob data = make_blob("bytes");
   const auto submit = [&] {
-    link_.submit({}, [&](const std::string&) -> const Blob& { return data; });
+    link_.submit(
+        {}, [&](const std::string&) -> const Blob& { return data; }, "in doubt");
   };
   inner_.crowded = 1;
   submit();
@@ -283,6 +285,47 @@ TEST_F(CoordinatorClientTest, AChangeWithoutAnAnswerMayBeDone) {
   EXPECT_EQ(message([&] { link_.call(&Service::getJob); }), "failed");
 }
 
+TEST_F(CoordinatorClientTest, AChangeStaysInDoubtWhateverLaterTriesAreTold) {
+  reach();
+  const auto message = [&](const auto& call, ErrorCode later) -> std::string {
+    inner_.failures = std::deque<ErrorCode>(1000, later);
+    try {
+      call();
+    } catch (const Error& error) {
+      EXPECT_EQ(error.code(), later);
+      return error.what();
+    }
+    return "no error";
+  };
+  const Blob data = make_blob("bytes");
+  const std::vector<std::function<void()>> changes = {
+      [&] { remove_job(); },
+      [&] { link_.call(&Service::addUser); },
+      [&] { link_.call(&Service::changeUser); },
+      [&] { link_.call(&Service::deleteUser); },
+      [&] {
+        link_.submit(
+            {},
+            [&](const std::string&) -> const Blob& { return data; },
+            "what was asked for may be done all the same");
+      }};
+  const std::string in_doubt =
+      "failed; but after an earlier try what was asked for may be done all the same";
+  for (const auto& change : changes) {
+    EXPECT_EQ(message(change, ErrorCode::kUnavailable), "failed") << "each try was turned away";
+    inner_.late = 1;
+    EXPECT_EQ(message(change, ErrorCode::kUnavailable), in_doubt);
+    inner_.late = 1;
+    EXPECT_EQ(message(change, ErrorCode::kNotFound), in_doubt);
+    inner_.slow = 1;
+    EXPECT_EQ(message(change, ErrorCode::kUnavailable), in_doubt);
+    inner_.late = 1;
+    EXPECT_EQ(message(change, ErrorCode::kInvalidInput), "failed");
+  }
+  inner_.late = 1;
+  EXPECT_EQ(message([&] { link_.call(&Service::getJob); }, ErrorCode::kUnavailable), "failed");
+}
+
 TEST_F(CoordinatorClientTest, WhoHadNoRoomWasNeverAway) {
   reach();
   inner_.failures = {ErrorCode::kUnavailable, ErrorCode::kUnavailable};
@@ -373,7 +416,9 @@ TEST_F(CoordinatorClientTest, WaitsWithoutEndForWhatTheCoordinatorHasAccepted) {
   EXPECT_EQ(told_, std::vector<std::string>{"accepted; waiting"});
   inner_.slow = 1000;
   timer_.during_pause = [&] { link_.interrupt(); };
-  EXPECT_THROW(link_.call(&Service::setScheduling), NotDurableYet) << "the user has had enough";
+  EXPECT_THAT([&] { link_.call(&Service::setScheduling); },
+              testing::ThrowsMessage<Error>(testing::HasSubstr("accepted; what was asked for may")))
+      << "the user has had enough";
 }
 
 TEST(RetryTimer, APauseEndsWhenInterrupted) {

@@ -267,9 +267,15 @@ TEST_F(JobCommandsTest, SaysSoWhenAnotherCommandCameAfterThisOne) {
                       std::string("job j is running: another command came after this one")));
 }
 
+TEST_F(JobCommandsTest, AJobThatWasResumedAndHasEndedBeforeTheAnswerIsNoRefusal) {
+  link_.controls = {stands(wire::JobState::SUCCEEDED, "")};
+  EXPECT_EQ(run(control(JobCommand::kResume)), 0);
+  EXPECT_EQ(out_.str(), "job j: succeeded\n");
+}
+
 TEST_F(JobCommandsTest, AJobThatHadEndedIsBadInput) {
   link_.controls = {stands(wire::JobState::SUCCEEDED, "")};
-  for (const JobCommand command : {JobCommand::kCancel, JobCommand::kPause, JobCommand::kResume}) {
+  for (const JobCommand command : {JobCommand::kCancel, JobCommand::kPause}) {
     EXPECT_EQ(
         failure(control(command)),
         std::pair(ErrorCode::kInvalidInput, std::string("job j had already ended: succeeded")));

@@ -100,7 +100,8 @@ int run(const ControlJobRequest& request, CoordinatorClient& link, const Console
   }
   const bool cancelled =
       request.command == JobCommand::kCancel && job->state == wire::JobState::CANCELLED;
-  if (has_ended(job->state) && !cancelled) {
+  // The coordinator itself refuses to resume a job that has ended: this one has ended since.
+  if (has_ended(job->state) && !cancelled && request.command != JobCommand::kResume) {
     throw invalid_input("job " + id + " had already ended: " + wire::word_of(job->state));
   }
   if (request.format == Format::kJson) {

@@ -81,7 +81,7 @@ wire::ImportModelResponse import_file(const ImportModelRequest& request,
                                       CoordinatorClient& link) {
   check_model_name(request.model);
   try {
-    return link.call(&Service::importModel, [&](auto& ask) {
+    return link.call_with_blob(file, &Service::importModel, [&](auto& ask) {
       ask.model = request.model;
       ask.file = wire::to_wire(file.ref);
     });
@@ -125,7 +125,6 @@ int run(const ExportModelRequest& request, CoordinatorClient& link, const Consol
 
 int run(const ImportModelRequest& request, CoordinatorClient& link, const Console& console) {
   const Blob file = read_as_safetensors(request.file, request.activation, console);
-  link.put_blob(file);
   const wire::ImportModelResponse answer = import_file(request, file, link);
   if (request.format == Format::kJson) {
     write_json(console.out, wire::to_json(answer));

@@ -26,18 +26,11 @@ const Blob& blob_of(const std::vector<Blob>& blobs, const std::string& bytes) {
 
 }  // namespace
 
-void submit(CoordinatorClient& link, const std::string& id, const Submission& submission) try {
+void submit(CoordinatorClient& link, const std::string& id, const Submission& submission) {
   link.submit(
       wire::to_wire(id, submission.specification, submission.options),
-      [&](const std::string& digest) -> const Blob& { return blob_of(submission.blobs, digest); });
-} catch (const Error& error) {
-  const bool is_open = error.code() == ErrorCode::kUnreachable || link.is_interrupted();
-  if (!is_open || !link.reached()) {
-    throw;
-  }
-  throw Error(error.code(),
-              std::string(error.what()) + "; it may have taken the job: see " + program_name() +
-                  " job show " + id);
+      [&](const std::string& digest) -> const Blob& { return blob_of(submission.blobs, digest); },
+      "it may have taken the job: see " + program_name() + " job show " + id);
 }
 
 }  // namespace gradmill::client

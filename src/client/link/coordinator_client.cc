@@ -27,7 +27,9 @@ CoordinatorClient::CoordinatorClient(CallChannel& channel,
                                      ReconnectOptions options)
     : channel_(channel), timer_(timer), options_(std::move(options)) {}
 
-void CoordinatorClient::submit(const wire::SubmitJobRequest& job, const BlobSource& blob_of) {
+void CoordinatorClient::submit(const wire::SubmitJobRequest& job,
+                               const BlobSource& blob_of,
+                               std::string_view doubt) {
   std::set<std::string> put_before;
   const auto attempt = [&](Outage& outage) {
     for (bool has_put = false;; has_put = true) {
@@ -47,15 +49,7 @@ void CoordinatorClient::submit(const wire::SubmitJobRequest& job, const BlobSour
       }
     }
   };
-  static_cast<void>(retried(attempt, false));
-}
-
-void CoordinatorClient::put_blob(const Blob& blob) {
-  const auto attempt = [&](Outage&) {
-    put(blob);
-    return true;
-  };
-  static_cast<void>(retried(attempt, false));
+  static_cast<void>(retried(attempt, doubt));
 }
 
 // As a whole: a new connection knows nothing of the pieces that went through the last one.
@@ -81,7 +75,7 @@ Blob CoordinatorClient::get_blob(const BlobRef& blob) {
               return once(&Service::getBlob, request).data;
             });
       },
-      false);
+      "");
 }
 
 void CoordinatorClient::check_echo(const std::string& got, const std::string& sent) {
@@ -97,13 +91,14 @@ bool CoordinatorClient::wait_on(const NotDurableYet& answer, Outage& outage) {
   if (outage.told != answer.what()) {
     options_.tell(std::string(answer.what()) + "; waiting");
   }
-  outage = {.until = {}, .pause = {}, .told = answer.what()};
+  outage = {.until = {}, .pause = {}, .told = answer.what(), .is_open = true};
   return !interrupted_ && timer_.pause(kPauseMin);
 }
 
 bool CoordinatorClient::again(const Error& error, Outage& outage) {
   // A first call may fail after it was sent: whether it was done is known once it is made again.
   Trouble trouble = trouble_of(error);
+  outage.is_open = outage.is_open || error.code() == ErrorCode::kUnreachable;
   reached_ = reached_ || channel_.reached() || trouble == Trouble::kBusy;
   if (!reached_ || interrupted_ || options_.timeout.count() == 0) {
     return false;
@@ -174,14 +169,19 @@ void CoordinatorClient::tell_of_failure(const Error& error, Trouble trouble, con
   }
 }
 
-void CoordinatorClient::give_up(const Error& error, bool changes, const Outage& outage) const {
-  const bool is_open = error.code() == ErrorCode::kUnreachable || interrupted_;
+void CoordinatorClient::give_up(const Error& error,
+                                std::string_view doubt,
+                                const Outage& outage) const {
+  // What is invalid now was so at each try, since a change that is made counts as the same one.
+  const bool is_open = interrupted_ || (outage.is_open && error.code() != ErrorCode::kInvalidInput);
   std::string more;
   if (error.code() == ErrorCode::kUnreachable && outage.worst == Trouble::kSlow) {
     more = ", though the coordinator is there";
   }
-  if (changes && is_open && reached()) {
-    more += "; what was asked for may be done all the same";
+  if (!doubt.empty() && is_open && reached_) {
+    const bool is_by_last_try = interrupted_ || error.code() == ErrorCode::kUnreachable;
+    more += is_by_last_try ? "; " : "; but after an earlier try ";
+    more += doubt;
   }
   if (more.empty()) {
     throw;

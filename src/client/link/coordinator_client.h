@@ -10,6 +10,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <string_view>
 #include <type_traits>
 #include <utility>
 #include <vector>
@@ -66,6 +67,12 @@ template <>
 inline constexpr bool kChanges<wire::CollectGarbageRequest> = true;
 template <>
 inline constexpr bool kChanges<wire::SetFaultsRequest> = true;
+template <>
+inline constexpr bool kChanges<wire::AddUserRequest> = true;
+template <>
+inline constexpr bool kChanges<wire::ChangeUserRequest> = true;
+template <>
+inline constexpr bool kChanges<wire::DeleteUserRequest> = true;
 
 /// How long to try, and whom to tell.
 struct ReconnectOptions {
@@ -84,25 +91,28 @@ class CoordinatorClient {
   /// `channel` and `timer` must outlive this.
   CoordinatorClient(CallChannel& channel, RetryTimer& timer, ReconnectOptions options);
 
-  /// Whether a coordinator has ever answered, if only to say who it is.
-  [[nodiscard]] bool reached() const { return reached_ || channel_.reached(); }
-
   /// Makes the call with what `fill` puts into its request. One that changes something names the
   /// change, unless `fill` does: so a call that is made again is not a second change.
   template <class Response, class Request, class Fill>
   Response call(Method<Response, Request> method, const Fill& fill) {
-    Request request;
-    fill(request);
-    if constexpr (requires { request.call_id; }) {
-      if (request.call_id.empty()) {
-        request.call_id = random_id(32);
-      }
-    }
-    return retried([&](Outage&) { return once(method, request); }, kChanges<Request>);
+    const auto request = request_by<Request>(fill);
+    return retried([&](Outage&) { return once(method, request); }, kDoubt<Request>);
   }
   template <class Response, class Request>
   Response call(Method<Response, Request> method) {
     return call(method, [](const Request&) {});
+  }
+
+  /// As call(), for a request that names `blob`. That is put at each try, since the coordinator may
+  /// have been started anew, or have needed its room.
+  template <class Response, class Request, class Fill>
+  Response call_with_blob(const Blob& blob, Method<Response, Request> method, const Fill& fill) {
+    const auto request = request_by<Request>(fill);
+    const auto attempt = [&](Outage&) {
+      put(blob);
+      return once(method, request);
+    };
+    return retried(attempt, kDoubt<Request>);
   }
 
   /// Makes a call that waits for news, for kNewsWait at most. A coordinator with many who wait
@@ -151,14 +161,13 @@ class CoordinatorClient {
   using BlobSource = std::function<const Blob&(const std::string& digest)>;
   /// Submits a job and the blobs that it needs. They are put and asked for again together, since
   /// some may make room for others until the job is there, for as long as that brings more of them.
-  void submit(const wire::SubmitJobRequest& job, const BlobSource& blob_of);
-  void put_blob(const Blob& blob);
+  /// `doubt` ends the message of an error after which the job may be there all the same.
+  void submit(const wire::SubmitJobRequest& job, const BlobSource& blob_of, std::string_view doubt);
   /// The blob, checked against its name.
   [[nodiscard]] Blob get_blob(const BlobRef& blob);
 
   /// Makes the call in progress and all later ones fail at once with kUnavailable. From any thread.
   void interrupt();
-  [[nodiscard]] bool is_interrupted() const { return interrupted_; }
 
  private:
   /// Why a call failed for now, from what says least of the coordinator to what says most.
@@ -176,7 +185,24 @@ class CoordinatorClient {
     Trouble worst = Trouble::kNone;     // so far; none: no failure yet
     std::string told;                   // why it is not durable what the call asks for
     int hang_ups = 0;                   // before any other failure
+    bool is_open = false;               // some try may have made the change
   };
+
+  template <class Request>
+  static constexpr std::string_view kDoubt =
+      kChanges<Request> ? "what was asked for may be done all the same" : "";
+
+  template <class Request, class Fill>
+  static Request request_by(const Fill& fill) {
+    Request request;
+    fill(request);
+    if constexpr (requires { request.call_id; }) {
+      if (request.call_id.empty()) {
+        request.call_id = random_id(32);
+      }
+    }
+    return request;
+  }
 
   template <class Response, class Request>
   Response once(Method<Response, Request> method, const Request& request) {
@@ -196,8 +222,9 @@ class CoordinatorClient {
 
   void put(const Blob& blob);
 
+  /// `doubt` is for give_up(); empty if the call changes nothing.
   template <class Call>
-  auto retried(const Call& call, bool changes) {
+  auto retried(const Call& call, std::string_view doubt) {
     Outage outage;
     for (;;) {
       try {
@@ -206,11 +233,11 @@ class CoordinatorClient {
         return answer;
       } catch (const NotDurableYet& answer) {
         if (!wait_on(answer, outage)) {
-          throw;
+          give_up(answer, doubt, outage);
         }
       } catch (const Error& error) {
         if (!again(error, outage)) {
-          give_up(error, changes, outage);
+          give_up(error, doubt, outage);
         }
       }
     }
@@ -221,8 +248,9 @@ class CoordinatorClient {
   bool wait_on(const NotDurableYet& answer, Outage& outage);
   /// Whether a call that failed so is to be made again, now.
   bool again(const Error& error, Outage& outage);
-  /// Throws the error on its way out of a handler on, with what it does not say.
-  [[noreturn]] void give_up(const Error& error, bool changes, const Outage& outage) const;
+  /// Throws the error on its way out of a handler on, with what it does not say: `doubt`, if this
+  /// try or an earlier one may have made the change.
+  [[noreturn]] void give_up(const Error& error, std::string_view doubt, const Outage& outage) const;
   [[nodiscard]] static Trouble trouble_of(const Error& error);
   /// Whether the coordinator lives, and merely takes too long for the call that failed so.
   [[nodiscard]] bool is_slow(const Error& error);
