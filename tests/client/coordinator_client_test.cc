@@ -326,6 +326,16 @@ TEST_F(CoordinatorClientTest, AChangeStaysInDoubtWhateverLaterTriesAreTold) {
   EXPECT_EQ(message([&] { link_.call(&Service::getJob); }, ErrorCode::kUnavailable), "failed");
 }
 
+TEST_F(CoordinatorClientTest, KnowsWhetherATryBeforeTheLastMayHaveHadItsEffect) {
+  reach();
+  inner_.late = 1;
+  link_.call(&Service::collectGarbage);
+  EXPECT_TRUE(link_.was_repeated());
+  inner_.failures = {ErrorCode::kUnavailable};
+  link_.call(&Service::collectGarbage);
+  EXPECT_FALSE(link_.was_repeated());
+}
+
 TEST_F(CoordinatorClientTest, WhoHadNoRoomWasNeverAway) {
   reach();
   inner_.failures = {ErrorCode::kUnavailable, ErrorCode::kUnavailable};

@@ -21,6 +21,10 @@ int run(const CollectGarbageRequest& request, CoordinatorClient& link, const Con
   const wire::CollectGarbageResponse garbage = link.call(&Service::collectGarbage, [&](auto& ask) {
     ask = wire::to_wire(request.dry_run, request.rule);
   });
+  if (link.was_repeated() && !request.dry_run) {
+    console.err << program_name()
+                << ": an earlier try had no answer; what it deleted is not counted here\n";
+  }
   if (garbage.unfinished) {
     console.err << program_name() << ": more is left to delete; run this once more\n" << std::flush;
   }

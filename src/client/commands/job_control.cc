@@ -62,11 +62,15 @@ std::optional<wire::ControlJobResponse> control(const std::string& job,
             ask.call_id = id;
           },
           [](const auto& now) { return now.asked.empty(); });
-    } catch (const Error&) {
+    } catch (const Error& error) {
       if (console.interrupted) {
         break;
       }
-      throw;
+      if (call == 0) {
+        throw;
+      }
+      throw Error(error.code(),
+                  "job " + job + ": " + verb_of(command) + " is asked for; " + error.what());
     }
     if (is_done(command, answer)) {
       return answer;

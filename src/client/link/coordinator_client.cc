@@ -199,6 +199,7 @@ void CoordinatorClient::answered(const Outage& outage) {
 }
 
 void CoordinatorClient::succeeded(const Outage& outage) {
+  was_repeated_ = outage.is_open;
   answered(outage);
   if (outage.worst == Trouble::kBusy || outage.worst == Trouble::kSlow) {
     options_.tell("it has worked now");

@@ -166,6 +166,9 @@ class CoordinatorClient {
   /// The blob, checked against its name.
   [[nodiscard]] Blob get_blob(const BlobRef& blob);
 
+  /// Whether the last call that succeeded had a try before that may have had its effect.
+  [[nodiscard]] bool was_repeated() const { return was_repeated_; }
+
   /// Makes the call in progress and all later ones fail at once with kUnavailable. From any thread.
   void interrupt();
 
@@ -263,6 +266,7 @@ class CoordinatorClient {
   RetryTimer& timer_;
   const ReconnectOptions options_;
   bool reached_ = false;  // some call was answered
+  bool was_repeated_ = false;
   std::atomic<bool> interrupted_ = false;
 };
 
