@@ -23,7 +23,6 @@ std::shared_ptr<void> AheadShards::write(std::span<const Blob> blobs) {
   }
   {
     const std::lock_guard lock(mutex_);
-    std::erase_if(awaited_, [](const auto& some) { return some.expired(); });
     awaited_.emplace_back(digests);
   }
   constexpr std::size_t kAtOnce = 16;
@@ -54,6 +53,11 @@ std::set<Digest> AheadShards::awaited() const {
     }
   }
   return all;
+}
+
+bool AheadShards::has_let_go() {
+  const std::lock_guard lock(mutex_);
+  return std::erase_if(awaited_, [](const auto& some) { return some.expired(); }) > 0;
 }
 
 std::shared_ptr<void> AheadShards::claim(std::span<const Blob> blobs) {

@@ -34,6 +34,9 @@ class AheadShards {
   [[nodiscard]] std::shared_ptr<void> write(std::span<const Blob> blobs);
   /// The blobs that commits to come will need, written or not.
   [[nodiscard]] std::set<Digest> awaited() const;
+  /// Whether a result of write() has gone since this was last asked. Only then has awaited()
+  /// shrunk, which takes long to tell for a job of many shards.
+  [[nodiscard]] bool has_let_go();
 
  private:
   /// Waits until nobody writes any of them. They are the caller's until the result goes.

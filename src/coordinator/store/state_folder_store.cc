@@ -404,7 +404,7 @@ class StateFolderStore final : public JobStore {
 
   /// Under `writing_`.
   void release_ahead() {
-    if (!index_.ahead.empty()) {
+    if (shards_.has_let_go() && !index_.ahead.empty()) {
       const std::set<Digest> awaited = shards_.awaited();
       const std::lock_guard reading(reading_);
       index_.keep_ahead(awaited);
