@@ -14,6 +14,7 @@
 #include "ml/topology.h"
 #include "ml/training_rule.h"
 #include "protocol/model_name.h"
+#include "protocol/not_durable.h"
 #include "protocol/specification_check.h"
 
 namespace gradmill::coordinator {
@@ -78,9 +79,11 @@ std::vector<Digest> Submissions::submit(const std::string& id,
     }
     return job != nullptr;
   };
+  std::shared_ptr<void> own_try = await_earlier_tries(id);
   {
     std::unique_lock lock = scheduler_.lock();
     if (submitted()) {
+      own_try.reset();
       calls_.await_durable(lock, id);
       return {};
     }
@@ -124,8 +127,18 @@ std::vector<Digest> Submissions::submit(const std::string& id,
     calls_.journal().tidy_soon();  // What was written ahead may be what fills the disk.
     throw;
   }
+  own_try.reset();
   calls_.await_durable(lock, id);
   return {};
+}
+
+std::shared_ptr<void> Submissions::await_earlier_tries(const std::string& id) {
+  constexpr std::chrono::seconds kPatience{3};
+  std::shared_ptr<void> turn = tries_.await_turn(id, FairLine::Clock::now() + kPatience);
+  if (turn == nullptr) {
+    throw NotDurableYet("the data of job '" + id + "' are still being checked and written");
+  }
+  return turn;
 }
 
 std::shared_ptr<void> Submissions::await_turn_to_check_model(const JobSpecification& specification,

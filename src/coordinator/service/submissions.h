@@ -49,6 +49,10 @@ class Submissions {
                                     const std::shared_ptr<const JobSpecification>& specification);
   /// Throws Error(kUnavailable) if there are too many jobs for one more, or too many weights.
   void check_room_for_a_job(const JobSpecification& specification) const;
+  /// Tries for one id come one after the other: a client that had no answer in time would else have
+  /// the same work done twice, and give up on a job that is still to come. Throws NotDurableYet
+  /// after some seconds.
+  [[nodiscard]] std::shared_ptr<void> await_earlier_tries(const std::string& id);
   /// Each prediction job checks its model, also on disk. Those of one large model do so one
   /// after the other, priorities by turns, so that a crowd of them leaves memory and time to other
   /// jobs. Null for other jobs. Throws Error(kUnavailable) if the wait is too long.
@@ -65,6 +69,7 @@ class Submissions {
   JobStore& store_;
   ModelKeeper& model_keeper_;
   const std::uint32_t jobs_max_;
+  KeyedLines<std::string> tries_;  // by id of the job
   KeyedLines<Digest> model_checks_;
   std::mutex admitting_;  // From the last look at the room until the scheduler has the job; taken
                           // before its lock.

@@ -50,6 +50,9 @@ class MemoryStore final : public JobStore {
   void set_middling(const std::string& job);
   /// While set, write_ahead() does not return, or finds no room.
   std::atomic<bool> held_ahead = false;
+  /// The data of a submission are not written until this is false, and notified.
+  std::atomic<bool> held_data = false;
+  std::atomic<int> puts_ahead = 0;
   std::atomic<bool> full_ahead = false;
   void release_ahead() {
     held_ahead = false;
@@ -77,7 +80,12 @@ class MemoryStore final : public JobStore {
   [[nodiscard]] bool has_large_files(const Record& record) const override;
   void write_ahead(std::span<const Record> records) override;
   [[nodiscard]] bool tidy() override { return false; }
-  std::shared_ptr<void> put_ahead(std::span<const Blob> /*blobs*/) override { return nullptr; }
+  std::shared_ptr<void> put_ahead(std::span<const Blob> /*blobs*/) override {
+    ++puts_ahead;
+    puts_ahead.notify_all();
+    held_data.wait(true);
+    return nullptr;
+  }
   /// Fails while `full` is set.
   [[nodiscard]] std::shared_ptr<const StoredBytes> set_aside(std::string_view bytes) override;
   /// How many bytes were set aside so far, and how many somebody still has.

@@ -201,6 +201,25 @@ TEST_F(SharesTest, ACallThatIsMadeAgainWhileItIsCommittedIsNotToldThatNothingWas
   EXPECT_THAT(coordinator_->jobs().list(0), IsEmpty());
 }
 
+TEST_F(SharesTest, ASubmissionThatIsMadeAgainWaitsForTheTryWhoseDataAreBeingWritten) {
+  start("load-balancing", {{0, Fault::kNone}});
+  for (const Blob& blob : blobs_) {
+    coordinator_->data().put_blob(blob);
+  }
+  const auto try_once = [&] { return coordinator_->submissions().submit("job", specification_); };
+  store_->held_data = true;
+  auto first = std::async(std::launch::async, try_once);
+  store_->puts_ahead.wait(0);
+  auto second = std::async(std::launch::async, try_once);
+  EXPECT_EQ(second.wait_for(seconds(20)), std::future_status::ready);
+  store_->held_data = false;
+  store_->held_data.notify_all();
+  EXPECT_THROW(second.get(), NotDurableYet);
+  EXPECT_THAT(first.get(), IsEmpty());
+  EXPECT_THAT(try_once(), IsEmpty());
+  EXPECT_EQ(store_->puts_ahead, 1);
+}
+
 TEST_F(SharesTest, ASubmissionThatTheLastCommitMakesDurableIsAccepted) {
   start("load-balancing", {{0, Fault::kNone}});
   for (const Blob& blob : blobs_) {
