@@ -376,7 +376,7 @@ struct DeleteJobResponse {
 /** Applies the retention rule: ended jobs beyond those to keep, and files that no job needs. */
 struct CollectGarbageRequest {
   1: bool dry_run,      // tell, and remove nothing
-  2: i32 keep_jobs = -1,   // newest ended jobs to keep; -1: as the coordinator was told
+  2: i32 keep_jobs = -1,   // ended jobs to keep; -1: as the coordinator was told
   3: i64 keep_for_ms = -1  // ended jobs younger than this stay; -1: as the coordinator was told
 }
 

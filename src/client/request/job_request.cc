@@ -162,7 +162,10 @@ std::optional<Request> parse_collect_garbage(const Words& words) {
   CommandLine line(program_name() + " gc",
                    "Deletes old jobs that have ended, and files that no job needs.");
   line.flag("--dry-run", "only tell what would be deleted")
-      .option("--keep-jobs", "N", std::nullopt, "keep the newest N ended jobs")
+      .option("--keep-jobs",
+              "N",
+              std::nullopt,
+              "keep N ended jobs: those whose results nobody has, then the newest")
       .option("--keep-for", "TIME", std::nullopt, "keep jobs that ended since")
       .epilogue(
           "Without --keep-jobs and --keep-for, the coordinator's own rule holds; else these "
