@@ -55,6 +55,12 @@ std::uint64_t bytes_of_rounds(const JobSpecification& job, std::uint64_t generat
          ((job.is_ensemble() ? 2 : 1) * weight + generations * (weight + moments * sizeof(double)));
 }
 
+bool has_options(const Job& job, const SubmitOptions& options) {
+  // The digest of a prediction job has its version, by whatever name that was asked for.
+  const bool has_model = job.specification->prediction() != nullptr || job.model == options.model;
+  return has_model && job.priority == options.priority;
+}
+
 }  // namespace
 
 std::vector<Digest> Submissions::submit(const std::string& id,
@@ -64,16 +70,12 @@ std::vector<Digest> Submissions::submit(const std::string& id,
   check_submit_options(options, specification);
   const auto shared = std::make_shared<const JobSpecification>(specification);
   const std::vector<BlobRef> blobs = shared->blobs();
-  // The digest of a prediction job has its version, by whatever name that was asked for.
-  const auto is_for_the_same_model = [&](const Job& job) {
-    return specification.prediction() != nullptr || job.model == options.model;
-  };
   const auto submitted = [&] {
     const Job* const job = scheduler_->find(id);
     if (job != nullptr && job->digest != job_digest(*shared)) {
       throw invalid_input("job '" + id + "' exists with another specification; use another --id");
     }
-    if (job != nullptr && (!is_for_the_same_model(*job) || job->priority != options.priority)) {
+    if (job != nullptr && !has_options(*job, options)) {
       throw invalid_input("job '" + id + "' exists with another --model, --priority or --weight; " +
                           "use another --id");
     }
