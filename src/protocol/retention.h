@@ -6,7 +6,7 @@
 
 namespace gradmill {
 
-/// Which ended jobs stay: the newest `jobs` of them, and those younger than `age`.
+/// Which ended jobs stay: about `jobs` of them, and those younger than `age`.
 struct Retention {
   std::uint32_t jobs = 200;
   std::chrono::milliseconds age{0};

@@ -250,13 +250,8 @@ std::string asked_of(const Job& job) {
 std::vector<std::string> expired_jobs(const Scheduler& scheduler,
                                       const Retention& rule,
                                       TimePoint now) {
-  const std::deque<std::string>& all = scheduler.jobs().ended();
-  // Those that nobody needs any more go first, as when the coordinator forgets them by itself.
-  std::vector<std::string> ended(all.begin(), all.end());
-  std::stable_partition(ended.begin(), ended.end(), [&](const std::string& id) {
-    return scheduler.find(id)->is_spent;
-  });
-  ended.resize(ended.size() - std::min<std::size_t>(ended.size(), rule.jobs));
+  const JobTable& jobs = scheduler.jobs();
+  std::vector<std::string> ended = jobs.first_to_go(rule.jobs, jobs.ended().size());
   const std::int64_t oldest = scheduler.wall_ms(now) - rule.age.count();
   std::erase_if(ended, [&](const std::string& id) {
     return rule.age.count() > 0 && scheduler.find(id)->ended_ms > oldest;

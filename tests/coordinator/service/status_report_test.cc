@@ -163,6 +163,30 @@ TEST(OldJobs, WhoseResultsSomebodyHasGoByTheirEndsWhicheverWasFetchedFirst) {
   EXPECT_THAT(scheduler.jobs().all(), ElementsAre("young"));
 }
 
+TEST(OldJobs, WhoseResultsNobodyFetchesLeaveRoomForTheNewest) {
+  std::vector<StoredJob> jobs;
+  for (std::int64_t n = 0; n < 27; ++n) {
+    jobs.push_back(job_of(std::to_string(n), JobState::kCancelled, kBefore + n));
+    jobs.back().checkpoint.round = n == 0 || n > 22 ? 0 : 5;
+  }
+  const Retention rule{.jobs = 20};
+  const auto started = [&](const Retention& own) {
+    auto scheduler = std::make_unique<Scheduler>(
+        SchedulerOptions{.retention = own, .wall_ms = kBefore + kHourMs}, make_policy("random", 1));
+    static_cast<void>(scheduler->restore(jobs, {}, TimePoint{}));
+    static_cast<void>(scheduler->tick(TimePoint{} + 1s));
+    scheduler->check_invariants();
+    return scheduler;
+  };
+  const std::vector<std::string> gone = {"0", "23", "24", "1", "2"};
+  EXPECT_EQ(expired_jobs(*started({}), rule, TimePoint{}), gone);
+  const auto scheduler = started(rule);
+  EXPECT_EQ(scheduler->jobs().all().size(), jobs.size() - gone.size());
+  for (const std::string& id : gone) {
+    EXPECT_EQ(scheduler->find(id), nullptr) << id;
+  }
+}
+
 TEST(OldJobs, GoAfterThoseWhoseResultSomebodyHasOrThatHaveNone) {
   std::vector<StoredJob> jobs;
   for (const char* const id : {"first", "taken", "empty", "last"}) {

@@ -100,11 +100,27 @@ class JobTable {
   }
   /// Ids of the jobs that have ended, the one that ended first at the front.
   [[nodiscard]] const std::deque<std::string>& ended() const { return ended_; }
-  /// The one of them that is the first to be forgotten: of those that are spent, or else of all,
-  /// the one that ended first.
-  [[nodiscard]] const std::string& first_to_go() const {
-    return spent_.empty() ? ended_.front() : spent_.begin()->second;
+  /// The first `most` of them that go so that `kept` stay: those that are spent, then the others,
+  /// each in the order of their ends. A tenth as many spent ones stay in any case, since results
+  /// that nobody ever fetches would else leave no place for any new job.
+  [[nodiscard]] std::vector<std::string> first_to_go(std::size_t kept, std::size_t most) const {
+    const auto beyond = [](std::size_t all, std::size_t some) { return all - std::min(all, some); };
+    const std::size_t spent =
+        std::min({beyond(ended_.size(), kept), beyond(spent_.size(), kept / 10), most});
+    const std::size_t all = std::min(spent + beyond(ended_.size() - spent_.size(), kept), most);
+    std::vector<std::string> ids;
+    for (auto job = spent_.begin(); ids.size() < spent; ++job) {
+      ids.push_back(job->second);
+    }
+    for (auto id = ended_.begin(); ids.size() < all; ++id) {
+      if (!jobs_.at(*id).is_spent) {
+        ids.push_back(*id);
+      }
+    }
+    return ids;
   }
+  /// How many of them are spent.
+  [[nodiscard]] std::size_t spent() const { return spent_.size(); }
   /// Ids of all jobs, in order of submission.
   [[nodiscard]] const std::vector<std::string>& all() const { return all_; }
 

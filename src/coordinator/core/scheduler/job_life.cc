@@ -15,7 +15,7 @@ namespace {
 constexpr std::chrono::milliseconds kFollowersWait{60'000};
 
 // What else is to be durable waits for these.
-constexpr int kForgottenAtOnce = 8;
+constexpr std::size_t kForgottenAtOnce = 8;
 
 }  // namespace
 
@@ -201,12 +201,12 @@ void JobLife::forget_old_jobs(TimePoint now, Actions& actions) {
   // No result goes for the sake of a job that has just ended, which may soon be the one to go.
   const auto may_go = [&](const Job& job) {
     return is_forgettable(job) && !is_followed(job.id) &&
-           (job.is_spent || !is_followed(jobs_.ended()[options_.retention.jobs]));
+           (job.is_spent || !is_followed(jobs_.ended()[options_.retention.jobs + jobs_.spent()]));
   };
-  for (int n = 0; n < kForgottenAtOnce && jobs_.ended().size() > options_.retention.jobs &&
-                  may_go(*jobs_.find(jobs_.first_to_go()));
-       ++n) {
-    const std::string id = jobs_.first_to_go();
+  for (const std::string& id : jobs_.first_to_go(options_.retention.jobs, kForgottenAtOnce)) {
+    if (!may_go(*jobs_.find(id))) {
+      return;
+    }
     save(JobRemoved{id}, actions);
     jobs_.remove(id);
   }
