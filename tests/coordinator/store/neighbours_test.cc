@@ -267,6 +267,16 @@ TEST_F(StoreNeighbours, WhatIsInThePlaceOfOurFilesIsKeptBeside) {
   EXPECT_EQ(content(at("reserve")), "a table");
 }
 
+TEST_F(StoreNeighbours, AFileThatSqliteWouldTakeForItsJournalIsLeftAlone) {
+  commit({added("a")});
+  put(at("gradmill.db-journal"), "dear diary");
+  expect_refused_and_left("gradmill.db-journal");
+  for (const std::string& torn : {std::string(), std::string(512, '\0'), std::string("\xd9\xd5")}) {
+    put(at("gradmill.db-journal"), torn);
+    EXPECT_EQ(open_state_folder(path())->load().jobs.size(), 1U);
+  }
+}
+
 TEST_F(StoreNeighbours, NoLinkOutOfTheFolderIsFollowed) {
   commit({added("a"), finished("a", 1), registered("m", 1)});
   const std::string sound = beside("sound");

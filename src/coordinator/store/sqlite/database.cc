@@ -86,6 +86,14 @@ bool is_new_database(const std::string& path) {
                                 found[kTables] == 0 && found[kTables + 1] == 0);
 }
 
+bool is_rollback_journal(const std::string& path) {
+  // Zeros stand in its place until the journal is durable (sqlite.org/fileformat.html, 3).
+  constexpr std::string_view kMagic = "\xd9\xd5\x05\xf9\x20\xa1\x63\xd7";
+  std::string found(kMagic.size(), '\0');
+  std::ifstream(path, std::ios::binary).read(found.data(), kMagic.size());
+  return kMagic.starts_with(found.substr(0, found.find_last_not_of('\0') + 1));
+}
+
 /// Prepared once, since parsing costs more than most rows; all are bound to the same values.
 struct Database::Statements {
   explicit Statements(soci::session& session)
