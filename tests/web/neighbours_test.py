@@ -160,6 +160,13 @@ class Submissions(Case):
         answer = self.ok("POST predictions?model=fruit", b"# id,weight\n7,1\n8,2\n\x1a", {"Content-Type": "text/csv", "Accept": "text/csv"})
         self.assertRegex(answer.decode(), "^\ufeffid,weight,predicted y[ -~]+\r\n7,1,a[ -~]+\r\n8,2,b,")
 
+    def test_no_name_brings_a_mark_of_direction_into_the_metrics(self):
+        self.start()
+        self.train()
+        self.ok("POST models?model=a%D8%9Cb", self.ok("GET models/fruit/file"), {"Content-Type": "application/octet-stream"})
+        self.ok("POST predictions?model=a%D8%9Cb", {"rows": [ROW]})
+        self.assertIn(rb'model="a\\u061cb"', self.ok("GET /metrics"))
+
     def test_a_table_of_answers_numbers_columns_that_had_no_names(self):
         self.start()
         self.train(data_id=self.upload(("1,5,a\n2,6,b\n" * 9).encode()))

@@ -5,6 +5,7 @@
 
 #include <prometheus/text_serializer.h>
 
+#include "base/plain_text.h"
 #include "coordinator/web/live/timeline.h"
 #include "coordinator/web/status.h"
 
@@ -65,6 +66,9 @@ class ClusterMetrics::Families {
     const auto [place, is_new] = places_.emplace(name, all_.size());
     if (is_new) {
       all_.push_back({"gradmill_" + name, help, type, {}});
+    }
+    for (prometheus::ClientMetric::Label& label : labels) {
+      label.value = plain_value(label.value);
     }
     sample.label = std::move(labels);
     all_[place->second].metric.push_back(std::move(sample));
