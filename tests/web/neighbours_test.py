@@ -86,6 +86,19 @@ class Submissions(Case):
         for model in "web", "file.safetensors":
             self.assertEqual([self.client("predict", model, "--row", row)["predictions"][0]["class"] for row in "05"], [0, 1])
 
+    def test_no_alias_moves_to_a_version_whose_file_is_away(self):
+        self.start()
+        self.train()
+        [file] = (self.folder / "state/models").glob("[0-9]*")
+        self.train(data_id=self.upload(("weight,y\n" + "1,a\n2,b\n" * 9).encode()))
+        self.client("model", "promote", "fruit@2", "--force")
+        file.rename(self.folder / "away")
+        for move in ("rollback", "fruit"), ("promote", "fruit@1", "--force"):
+            self.assertIn("importing a copy", self.client("model", *move, code=1))
+        self.assertEqual(self.ok("POST predictions?model=fruit", {"rows": [{"weight": 1}]})["version"], 2)
+        (self.folder / "away").rename(file)
+        self.client("model", "rollback", "fruit")
+
     def test_importing_a_copy_mends_a_damaged_version(self):
         self.start()
         self.train()

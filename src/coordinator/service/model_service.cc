@@ -118,6 +118,19 @@ std::uint32_t ModelService::champion_of(const std::string& model) const {
   return models_.registry()->champion_of(model);
 }
 
+void ModelService::require_file(const std::string& model, const Move& move) const {
+  ModelRegistry trial = *models_.registry();
+  AliasMove made;
+  try {
+    made = move(trial);
+  } catch (const Error&) {
+    return;  // The change says so itself, unless it is a call that was made already.
+  }
+  if (made.from != made.to) {
+    static_cast<void>(models_.file(trial.resolve(version_reference(model, made.to)).file));
+  }
+}
+
 wire::AliasMove ModelService::promote(const std::string& reference,
                                       const std::string& alias,
                                       bool force,
@@ -126,10 +139,14 @@ wire::AliasMove ModelService::promote(const std::string& reference,
   const std::string model = parse_model_reference(reference).model;
   AliasMove move;
   const std::int64_t now = wall_now_ms();
+  const Move make = [&](ModelRegistry& registry) {
+    return registry.promote(reference, alias, force, now, measured);
+  };
+  require_file(model, make);
   change_(
       {call, now},
       [&](ModelRegistry& registry) -> std::vector<Record> {
-        move = registry.promote(reference, alias, force, now, measured);
+        move = make(registry);
         if (move.from == move.to) {
           return {};
         }
@@ -147,10 +164,14 @@ wire::AliasMove ModelService::roll_back(const std::string& model,
                                         const std::string& call) {
   AliasMove move;
   const std::int64_t now = wall_now_ms();
+  const Move make = [&](ModelRegistry& registry) {
+    return registry.roll_back(model, alias, from, now);
+  };
+  require_file(model, make);
   change_(
       {call, now},
       [&](ModelRegistry& registry) -> std::vector<Record> {
-        move = registry.roll_back(model, alias, from, now);
+        move = make(registry);
         return {registry.aliases(model)};
       },
       [&](const ModelRegistry& registry, std::int64_t made_ms) {
