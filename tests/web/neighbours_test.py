@@ -99,6 +99,17 @@ class Submissions(Case):
         (self.folder / "away").rename(file)
         self.client("model", "rollback", "fruit")
 
+    def test_the_job_of_a_version_whose_file_is_lost_keeps_the_last_copy(self):
+        self.start()
+        self.train(job_id="old")
+        [file] = (self.folder / "state/models").glob("[0-9]*")
+        self.train(job_id="new")
+        file.unlink()
+        self.crash_and_start()
+        self.refused(503, "missing", "GET /v2/models/fruit/versions/1/ready")
+        self.client("gc", "--keep-jobs", "1")
+        self.assertEqual([job["job_id"] for job in self.ok("GET jobs")["jobs"]], ["old"])
+
     def test_importing_a_copy_mends_a_damaged_version(self):
         self.start()
         self.train()

@@ -106,6 +106,9 @@ void Coordinator::restore() {
       if (job.statistics) {
         job_recorders_.restore(job.job, *job.statistics);
       }
+      // If the file of its version is lost, the job has the last copy, whoever fetched one.
+      const std::string version = model_keeper_.registered(job.model, job.job, job.ended_ms);
+      job.result_taken = version.empty() ? job.result_taken : models_.has_file(version);
       continue;
     }
     if (job.state == JobState::kPaused) {
@@ -124,11 +127,6 @@ void Coordinator::restore() {
       [&](TimePoint now) { return scheduler_->restore(std::move(state.jobs), state.nodes, now); });
   const std::unique_lock lock = scheduler_.lock();
   data_.bring_missing_data();
-  for (const std::string& job : scheduler_->jobs().all()) {
-    if (!models_.registered(scheduler_.job_at(job)).empty()) {
-      scheduler_->result_taken(job);
-    }
-  }
 }
 
 void Coordinator::stop() {

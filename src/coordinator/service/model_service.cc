@@ -102,6 +102,14 @@ std::shared_ptr<const ModelVersion> ModelService::find(std::string_view referenc
   return nullptr;
 }
 
+bool ModelService::has_file(std::string_view reference) const {
+  const std::shared_ptr<const ModelRegistry> registry = models_.registry();
+  const ModelVersion& version = registry->resolve(reference);
+  return store_.has_model(version) ||
+         std::ranges::any_of(registry->with_file(version.file),
+                             [&](const ModelVersion* one) { return store_.has_model(*one); });
+}
+
 std::string ModelService::registered(const Job& job) const {
   const bool is_registered = job.state == JobState::kSucceeded && job.registers_model();
   return is_registered ? models_.registered(job.model, job.id, job.ended_ms) : "";

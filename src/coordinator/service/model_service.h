@@ -59,6 +59,8 @@ class ModelService {
                               const std::string& call = {});
   /// As resolve(); null if there is no such version.
   [[nodiscard]] std::shared_ptr<const ModelVersion> find(std::string_view reference) const;
+  /// Whether the store has a file for the version, or for another one with the same content.
+  [[nodiscard]] bool has_file(std::string_view reference) const;
   /// What the registry has the job's result as, NAME@VERSION; empty if it has not.
   [[nodiscard]] std::string registered(const Job& job) const;
   /// Its version; 0 if the model has none.

@@ -247,15 +247,15 @@ class StateFolderStore final : public JobStore {
   }
 
   [[nodiscard]] std::optional<Blob> model(const ModelVersion& version) override {
-    std::optional<std::uint64_t> number;
-    {
-      const std::lock_guard reading(reading_);
-      const auto found = index_.models.find({version.model, version.version});
-      number = found == index_.models.end() ? std::nullopt : std::optional(found->second);
-    }
+    const std::optional<std::uint64_t> number = find(version);
     return number
                ? errors_.translated([&] { return read_model_file(paths_, *number, version.file); })
                : std::nullopt;
+  }
+
+  [[nodiscard]] bool has_model(const ModelVersion& version) override {
+    const std::optional<std::uint64_t> number = find(version);
+    return number && is_real_file(model_path(paths_, *number));
   }
 
   [[nodiscard]] std::vector<RoundReport> rounds(const std::string& job,
@@ -502,6 +502,13 @@ class StateFolderStore final : public JobStore {
     const std::lock_guard reading(reading_);
     const auto found = index_.jobs.find(job);
     return found == index_.jobs.end() ? std::nullopt : std::optional(found->second);
+  }
+
+  /// The number of its file.
+  [[nodiscard]] std::optional<std::uint64_t> find(const ModelVersion& version) {
+    const std::lock_guard reading(reading_);
+    const auto found = index_.models.find({version.model, version.version});
+    return found == index_.models.end() ? std::nullopt : std::optional(found->second);
   }
 
   /// The commits that need these write them again.

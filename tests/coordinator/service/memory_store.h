@@ -96,6 +96,9 @@ class MemoryStore final : public JobStore {
   [[nodiscard]] std::optional<Blob> predictions(const std::string& job,
                                                 std::uint64_t first_row) override;
   [[nodiscard]] std::optional<Blob> model(const ModelVersion& version) override;
+  [[nodiscard]] bool has_model(const ModelVersion& version) override {
+    return model(version).has_value();
+  }
   [[nodiscard]] std::vector<RoundReport> rounds(const std::string& job,
                                                 std::uint32_t after,
                                                 std::uint32_t limit) override;
