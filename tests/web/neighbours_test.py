@@ -104,10 +104,10 @@ class Submissions(Case):
         self.train(job_id="old")
         [file] = (self.folder / "state/models").glob("[0-9]*")
         self.train(job_id="new")
-        file.unlink()
+        file.write_bytes(file.read_bytes()[:100])
         self.crash_and_start()
         self.refused(503, "missing", "GET /v2/models/fruit/versions/1/ready")
-        self.client("gc", "--keep-jobs", "1")
+        self.client("gc", "--keep-jobs", "0")
         self.assertEqual([job["job_id"] for job in self.ok("GET jobs")["jobs"]], ["old"])
 
     def test_importing_a_copy_mends_a_damaged_version(self):

@@ -169,7 +169,7 @@ std::optional<Request> parse_collect_garbage(const Words& words) {
       .option("--keep-for", "TIME", std::nullopt, "keep jobs that ended since")
       .epilogue(
           "Without --keep-jobs and --keep-for, the coordinator's own rule holds; else these "
-          "alone.\n");
+          "alone.\nWhere results that nobody has fill the N places, N / 10 other jobs stay too.\n");
   const auto arguments = parse_common(line, words, request);
   if (!arguments) {
     return std::nullopt;

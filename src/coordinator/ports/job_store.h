@@ -82,7 +82,7 @@ class JobStore {
                                                         std::uint64_t first_row) = 0;
   /// The model file of a stored version, checked; nothing if it is not there or damaged.
   [[nodiscard]] virtual std::optional<Blob> model(const ModelVersion& version) = 0;
-  /// Whether there is a file for it, sound or not: nothing is read.
+  /// Whether there is a file for it that is long enough. Nothing is read, so it may be damaged.
   [[nodiscard]] virtual bool has_model(const ModelVersion& version) = 0;
   /// Reports of at most `limit` finished rounds after round `after`, with their tasks.
   [[nodiscard]] virtual std::vector<RoundReport> rounds(const std::string& job,

@@ -106,9 +106,11 @@ void Coordinator::restore() {
       if (job.statistics) {
         job_recorders_.restore(job.job, *job.statistics);
       }
-      // If the file of its version is lost, the job has the last copy, whoever fetched one.
-      const std::string version = model_keeper_.registered(job.model, job.job, job.ended_ms);
-      job.result_taken = version.empty() ? job.result_taken : models_.has_file(version);
+      if (const std::string version = model_keeper_.registered(job.model, job.job, job.ended_ms);
+          !version.empty()) {
+        job.result_taken = models_.has_file(version);
+        job.has_last_copy = !job.result_taken;
+      }
       continue;
     }
     if (job.state == JobState::kPaused) {

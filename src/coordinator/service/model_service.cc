@@ -35,6 +35,27 @@ bool can_be_read(JobStore& store, const ModelVersion& version) try {
   return false;
 }
 
+bool is_stored_in(JobStore& store, const ModelRegistry& registry, std::string_view reference) {
+  const ModelVersion& version = registry.resolve(reference);
+  return store.has_model(version) ||
+         std::ranges::any_of(registry.with_file(version.file),
+                             [&](const ModelVersion* one) { return store.has_model(*one); });
+}
+
+/// An alias that answers is not given up for a version that cannot.
+void require_file(JobStore& store,
+                  const ModelRegistry& registry,
+                  const std::string& model,
+                  const AliasMove& move) {
+  if (const std::string to = version_reference(model, move.to);
+      !is_stored_in(store, registry, to)) {
+    throw Error(
+        ErrorCode::kFailed,
+        "the file of " + quoted_name(to) +
+            " is missing in the state folder, or cut short; importing a copy of it mends it");
+  }
+}
+
 }  // namespace
 
 std::vector<wire::ModelSummary> ModelService::champions(const std::string& after,
@@ -103,11 +124,7 @@ std::shared_ptr<const ModelVersion> ModelService::find(std::string_view referenc
 }
 
 bool ModelService::has_file(std::string_view reference) const {
-  const std::shared_ptr<const ModelRegistry> registry = models_.registry();
-  const ModelVersion& version = registry->resolve(reference);
-  return store_.has_model(version) ||
-         std::ranges::any_of(registry->with_file(version.file),
-                             [&](const ModelVersion* one) { return store_.has_model(*one); });
+  return is_stored_in(store_, *models_.registry(), reference);
 }
 
 std::string ModelService::registered(const Job& job) const {
@@ -126,19 +143,6 @@ std::uint32_t ModelService::champion_of(const std::string& model) const {
   return models_.registry()->champion_of(model);
 }
 
-void ModelService::require_file(const std::string& model, const Move& move) const {
-  ModelRegistry trial = *models_.registry();
-  AliasMove made;
-  try {
-    made = move(trial);
-  } catch (const Error&) {
-    return;  // The change says so itself, unless it is a call that was made already.
-  }
-  if (made.from != made.to) {
-    static_cast<void>(models_.file(trial.resolve(version_reference(model, made.to)).file));
-  }
-}
-
 wire::AliasMove ModelService::promote(const std::string& reference,
                                       const std::string& alias,
                                       bool force,
@@ -147,17 +151,14 @@ wire::AliasMove ModelService::promote(const std::string& reference,
   const std::string model = parse_model_reference(reference).model;
   AliasMove move;
   const std::int64_t now = wall_now_ms();
-  const Move make = [&](ModelRegistry& registry) {
-    return registry.promote(reference, alias, force, now, measured);
-  };
-  require_file(model, make);
   change_(
       {call, now},
       [&](ModelRegistry& registry) -> std::vector<Record> {
-        move = make(registry);
+        move = registry.promote(reference, alias, force, now, measured);
         if (move.from == move.to) {
           return {};
         }
+        require_file(store_, registry, model, move);
         return {registry.aliases(model)};
       },
       [&](const ModelRegistry& registry, std::int64_t made_ms) {
@@ -172,14 +173,11 @@ wire::AliasMove ModelService::roll_back(const std::string& model,
                                         const std::string& call) {
   AliasMove move;
   const std::int64_t now = wall_now_ms();
-  const Move make = [&](ModelRegistry& registry) {
-    return registry.roll_back(model, alias, from, now);
-  };
-  require_file(model, make);
   change_(
       {call, now},
       [&](ModelRegistry& registry) -> std::vector<Record> {
-        move = make(registry);
+        move = registry.roll_back(model, alias, from, now);
+        require_file(store_, registry, model, move);
         return {registry.aliases(model)};
       },
       [&](const ModelRegistry& registry, std::int64_t made_ms) {

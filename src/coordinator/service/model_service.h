@@ -30,7 +30,7 @@ class ModelService {
   /// `again`, which gets the time of that, takes its place; it may be empty.
   using Change = std::function<void(const CallMade& call, const Edit& edit, const Again& again)>;
 
-  ModelService(ModelKeeper& models, BlobCache& blobs, JobStore& store, Change change)
+  ModelService(const ModelKeeper& models, BlobCache& blobs, JobStore& store, Change change)
       : models_(models), blobs_(blobs), store_(store), change_(std::move(change)) {}
 
   [[nodiscard]] std::shared_ptr<const ModelVersion> resolve(std::string_view reference) const {
@@ -65,7 +65,7 @@ class ModelService {
   [[nodiscard]] std::string registered(const Job& job) const;
   /// Its version; 0 if the model has none.
   [[nodiscard]] std::uint32_t champion_of(const std::string& model) const;
-  /// See ModelRegistry. No alias moves to a version whose file is damaged or missing.
+  /// See ModelRegistry. No alias moves to a version without a file, as has_file() tells it.
   wire::AliasMove promote(const std::string& reference,
                           const std::string& alias,
                           bool force,
@@ -82,13 +82,7 @@ class ModelService {
   void delete_model(const std::string& model, const std::string& call = {});
 
  private:
-  using Move = std::function<AliasMove(ModelRegistry& registry)>;
-
-  /// Throws as ModelKeeper::file() if `move` would lead an alias of the model to a version that
-  /// cannot answer. In the caller's thread, since the file may be large.
-  void require_file(const std::string& model, const Move& move) const;
-
-  ModelKeeper& models_;
+  const ModelKeeper& models_;
   BlobCache& blobs_;
   JobStore& store_;
   const Change change_;

@@ -37,7 +37,7 @@ void add_rounds(wire::JobStatus& to,
 /// The command that is under way: "cancel", "pause", "resume", or empty.
 [[nodiscard]] std::string asked_of(const Job& job);
 
-/// Ended jobs that the rule lets go, oldest first.
+/// Ended jobs that the rule lets go, in the order of JobTable::first_to_go().
 [[nodiscard]] std::vector<std::string> expired_jobs(const Scheduler& scheduler,
                                                     const Retention& rule,
                                                     TimePoint now);

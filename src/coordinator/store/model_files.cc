@@ -2,7 +2,9 @@
 
 #include <algorithm>
 #include <array>
+#include <filesystem>
 #include <memory>
+#include <system_error>
 #include <utility>
 
 #include "base/digest.h"
@@ -109,6 +111,12 @@ std::optional<FromFile<NumberedModel>> read_model(const StatePaths& paths, std::
   return found ? std::optional(FromFile<NumberedModel>{
                      std::move(found->value.model), found->commit, std::move(found->owner)})
                : std::nullopt;
+}
+
+bool has_model_file(const StatePaths& paths, std::uint64_t number, const BlobRef& ref) {
+  const std::string path = model_path(paths, number);
+  std::error_code failure;
+  return is_real_file(path) && std::filesystem::file_size(path, failure) > ref.bytes && !failure;
 }
 
 std::optional<Blob> read_model_file(const StatePaths& paths,

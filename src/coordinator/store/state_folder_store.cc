@@ -255,7 +255,7 @@ class StateFolderStore final : public JobStore {
 
   [[nodiscard]] bool has_model(const ModelVersion& version) override {
     const std::optional<std::uint64_t> number = find(version);
-    return number && is_real_file(model_path(paths_, *number));
+    return number && has_model_file(paths_, *number, version.file);
   }
 
   [[nodiscard]] std::vector<RoundReport> rounds(const std::string& job,

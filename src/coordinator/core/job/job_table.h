@@ -5,6 +5,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <deque>
+#include <iterator>
 #include <map>
 #include <string>
 #include <utility>
@@ -100,27 +101,29 @@ class JobTable {
   }
   /// Ids of the jobs that have ended, the one that ended first at the front.
   [[nodiscard]] const std::deque<std::string>& ended() const { return ended_; }
-  /// The first `most` of them that go so that `kept` stay: those that are spent, then the others,
-  /// each in the order of their ends. A tenth as many spent ones stay in any case, since results
-  /// that nobody ever fetches would else leave no place for any new job.
+  /// The first `most` of those that are too many if `kept` are to stay: spent ones, then others,
+  /// each in the order of their ends. Spent ones have `kept` / 10 places in any case, since results
+  /// that nobody ever fetches would else leave none for any new job.
   [[nodiscard]] std::vector<std::string> first_to_go(std::size_t kept, std::size_t most) const {
     const auto beyond = [](std::size_t all, std::size_t some) { return all - std::min(all, some); };
-    const std::size_t spent =
-        std::min({beyond(ended_.size(), kept), beyond(spent_.size(), kept / 10), most});
-    const std::size_t all = std::min(spent + beyond(ended_.size() - spent_.size(), kept), most);
+    const std::size_t too_many_spent =
+        std::min(beyond(spent_.size() + unspent_.size(), kept), beyond(spent_.size(), kept / 10));
     std::vector<std::string> ids;
-    for (auto job = spent_.begin(); ids.size() < spent; ++job) {
-      ids.push_back(job->second);
-    }
-    for (auto id = ended_.begin(); ids.size() < all; ++id) {
-      if (!jobs_.at(*id).is_spent) {
-        ids.push_back(*id);
+    const auto take = [&](const ByEnd& jobs, std::size_t count) {
+      for (auto job = jobs.begin(); count > 0 && ids.size() < most; ++job, --count) {
+        ids.push_back(job->second);
       }
-    }
+    };
+    take(spent_, too_many_spent);
+    take(unspent_, beyond(unspent_.size(), kept));
     return ids;
   }
-  /// How many of them are spent.
-  [[nodiscard]] std::size_t spent() const { return spent_.size(); }
+  /// Of the jobs that are not spent, the one that ended after `kept` others, of which there must be
+  /// as many: it is for its sake that the first one goes.
+  [[nodiscard]] const std::string& unspent_behind(std::size_t kept) const {
+    GRADMILL_CHECK(kept < unspent_.size());
+    return std::prev(unspent_.end(), static_cast<std::ptrdiff_t>(unspent_.size() - kept))->second;
+  }
   /// Ids of all jobs, in order of submission.
   [[nodiscard]] const std::vector<std::string>& all() const { return all_; }
 
@@ -165,6 +168,7 @@ class JobTable {
   void spend(Job& job) {
     if (!job.is_spent) {
       job.is_spent = true;
+      unspent_.erase(job.end_number);
       spent_.emplace(job.end_number, job.id);
     }
   }
@@ -175,8 +179,9 @@ class JobTable {
     std::stable_sort(ended_.begin(), ended_.end(), [this](const auto& one, const auto& two) {
       return jobs_.at(one).ended_ms < jobs_.at(two).ended_ms;
     });
+    unspent_.clear();
     for (const std::string& id : ended_) {
-      jobs_.at(id).end_number = ++last_end_;
+      count_end(jobs_.at(id));
     }
   }
   /// Forgets a job that has ended.
@@ -185,6 +190,7 @@ class JobTable {
     GRADMILL_CHECK(place != ended_.end());
     ended_.erase(place);
     spent_.erase(jobs_.at(id).end_number);
+    unspent_.erase(jobs_.at(id).end_number);
     all_.erase(std::find(all_.begin(), all_.end(), id));
     jobs_.erase(id);
   }
@@ -202,12 +208,18 @@ class JobTable {
     for (const auto& [end, id] : spent_) {
       GRADMILL_CHECK(has_ended(jobs_.at(id).state) && jobs_.at(id).is_spent);
     }
+    for (const auto& [end, id] : unspent_) {
+      GRADMILL_CHECK(has_ended(jobs_.at(id).state) && !jobs_.at(id).is_spent);
+    }
     for (const std::string& id : ended_) {
       GRADMILL_CHECK(has_ended(jobs_.at(id).state) && !jobs_.at(id).round);
     }
   }
 
  private:
+  // By Job::end_number: a restart knows when jobs ended, but not when they were spent.
+  using ByEnd = std::map<std::uint64_t, std::string>;
+
   [[nodiscard]] static bool runs(const Job& job) {
     return job.state == JobState::kRunning || job.state == JobState::kRecovering;
   }
@@ -220,9 +232,15 @@ class JobTable {
       ++(*first)->version;
     }
   }
+  void count_end(Job& job) {
+    job.end_number = ++last_end_;
+    if (!job.has_last_copy) {
+      unspent_.emplace(job.end_number, job.id);
+    }
+  }
   void place(Job& job) {
     if (has_ended(job.state)) {
-      job.end_number = ++last_end_;
+      count_end(job);
       ended_.push_back(job.id);
     } else if (job.state != JobState::kPaused) {
       GRADMILL_CHECK(job.state == JobState::kPending);
@@ -237,8 +255,8 @@ class JobTable {
   std::map<JobNumber, Job*> running_;
   std::deque<Job*> line_;
   std::deque<std::string> ended_;
-  // Of those, by Job::end_number: a restart knows when jobs ended, but not when they were spent.
-  std::map<std::uint64_t, std::string> spent_;
+  ByEnd spent_;
+  ByEnd unspent_;  // But for those that have a last copy.
   std::uint64_t last_end_ = 0;
   JobNumber last_number_ = 0;
   std::uint64_t last_place_ = 0;

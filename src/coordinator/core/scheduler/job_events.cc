@@ -27,6 +27,7 @@ Job job_from(StoredJob stored) {
   Job job;
   job.id = std::move(stored.job);
   job.priority = stored.priority;
+  job.has_last_copy = stored.has_last_copy;
   job.specification = stored.specification;
   job.digest = job_digest(*job.specification);
   job.submitted_ms = stored.submitted_ms;

@@ -201,7 +201,7 @@ void JobLife::forget_old_jobs(TimePoint now, Actions& actions) {
   // No result goes for the sake of a job that has just ended, which may soon be the one to go.
   const auto may_go = [&](const Job& job) {
     return is_forgettable(job) && !is_followed(job.id) &&
-           (job.is_spent || !is_followed(jobs_.ended()[options_.retention.jobs + jobs_.spent()]));
+           (job.is_spent || !is_followed(jobs_.unspent_behind(options_.retention.jobs)));
   };
   for (const std::string& id : jobs_.first_to_go(options_.retention.jobs, kForgottenAtOnce)) {
     if (!may_go(*jobs_.find(id))) {

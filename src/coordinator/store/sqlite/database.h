@@ -30,8 +30,8 @@ namespace gradmill::coordinator {
 [[nodiscard]] bool is_own_database(const std::string& path);
 /// Whether the file is a database without any tables yet, in which a log may still bring some.
 [[nodiscard]] bool is_new_database(const std::string& path);
-/// Whether the file may be what SQLite leaves of a rollback journal, as far as its first bytes
-/// tell.
+/// True if there is no such file. Else whether it may be what SQLite leaves of a rollback journal,
+/// as far as its first bytes tell.
 [[nodiscard]] bool is_rollback_journal(const std::string& path);
 
 /// In the table meta, where there are removed models.

@@ -261,8 +261,8 @@ wire::InferenceHealth model_ready(Call& call, const Path& /*path*/) {
   const std::string name = call.backend.predictor.served(reference_in(call))->model;
   if (!call.backend.coordinator.models().has_file(reference_in(call))) {
     throw Error(ErrorCode::kUnavailable,
-                "the file of this version is missing in the state folder; importing a copy of it "
-                "mends it");
+                "the file of this version is missing in the state folder, or cut short; "
+                "importing a copy of it mends it");
   }
   wire::InferenceHealth health = server_ready(call, {});
   health.name = name;
