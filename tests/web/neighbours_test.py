@@ -110,6 +110,16 @@ class Submissions(Case):
         self.client("gc", "--keep-jobs", "0")
         self.assertEqual([job["job_id"] for job in self.ok("GET jobs")["jobs"]], ["old"])
 
+    def test_a_restart_does_not_take_the_job_of_a_deleted_version_for_unfetched(self):
+        self.start()
+        self.train(job_id="first", model="kept")
+        self.finish(self.ok("POST jobs:predict", {"model": "kept", "data_id": self.upload(), "job_id": "unfetched"})["job_id"])
+        self.train(job_id="last")
+        self.ok("DELETE models/fruit")
+        self.crash_and_start()
+        self.client("gc", "--keep-jobs", "1")
+        self.assertEqual([job["job_id"] for job in self.ok("GET jobs")["jobs"]], ["unfetched"])
+
     def test_importing_a_copy_mends_a_damaged_version(self):
         self.start()
         self.train()

@@ -107,8 +107,11 @@ void ModelKeeper::add(ModelAdded added, std::vector<Record>& records) {
   news_.push_back({.event = "model_registered",
                    .fields = {{"job", added.version.lineage.job}},
                    .message = version_reference(model, added.version.version)});
+  // The job stays spent when the version is deleted, after a restart as without one.
+  ResultTaken taken{added.version.lineage.job};
   records.emplace_back(std::move(added));
   records.emplace_back(next_.aliases(model));
+  records.emplace_back(std::move(taken));
 }
 
 void ModelKeeper::take_back() {

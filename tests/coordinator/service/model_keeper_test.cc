@@ -98,7 +98,8 @@ class ModelKeeperTest : public testing::Test {
 TEST_F(ModelKeeperTest, ASuccessAndItsVersionAreOneCommit) {
   std::vector<Record> records = {success_of("a"), end_of("b", JobState::kFailed)};
   keeper_.complete(records);
-  ASSERT_EQ(records.size(), 4U);
+  ASSERT_EQ(records.size(), 5U);
+  EXPECT_EQ(std::get<ResultTaken>(records[4]).job, "a");
   EXPECT_EQ(std::get<StateChanged>(records[0]).job, "a");
   EXPECT_EQ(std::get<StateChanged>(records[1]).job, "b");
   EXPECT_EQ(std::get<ModelAdded>(records[2]).version.lineage.job, "a");
@@ -122,7 +123,7 @@ TEST_F(ModelKeeperTest, AVersionGetsItsNumberWithTheCommitThatSucceeds) {
   const Record first = success_of("a");
   const Record second = success_of("b");
   const auto version_in = [](const std::vector<Record>& records) {
-    EXPECT_EQ(records.size(), 3U);
+    EXPECT_EQ(records.size(), 4U);
     EXPECT_EQ(std::get<ModelAliases>(records.at(2)).last_version,
               std::get<ModelAdded>(records.at(1)).version.version);
     return std::get<ModelAdded>(records.at(1)).version.version;

@@ -165,9 +165,15 @@ TEST_F(StoreRoundTrip, KeepsPausesAndEnds) {
 TEST_F(StoreRoundTrip, KnowsWhoseResultsSomebodyHas) {
   commit({added("fetched"), added("not"), moved("fetched", JobState::kSucceeded)});
   commit({ResultTaken{"fetched"}});
-  const StoredState state = open_state_folder(path())->load();
-  EXPECT_TRUE(state.jobs.at(0).result_taken);
-  EXPECT_FALSE(state.jobs.at(1).result_taken);
+  const std::string copy = beside("without rows");
+  copy_folder(path(), copy);
+  std::filesystem::remove(copy + "/gradmill.db");
+  std::filesystem::remove(copy + "/gradmill.db-wal");
+  for (const std::string& folder : {path(), copy}) {
+    const StoredState state = open_state_folder(folder)->load();
+    EXPECT_TRUE(state.jobs.at(0).result_taken) << folder;
+    EXPECT_FALSE(state.jobs.at(1).result_taken) << folder;
+  }
 }
 
 TEST_F(StoreRoundTrip, KeepsEventsInOrder) {

@@ -104,7 +104,7 @@ void CommitPlan::apply(const JobStarted& record) {
 
 void CommitPlan::apply(const ResultTaken& record) {
   if (Touched* const touched = find(record.job)) {
-    touched->has_news = true;
+    touched->moved = true;
     touched->entry.progress.result_taken = true;
   }
 }
