@@ -9,6 +9,7 @@
 #include <iostream>
 #include <memory>
 #include <optional>
+#include <stop_token>
 #include <string>
 #include <thread>
 #include <variant>
@@ -84,11 +85,12 @@ int run_request(const Request& request) {
   // The first signal lets go of the job; process.h lets the second end the process at once.
   static std::atomic<bool> interrupted = false;
   const std::stop_source stop;
-  std::thread([&link, stop] {
+  // The thread outlives the link; the end of the callback waits for a call that is under way.
+  const std::stop_callback on_stop(stop.get_token(), [&link] { link.interrupt(); });
+  std::thread([stop] {
     program::wait_for_stop_signal();
     interrupted = true;
     stop.request_stop();
-    link.interrupt();
   }).detach();
   const Console console{std::cout, std::cerr, terminal_columns(), interrupted, stop.get_token()};
   try {

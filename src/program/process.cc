@@ -6,6 +6,8 @@
 
 #include <cstdlib>
 #include <iostream>
+#include <memory>
+#include <mutex>
 #include <system_error>
 #include <thread>
 
@@ -34,6 +36,25 @@ int wait_for_signal(const sigset_t& set) {
   return signal;
 }
 
+/// Whether the program's body runs. A signal may come when the log is being taken down after it.
+std::mutex running_mutex;
+bool is_running = false;  // guarded by running_mutex
+
+void set_running(bool value) {
+  const std::lock_guard lock(running_mutex);
+  is_running = value;
+}
+
+void log_stopping(const std::string& signal) {
+  const std::lock_guard lock(running_mutex);
+  if (is_running) {
+    log_event({.event = "stopping",
+               .fields = {{"signal", signal}},
+               .message = signal + ": stopping; once more to leave at once",
+               .plain = true});
+  }
+}
+
 void log_failure(const std::string& message) {
   log_event(
       {.level = LogLevel::kError, .event = "program_failed", .message = message, .plain = true});
@@ -50,6 +71,8 @@ int run_program(const std::string& name, const std::function<int()>& body) {
   start_log(name);
   PlainOutput out(std::cout);
   PlainOutput err(std::cerr);
+  set_running(true);
+  const std::shared_ptr<void> running(nullptr, [](void*) { set_running(false); });
   try {
     const int code = body();
     std::cout.flush();
@@ -135,11 +158,7 @@ void wait_for_stop_signal(const std::function<void()>& on_hangup) {
   for (; first == SIGHUP; first = wait_for_signal(awaited)) {
     on_hangup();
   }
-  const std::string name = first == SIGINT ? "SIGINT" : "SIGTERM";
-  log_event({.event = "stopping",
-             .fields = {{"signal", name}},
-             .message = name + ": stopping; once more to leave at once",
-             .plain = true});
+  log_stopping(first == SIGINT ? "SIGINT" : "SIGTERM");
   try {
     std::thread([] {
       const int second = wait_for_signal(stop_signals());

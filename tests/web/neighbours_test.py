@@ -120,6 +120,16 @@ class Submissions(Case):
         self.client("gc", "--keep-jobs", "1")
         self.assertEqual([job["job_id"] for job in self.ok("GET jobs")["jobs"]], ["unfetched"])
 
+    def test_a_signal_at_any_moment_does_not_crash_the_client(self):
+        self.start(nodes=0)
+        words = [BIN / "gradmill", "job", "list", "--coordinator", self.address]
+        for _ in range(300):
+            with subprocess.Popen(words, stdout=subprocess.PIPE, stderr=subprocess.PIPE) as client:
+                client.stdout.read(1)  # It ends a moment after its output.
+                client.terminate()
+                said = client.communicate(timeout=60)[1]
+                self.assertIn(client.returncode, (0, 130, -15), said)
+
     def test_importing_a_copy_mends_a_damaged_version(self):
         self.start()
         self.train()
