@@ -155,6 +155,23 @@ TEST(MembershipOfJoined, ANodeIsWhatARestartWouldMakeOfIt) {
   EXPECT_EQ(source(), NodeSource::kAdded);
 }
 
+TEST_F(Membership, ANodeThatIsOutKeepsItsTaskOnlyWhileItAnswers) {
+  for (const auto go_out : {&Cluster::remove_node, &Cluster::leave}) {
+    Cluster cluster("load-balancing", SchedulerOptions{.detection = {3s, 5s, 10min}});
+    const NodeId node = cluster.add_node();
+    cluster.submit("job", 1, 1);
+    const TaskId task = cluster.only();
+    (cluster.*go_out)(node);
+    cluster.pass(4s);
+    cluster.leave(node);
+    cluster.pass(4s);
+    EXPECT_FALSE(cluster.is_cancelled(task));
+    cluster.pass(1100ms);
+    EXPECT_TRUE(cluster.is_cancelled(task));
+    EXPECT_EQ(cluster.scheduler().nodes().at(node).state, NodeState::kLeft);
+  }
+}
+
 TEST_F(Membership, AListedNodeIsNeverForgotten) {
   const NodeId node = cluster_.add_node();
   cluster_.down(node);

@@ -135,7 +135,7 @@ void NodeRegistry::missed(NodeId id, const std::string& why) {
 
 void NodeRegistry::excuse_silence(Duration gap, TimePoint now) {
   for (Node& node : nodes_) {
-    if (node.heard_at && node.is_expected()) {
+    if (node.heard_at && (node.is_expected() || node.is_draining())) {
       node.heard_at = std::min(now, *node.heard_at + gap);
     }
   }
@@ -169,6 +169,8 @@ std::vector<NodeId> NodeRegistry::judge_silence(TimePoint now, std::vector<NodeI
         node.state = NodeState::kSuspect;
         node.trouble = "is silent";
       }
+    } else if (node.is_draining() && passed(detection_.failed_after)) {
+      failed.push_back(id);  // It stays one that has left, but its tasks go elsewhere.
     }
     const bool may_go = node.source != NodeSource::kListed && (node.gone || !node.removed);
     const bool is_over = may_go && !node.reachable() && passed(detection_.forget_after);
