@@ -63,6 +63,8 @@ void Measurement::begin() {
 bool Measurement::advance() {
   // Bytes of weights that a thread multiplies with rows in about a millisecond.
   constexpr std::uint64_t kBytesAtOnce = 80'000'000;
+  // So many take as long as an output does from its sum to the scores.
+  constexpr std::uint64_t kBytesOfOutput = 500;
   if (!scores_) {
     begin();
   }
@@ -70,8 +72,8 @@ bool Measurement::advance() {
     return scores_->rank();
   }
   Part& part = parts_[part_];
+  const ml::TrainingRule& rule = specification_->training().rule;
   if (!predictor_) {
-    const ml::TrainingRule& rule = specification_->training().rule;
     predictor_.emplace(
         std::make_shared<const ml::PreparedNetwork>(ml::Network{rule.topology,
                                                                 rule.objective,
@@ -80,8 +82,9 @@ bool Measurement::advance() {
                                                                 rule.standardization,
                                                                 std::string(part.parameters)}));
   }
-  const auto at_once = static_cast<std::uint32_t>(
-      std::clamp<std::uint64_t>(kBytesAtOnce / part.parameters.size(), 16, 2048));
+  const std::uint64_t of_row = part.parameters.size() + kBytesOfOutput * rule.topology.outputs();
+  const auto at_once =
+      static_cast<std::uint32_t>(std::clamp<std::uint64_t>(kBytesAtOnce / of_row, 16, 2048));
   const std::uint32_t rows = std::min(part.rows, at_once);
   score(formats::decode_rows(formats::view_shard(*part.shard.bytes), part.first, rows, part.apart));
   part.first += rows * part.apart;

@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <mutex>
 #include <optional>
 #include <vector>
 
@@ -17,14 +18,14 @@
 
 namespace gradmill::evaluation {
 
-/// How many bytes of rows may stay laid out for their kernels, of all jobs together. For one
-/// thread.
+/// How many bytes of rows may stay laid out for their kernels, of all jobs together. Thread-safe.
 class RowRoom {
  public:
   explicit RowRoom(std::uint64_t bytes_max) : bytes_max_(bytes_max) {}
   /// Takes room for `more` bytes if there is any for a job that has taken `own`: that is half of
   /// what the others leave, so that large sets never push out those to come.
   [[nodiscard]] bool take(std::uint64_t own, std::uint64_t more) {
+    const std::lock_guard lock(mutex_);
     const std::uint64_t others = taken_ - own;
     if (others >= bytes_max_ || own + more > (bytes_max_ - others) / 2) {
       return false;
@@ -32,15 +33,19 @@ class RowRoom {
     taken_ += more;
     return true;
   }
-  void give_back(std::uint64_t bytes) { taken_ -= bytes; }
+  void give_back(std::uint64_t bytes) {
+    const std::lock_guard lock(mutex_);
+    taken_ -= bytes;
+  }
 
  private:
   const std::uint64_t bytes_max_;
-  std::uint64_t taken_ = 0;
+  std::mutex mutex_;
+  std::uint64_t taken_ = 0;  // guarded by mutex_
 };
 
 /// The rows of one job, laid out piece by piece when they are first asked for. What finds no room
-/// is laid out anew each time. For one thread, but for the constructor.
+/// is laid out anew each time. For one thread at a time, but for the constructor.
 class ValidationRows {
  public:
   /// The job's shards must be in `blobs` when the first piece is asked for.

@@ -165,7 +165,10 @@ ServerWork::ServerWork(std::uint64_t row_bytes_max,
 
 void ServerWork::start() {
   steps_.start();
-  checks_.start();
+  // To lay out a network for its kernel cannot be cut into parts, and takes a second if it is
+  // large.
+  constexpr std::size_t kSpareThreads = 2;
+  checks_.start(kSpareThreads);
 }
 
 void ServerWork::stop() {

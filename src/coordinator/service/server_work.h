@@ -20,12 +20,12 @@
 
 namespace gradmill::coordinator {
 
-/// Serves all jobs by turns on two threads: one makes the steps, which the next rounds wait for;
+/// Serves all jobs by turns in two lines: one makes the steps, which the next rounds wait for;
 /// the other does what goes over the validation rows, and keeps these laid out. The owner makes its
 /// calls one at a time.
 class ServerWork {
  public:
-  /// What the owner does, in either thread.
+  /// What the owner does, in a thread of either line.
   struct Hooks {
     /// Whether the job's oldest work that is not answered is for a round that was dropped: `stale`
     /// counts its steps, or its validations, of that kind.
@@ -64,7 +64,7 @@ class ServerWork {
   BlobCache& blobs_;
   ModelKeeper& models_;
   const Hooks hooks_;
-  evaluation::RowRoom row_room_;  // of the thread of checks_
+  evaluation::RowRoom row_room_;
   std::map<JobNumber, std::shared_ptr<evaluation::ValidationRows>>
       rows_;  // of jobs that have not ended
   SlicedWork steps_;

@@ -9,13 +9,17 @@ namespace gradmill::coordinator {
 namespace {
 
 constexpr std::chrono::milliseconds kTurn{5};
+constexpr std::chrono::milliseconds kOverdue = 2 * kTurn;
 // Each of so many turns is for whoever has waited for longest.
 constexpr std::uint64_t kOpenTurn = 4;
 
 }  // namespace
 
-void SlicedWork::start() {
-  thread_ = std::thread([this] { serve(); });
+void SlicedWork::start(std::size_t spare_threads) {
+  threads_.emplace_back([this] { serve(); });
+  while (threads_.size() <= spare_threads) {
+    threads_.emplace_back([this] { stand_by(); });
+  }
 }
 
 void SlicedWork::stop() {
@@ -23,9 +27,10 @@ void SlicedWork::stop() {
     const std::lock_guard lock(mutex_);
     stopping_ = true;
     filled_.notify_one();
+    crowded_.notify_all();
   }
-  if (thread_.joinable()) {
-    thread_.join();
+  for (std::thread& thread : std::exchange(threads_, {})) {
+    thread.join();
   }
 }
 
@@ -39,8 +44,9 @@ void SlicedWork::add(JobNumber number, const JobPriority& priority, Parts work) 
     shares_.arrived(number);
   }
   job.work.push_back(std::move(work));
-  ++waiting_;
+  waiting_ += job.work.size() == 1 ? 1U : 0U;
   filled_.notify_one();
+  wake_spare();
 }
 
 void SlicedWork::forget(JobNumber number) {
@@ -67,10 +73,34 @@ void SlicedWork::serve() {
   }
 }
 
+void SlicedWork::stand_by() {
+  std::unique_lock lock(mutex_);
+  for (;;) {
+    crowded_.wait(lock, [this] { return stopping_ || (is_crowded() && !is_watched_); });
+    if (stopping_) {
+      return;
+    }
+    if (const Clock::time_point overdue = *overdue_at_.rbegin(); Clock::now() < overdue) {
+      is_watched_ = true;
+      crowded_.wait_until(lock, overdue, [this] { return stopping_; });
+      is_watched_ = false;
+    } else {
+      take_turn(lock);
+      filled_.notify_one();
+    }
+  }
+}
+
+void SlicedWork::wake_spare() {
+  if (is_crowded() && !is_watched_) {
+    crowded_.notify_one();
+  }
+}
+
 JobNumber SlicedWork::next() const {
   std::vector<JobNumber> waiting;
   for (const auto& [number, job] : jobs_) {
-    if (!job.work.empty()) {
+    if (!job.work.empty() && !job.has_turn) {
       waiting.push_back(number);
     }
   }
@@ -83,11 +113,14 @@ JobNumber SlicedWork::next() const {
 }
 
 void SlicedWork::take_turn(std::unique_lock<std::mutex>& lock) {
-  using Clock = std::chrono::steady_clock;
   ++turns_;
   const JobNumber number = next();
   Job& job = jobs_.at(number);
   job.last_turn = turns_;
+  job.has_turn = true;
+  --waiting_;
+  const auto overdue_at = overdue_at_.insert(Clock::now() + kOverdue);
+  wake_spare();
   const FairShare::Charge charge =
       shares_.charge(number, {.seconds = std::chrono::duration<double>(kTurn).count()});
   Parts& work = job.work.front();  // It stays there, whatever others add meanwhile.
@@ -104,12 +137,14 @@ void SlicedWork::take_turn(std::unique_lock<std::mutex>& lock) {
   }
   lock.lock();
   shares_.settle(charge, {.seconds = std::chrono::duration<double>(taken).count()});
-  if (!is_done) {
-    return;
+  overdue_at_.erase(overdue_at);
+  job.has_turn = false;
+  if (is_done) {
+    job.work.pop_front();
   }
-  job.work.pop_front();
-  --waiting_;
-  if (job.is_over && job.work.empty()) {
+  if (!job.work.empty()) {
+    ++waiting_;
+  } else if (job.is_over) {
     jobs_.erase(number);
     shares_.remove(number);
   }

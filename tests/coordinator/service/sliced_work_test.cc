@@ -1,5 +1,6 @@
 #include "coordinator/service/sliced_work.h"
 
+#include <array>
 #include <atomic>
 #include <chrono>
 #include <future>
@@ -55,6 +56,34 @@ TEST(SlicedWork, AJobOfTheHighestPriorityDoesNotStopTheOthers) {
     work.add(3, {.level = -100, .weight = 1}, done.work());
     EXPECT_TRUE(done.comes());
   }
+}
+
+TEST(SlicedWork, PartsThatTakeLongHoldUpTheirOwnJobsAlone) {
+  std::promise<void> release;
+  const std::shared_future<void> released = release.get_future();
+  std::atomic<int> overtaken = 0;
+  SlicedWork work;
+  work.start(2);
+  std::array<Signal, 2> begun;
+  std::array<Signal, 2> ended;
+  for (JobNumber job = 0; job < 2; ++job) {
+    work.add(job + 1, {}, [released, begin = begun.at(job).work()] {
+      begin();
+      released.wait();
+      return false;
+    });
+    work.add(job + 1, {}, [&, end = ended.at(job).work()] {
+      overtaken += released.wait_for(seconds(0)) == std::future_status::ready ? 0 : 1;
+      return end();
+    });
+    EXPECT_TRUE(begun.at(job).comes());
+  }
+  Signal done;
+  work.add(3, {}, done.work());
+  EXPECT_TRUE(done.comes());
+  release.set_value();
+  EXPECT_TRUE(ended[0].comes() && ended[1].comes());
+  EXPECT_EQ(overtaken, 0);
 }
 
 TEST(SlicedWork, TimeGoesByWeight) {
