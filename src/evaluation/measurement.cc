@@ -63,7 +63,7 @@ void Measurement::begin() {
 bool Measurement::advance() {
   // Bytes of weights that a thread multiplies with rows in about a millisecond.
   constexpr std::uint64_t kBytesAtOnce = 80'000'000;
-  // So many take as long as an output does from its sum to the scores.
+  // Softmax and scores cost for each output of a row what so many bytes of weights do.
   constexpr std::uint64_t kBytesOfOutput = 500;
   if (!scores_) {
     begin();

@@ -17,7 +17,7 @@ namespace gradmill::evaluation {
 
 /// Takes the validation rows of a job through its model after a round, a piece at a time. An
 /// ensemble without such rows is measured by cross-validation: each member so far on its fold. For
-/// one thread.
+/// one thread at a time.
 class Measurement {
  public:
   /// The job's shards must be in `blobs` at the first advance(), or that throws

@@ -81,7 +81,7 @@ class ValidationRows {
   std::uint64_t bytes_kept_ = 0;
 };
 
-/// Takes the validation rows of a job through a network, a piece at a time. For one thread.
+/// Takes the validation rows of a job through a network, piece by piece. For one thread at a time.
 class ValidationPass {
  public:
   ValidationPass(std::shared_ptr<ValidationRows> rows, Blob weights)
@@ -97,7 +97,7 @@ class ValidationPass {
 };
 
 /// Finds how good the weights of a round are, by the job's metric, a part at a
-/// time. For one thread.
+/// time. Its calls must not overlap.
 class Validator {
  public:
   Validator(std::uint32_t round, const Blob& weights, const std::shared_ptr<ValidationRows>& rows);

@@ -29,8 +29,8 @@ struct TrainedJob {
 };
 
 /// Makes the version of a job's model, a part at a time. The model file is that which a client
-/// would write of the job. The validation rows go through the network once more. For one thread;
-/// throws whatever they throw.
+/// would write of the job. The validation rows go through the network once more. For one thread at
+/// a time; throws whatever they throw.
 class VersionBuilder {
  public:
   VersionBuilder(TrainedJob job, const std::shared_ptr<evaluation::ValidationRows>& rows);

@@ -75,24 +75,24 @@ void SlicedWork::serve() {
 
 void SlicedWork::stand_by() {
   std::unique_lock lock(mutex_);
-  for (;;) {
-    crowded_.wait(lock, [this] { return stopping_ || (is_crowded() && !is_watched_); });
-    if (stopping_) {
-      return;
-    }
-    if (const Clock::time_point overdue = *overdue_at_.rbegin(); Clock::now() < overdue) {
-      is_watched_ = true;
-      crowded_.wait_until(lock, overdue, [this] { return stopping_; });
-      is_watched_ = false;
-    } else {
+  while (!stopping_) {
+    const Clock::time_point overdue =
+        is_crowded() ? *overdue_at_.rbegin() : Clock::time_point::max();
+    if (overdue <= Clock::now()) {
       take_turn(lock);
       filled_.notify_one();
+    } else if (is_crowded() && !is_watched_) {
+      is_watched_ = true;
+      crowded_.wait_until(lock, overdue);
+      is_watched_ = false;
+    } else {
+      crowded_.wait(lock);
     }
   }
 }
 
 void SlicedWork::wake_spare() {
-  if (is_crowded() && !is_watched_) {
+  if (is_crowded() && (!is_watched_ || *overdue_at_.rbegin() <= Clock::now())) {
     crowded_.notify_one();
   }
 }

@@ -67,7 +67,7 @@ class SlicedWork {
   FairShare shares_;                             // of the same jobs
   std::size_t waiting_ = 0;                      // jobs that have work and no turn
   std::multiset<Clock::time_point> overdue_at_;  // of the turns under way
-  bool is_watched_ = false;                      // A spare thread sleeps until the last of these.
+  bool is_watched_ = false;  // A spare thread sleeps until one of these, to look again.
   std::uint64_t turns_ = 0;
   bool stopping_ = false;
   std::vector<std::thread> threads_;
