@@ -104,9 +104,13 @@ class Submissions(Case):
         self.train(job_id="old")
         [file] = (self.folder / "state/models").glob("[0-9]*")
         self.train(job_id="new")
-        file.write_bytes(file.read_bytes()[:100])
+        file.write_bytes(file.read_bytes()[:-1])
         self.crash_and_start()
         self.refused(503, "missing", "GET /v2/models/fruit/versions/1/ready")
+        self.client("gc", "--keep-jobs", "0")
+        file.unlink()
+        (file.parent / "gone").touch()
+        self.crash_and_start()
         self.client("gc", "--keep-jobs", "0")
         self.assertEqual([job["job_id"] for job in self.ok("GET jobs")["jobs"]], ["old"])
 
@@ -244,13 +248,14 @@ class Submissions(Case):
         self.start()
         for seed, job in enumerate(("unread", "lost", "kept")):
             self.train(job_id=job, seed=seed + 1)
-        self.ok("DELETE models/fruit")
+        for file in (self.folder / "state/models").glob("[0-9]*"):
+            file.write_bytes(b"")
         self.crash_and_start()  # Until then they count as kept by the registry.
         lost = subprocess.run(["prlimit", "--fsize=1000", BIN / "gradmill", "job", "output", "lost", "--output", "lost.safetensors",
                                "--coordinator", self.address], cwd=self.folder, capture_output=True, text=True, timeout=60)
         self.assertIn("too large", lost.stderr)
         self.client("job", "output", "kept", "--output", "kept.safetensors")
-        self.client("gc", "--keep-jobs", "2")
+        self.client("gc", "--keep-jobs", "0")
         self.assertCountEqual([job["job_id"] for job in self.ok("GET jobs")["jobs"]], ["unread", "lost"])
 
     def test_a_node_by_two_names_counts_once(self):

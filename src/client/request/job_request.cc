@@ -169,7 +169,8 @@ std::optional<Request> parse_collect_garbage(const Words& words) {
       .option("--keep-for", "TIME", std::nullopt, "keep jobs that ended since")
       .epilogue(
           "Without --keep-jobs and --keep-for, the coordinator's own rule holds; else these "
-          "alone.\nWhere results that nobody has fill the N places, N / 10 other jobs stay too.\n");
+          "alone.\nIf unfetched results take all N places, N / 10 other jobs stay too. So does a "
+          "job that\nmay have the last copy of a lost model.\n");
   const auto arguments = parse_common(line, words, request);
   if (!arguments) {
     return std::nullopt;

@@ -59,7 +59,7 @@ program::CommandLine command_line() {
       .option("--suspect-after", "TIME", "3s", "a node silent for this long gets no new tasks")
       .option("--failed-after", "TIME", "5s", "one silent for this long loses those it has")
       .option("--forget-after", "TIME", "10min", "one that joined and is gone is forgotten")
-      .option("--keep-jobs", "N", "200", "ended jobs that stay; a tenth more beside unfetched ones")
+      .option("--keep-jobs", "N", "200", "ended jobs that stay; N / 10 more if all are unfetched")
       .option("--max-jobs", "N", "1000", "jobs that run, wait or pause at a time")
       .option(
           "--max-running-jobs", "N", "16", "of one priority run at a time; the others wait in line")

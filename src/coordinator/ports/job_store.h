@@ -31,6 +31,7 @@ struct StoredState {
   std::vector<ModelAliases> aliases;  ///< One of each model, if need be made up.
   std::vector<CallMade> calls;        ///< Of the last kCallsKept, oldest first.
   std::vector<std::string> notes;     ///< What was damaged and what was used instead, for people.
+  bool may_lack_versions = false;  ///< This start may have left some out, for want of their files.
 };
 
 /// Files that no stored job or model needs.
@@ -82,7 +83,7 @@ class JobStore {
                                                         std::uint64_t first_row) = 0;
   /// The model file of a stored version, checked; nothing if it is not there or damaged.
   [[nodiscard]] virtual std::optional<Blob> model(const ModelVersion& version) = 0;
-  /// Whether there is a file for it that is long enough. Nothing is read, so it may be damaged.
+  /// Whether there is a file for it that is not cut short. Little is read, so it may be damaged.
   [[nodiscard]] virtual bool has_model(const ModelVersion& version) = 0;
   /// Reports of at most `limit` finished rounds after round `after`, with their tasks.
   [[nodiscard]] virtual std::vector<RoundReport> rounds(const std::string& job,

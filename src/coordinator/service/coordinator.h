@@ -92,6 +92,8 @@ class Coordinator final : private NodeEvents {
  private:
   /// Takes up what was stored.
   void restore();
+  /// Notes in a job that has ended whether the registry has its result, or may have lost it.
+  void weigh_result(StoredJob& job) const;
   void keep_time();
   [[nodiscard]] ServerWork::Hooks hooks_of_work();
   /// In the journal's thread.

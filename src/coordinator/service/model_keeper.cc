@@ -107,7 +107,7 @@ void ModelKeeper::add(ModelAdded added, std::vector<Record>& records) {
   news_.push_back({.event = "model_registered",
                    .fields = {{"job", added.version.lineage.job}},
                    .message = version_reference(model, added.version.version)});
-  // The job stays spent when the version is deleted, after a restart as without one.
+  // Stored, since a start cannot tell it from the registry once the version is deleted.
   ResultTaken taken{added.version.lineage.job};
   records.emplace_back(std::move(added));
   records.emplace_back(next_.aliases(model));

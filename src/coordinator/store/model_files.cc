@@ -2,9 +2,7 @@
 
 #include <algorithm>
 #include <array>
-#include <filesystem>
 #include <memory>
-#include <system_error>
 #include <utility>
 
 #include "base/digest.h"
@@ -113,10 +111,8 @@ std::optional<FromFile<NumberedModel>> read_model(const StatePaths& paths, std::
                : std::nullopt;
 }
 
-bool has_model_file(const StatePaths& paths, std::uint64_t number, const BlobRef& ref) {
-  const std::string path = model_path(paths, number);
-  std::error_code failure;
-  return is_real_file(path) && std::filesystem::file_size(path, failure) > ref.bytes && !failure;
+bool has_model_file(const StatePaths& paths, std::uint64_t number) {
+  return has_whole_length(model_path(paths, number), FileKind::kModel, 2);
 }
 
 std::optional<Blob> read_model_file(const StatePaths& paths,

@@ -59,10 +59,8 @@ struct StoredModel {
                                                                std::uint64_t number);
 [[nodiscard]] std::optional<FromFile<NumberedModel>> read_model(const StatePaths& paths,
                                                                 std::uint64_t number);
-/// Whether what holds the model file of a version is there, and longer than that. Reads nothing.
-[[nodiscard]] bool has_model_file(const StatePaths& paths,
-                                  std::uint64_t number,
-                                  const BlobRef& ref);
+/// Whether the file of a version is there and not cut short. Reads no more than its head.
+[[nodiscard]] bool has_model_file(const StatePaths& paths, std::uint64_t number);
 /// The model file of a version, checked against its name.
 [[nodiscard]] std::optional<Blob> read_model_file(const StatePaths& paths,
                                                   std::uint64_t number,

@@ -255,7 +255,7 @@ class StateFolderStore final : public JobStore {
 
   [[nodiscard]] bool has_model(const ModelVersion& version) override {
     const std::optional<std::uint64_t> number = find(version);
-    return number && has_model_file(paths_, *number, version.file);
+    return number && has_model_file(paths_, *number);
   }
 
   [[nodiscard]] std::vector<RoundReport> rounds(const std::string& job,
@@ -417,7 +417,7 @@ class StateFolderStore final : public JobStore {
     if (has<JobRemoved>(records) || has<ModelRemoved>(records)) {
       relieved(0, [&] { commit_locked(records); });
       database_->fold_log();
-    } else if (has<StateChanged>(records)) {
+    } else if (has<StateChanged>(records) || has<ResultTaken>(records)) {
       commit_sparingly(records);
     } else {
       commit_locked(records);

@@ -118,8 +118,8 @@ class JobTable {
     take(unspent_, beyond(unspent_.size(), kept));
     return ids;
   }
-  /// Of the jobs that are not spent, the one that ended after `kept` others, of which there must be
-  /// as many: it is for its sake that the first one goes.
+  /// Of the jobs that are not spent, the one that ended after `kept` others, which must be
+  /// there: it is for its sake that the first one goes.
   [[nodiscard]] const std::string& unspent_behind(std::size_t kept) const {
     GRADMILL_CHECK(kept < unspent_.size());
     return std::prev(unspent_.end(), static_cast<std::ptrdiff_t>(unspent_.size() - kept))->second;

@@ -135,7 +135,7 @@ void NodeRegistry::missed(NodeId id, const std::string& why) {
 
 void NodeRegistry::excuse_silence(Duration gap, TimePoint now) {
   for (Node& node : nodes_) {
-    if (node.heard_at && (node.is_expected() || node.is_draining())) {
+    if (node.heard_at && (node.is_expected() || node.is_finishing())) {
       node.heard_at = std::min(now, *node.heard_at + gap);
     }
   }
@@ -169,7 +169,7 @@ std::vector<NodeId> NodeRegistry::judge_silence(TimePoint now, std::vector<NodeI
         node.state = NodeState::kSuspect;
         node.trouble = "is silent";
       }
-    } else if (node.is_draining() && passed(detection_.failed_after)) {
+    } else if (node.is_finishing() && passed(detection_.failed_after)) {
       failed.push_back(id);  // It stays one that has left, but its tasks go elsewhere.
     }
     const bool may_go = node.source != NodeSource::kListed && (node.gone || !node.removed);

@@ -110,7 +110,7 @@ struct alignas(64) Node {
     return reachable() || (state == NodeState::kLeft && first_name && !removed);
   }
   /// Whether it takes no more tasks, and has some to finish.
-  [[nodiscard]] bool is_draining() const { return state == NodeState::kLeft && !offers.empty(); }
+  [[nodiscard]] bool is_finishing() const { return state == NodeState::kLeft && !offers.empty(); }
   /// Whether people are to hear of it as a node.
   [[nodiscard]] bool counts() const { return !forgotten && !foreign; }
   /// A node that leaves keeps what it has begun.
@@ -185,8 +185,8 @@ class NodeRegistry {
   void missed(NodeId id, const std::string& why);
   /// Nobody could have heard the nodes for the last `gap`: it is no silence of theirs.
   void excuse_silence(Duration gap, TimePoint now);
-  /// Nodes that have just failed for having been silent, and those that are draining and have been
-  /// silent for as long. Others become suspect, or are forgotten: the latter are added to
+  /// Nodes that have just failed for having been silent, and those that leave with tasks and have
+  /// been silent for as long. Others become suspect, or are forgotten: the latter are added to
   /// `forgotten`.
   [[nodiscard]] std::vector<NodeId> judge_silence(TimePoint now, std::vector<NodeId>& forgotten);
   /// When judge_silence() may have something to say, at the earliest.

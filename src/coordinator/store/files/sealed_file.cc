@@ -59,6 +59,12 @@ std::optional<Head> head_in(std::string_view bytes, FileKind kind, std::size_t s
   return is_sound ? std::optional(std::move(head)) : std::nullopt;
 }
 
+std::optional<Head> read_head(std::ifstream& file, FileKind kind, std::size_t sections) {
+  std::string bytes(head_bytes(sections), '\0');
+  file.read(bytes.data(), std::ssize(bytes));
+  return file ? head_in(bytes, kind, sections) : std::nullopt;
+}
+
 }  // namespace
 
 std::string start_of(FileKind kind) {
@@ -122,9 +128,7 @@ std::optional<SealedFront> read_front(const std::string& path,
     return std::nullopt;
   }
   std::ifstream file(path, std::ios::binary);
-  std::string bytes(head_bytes(sections), '\0');
-  file.read(bytes.data(), std::ssize(bytes));
-  const std::optional<Head> head = file ? head_in(bytes, kind, sections) : std::nullopt;
+  const std::optional<Head> head = read_head(file, kind, sections);
   if (!head || head->sections[0].bytes > text_bytes_max) {
     return std::nullopt;
   }
@@ -132,6 +136,22 @@ std::optional<SealedFront> read_front(const std::string& path,
   file.read(front.text.data(), std::ssize(front.text));
   return file && checksum(front.text) == head->sections[0].sum ? std::optional(std::move(front))
                                                                : std::nullopt;
+}
+
+bool has_whole_length(const std::string& path, FileKind kind, std::size_t sections) {
+  if (!is_real_file(path)) {
+    return false;
+  }
+  std::ifstream file(path, std::ios::binary);
+  const std::optional<Head> head = read_head(file, kind, sections);
+  if (!head) {
+    return false;
+  }
+  std::uint64_t bytes = head_bytes(sections);
+  for (const SectionSum& section : head->sections) {
+    bytes += section.bytes;
+  }
+  return is_file_of(path, bytes);
 }
 
 }  // namespace gradmill::coordinator

@@ -77,4 +77,7 @@ struct SealedFront {
                                                     std::size_t sections,
                                                     std::uint64_t text_bytes_max);
 
+/// Whether the file has a sound head, and the length that this gives it. Reads the head alone.
+[[nodiscard]] bool has_whole_length(const std::string& path, FileKind kind, std::size_t sections);
+
 }  // namespace gradmill::coordinator
