@@ -173,11 +173,6 @@ void require_own_folder(const StatePaths& paths) {
                         "folder or an empty one");
     }
     require_no_links(paths);
-    if (!is_rollback_journal(paths.database() + "-journal")) {  // SQLite would remove it.
-      throw refusal(paths,
-                    "has a gradmill.db-journal that gradmill did not write, and needs that name; "
-                    "move the file away, or give --state-dir another folder");
-    }
   } catch (const std::system_error& error) {
     throw refusal(paths,
                   "cannot be read: " + error.code().message() + "; give --state-dir another one");

@@ -8,7 +8,7 @@ namespace gradmill::coordinator {
 /// Throws Error(kInvalidInput), with one line that names the culprit and what to do, unless the
 /// folder has something that a coordinator wrote, or nothing but what the first start leaves
 /// wherever it is killed; and if something in it that has a name of ours is a link or of another
-/// type, or would be taken for SQLite's journal and is none. Changes nothing.
+/// type. Changes nothing.
 void require_own_folder(const StatePaths& paths);
 
 /// Takes all rights on the folder, and on what the store wrote in it, from everybody but the owner.

@@ -267,14 +267,22 @@ TEST_F(StoreNeighbours, WhatIsInThePlaceOfOurFilesIsKeptBeside) {
   EXPECT_EQ(content(at("reserve")), "a table");
 }
 
-TEST_F(StoreNeighbours, AFileThatSqliteWouldTakeForItsJournalIsLeftAlone) {
+TEST_F(StoreNeighbours, FilesThatSqliteWouldTakeForItsOwnAreMovedAside) {
   commit({added("a")});
-  put(at("gradmill.db-journal"), "dear diary");
-  expect_refused_and_left("gradmill.db-journal");
-  for (const std::string& torn : {std::string(), std::string(512, '\0'), std::string("\xd9\xd5")}) {
-    put(at("gradmill.db-journal"), torn);
-    EXPECT_EQ(open_state_folder(path())->load().jobs.size(), 1U);
+  for (const std::string name : {"gradmill.db-journal", "gradmill.db-wal", "gradmill.db-shm"}) {
+    put(at(name), "dear diary");
+    EXPECT_THAT(open_state_folder(path())->load().notes, Contains(HasSubstr(name)));
+    EXPECT_EQ(content(at(name + ".left-alone-1")), "dear diary");
+    for (const std::string& torn : {std::string(), std::string(512, '\0')}) {
+      put(at(name), torn);
+      EXPECT_THAT(open_state_folder(path())->load().notes, IsEmpty()) << name;
+    }
   }
+  const auto store = open_state_folder(path());
+  static_cast<void>(store->load());
+  store->commit(std::vector<Record>{added("b")});
+  copy_folder(path(), beside("crashed"));
+  EXPECT_THAT(open_state_folder(beside("crashed"))->load().notes, IsEmpty());
 }
 
 TEST_F(StoreNeighbours, NoLinkOutOfTheFolderIsFollowed) {

@@ -72,6 +72,7 @@ void check_kernel(const std::string& root, const std::string& kernel) {
 
 LoadedState StateLoader::load() {
   read_identity();
+  move_companions_aside();
   make_private(paths_);
   FileBatch folders(files_);
   folders.make_folder(paths_.jobs());

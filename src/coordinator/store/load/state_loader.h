@@ -47,6 +47,8 @@ class StateLoader {
   [[nodiscard]] bool is_of_another(const Folder& folder) const;
   /// Where several folders have the number of a job, takes the one that its row means.
   void match_folders();
+  /// Saves files of others from SQLite.
+  void move_companions_aside();
   void read_database();
   /// Finds rows of removed jobs. Throws Damage.
   void find_rows_left_behind();

@@ -22,6 +22,15 @@ void StateLoader::move_database_aside() {
   files_.sync(std::array{paths_.root()});
 }
 
+void StateLoader::move_companions_aside() {
+  for (const std::string& path : foreign_companions(paths_.database())) {
+    const std::string aside = free_name(path + ".left-alone-");
+    files_.rename(path, aside);
+    note("a file that has a name of the database's is damaged or none of gradmill's, and is now " +
+         aside);
+  }
+}
+
 void StateLoader::rebuild(const std::string& why) {
   move_database_aside();
   rebuilt_ = true;

@@ -86,12 +86,19 @@ bool is_new_database(const std::string& path) {
                                 found[kTables] == 0 && found[kTables + 1] == 0);
 }
 
-bool is_rollback_journal(const std::string& path) {
-  // Zeros stand in its place until the journal is durable (sqlite.org/fileformat.html, 3).
-  constexpr std::string_view kMagic = "\xd9\xd5\x05\xf9\x20\xa1\x63\xd7";
-  std::string found(kMagic.size(), '\0');
-  std::ifstream(path, std::ios::binary).read(found.data(), kMagic.size());
-  return kMagic.starts_with(found.substr(0, found.find_last_not_of('\0') + 1));
+std::vector<std::string> foreign_companions(const std::string& path) {
+  // From sqlite.org/fileformat.html and walformat.html. Zeros stand there until they are written.
+  constexpr std::array<std::pair<const char*, std::string_view>, 3> kStarts = {
+      {{"-wal", "\x37\x7f\x06"}, {"-shm", "\x18\xe2\x2d"}, {"-journal", "\xd9\xd5\x05"}}};
+  std::vector<std::string> foreign;
+  for (const auto& [suffix, start] : kStarts) {
+    std::string found(start.size(), '\0');
+    std::ifstream(path + suffix, std::ios::binary).read(found.data(), std::ssize(found));
+    if (!start.starts_with(found.substr(0, found.find_last_not_of('\0') + 1))) {
+      foreign.push_back(path + suffix);
+    }
+  }
+  return foreign;
 }
 
 /// Prepared once, since parsing costs more than most rows; all are bound to the same values.

@@ -30,9 +30,9 @@ namespace gradmill::coordinator {
 [[nodiscard]] bool is_own_database(const std::string& path);
 /// Whether the file is a database without any tables yet, in which a log may still bring some.
 [[nodiscard]] bool is_new_database(const std::string& path);
-/// True if there is no such file. Else whether it may be what SQLite leaves of a rollback journal,
-/// as far as its first bytes tell.
-[[nodiscard]] bool is_rollback_journal(const std::string& path);
+/// Paths of the files beside the database that SQLite would take for its log, the index of that or
+/// its journal, and destroy, though they do not begin as these do.
+[[nodiscard]] std::vector<std::string> foreign_companions(const std::string& path);
 
 /// In the table meta, where there are removed models.
 inline constexpr const char* kModelsRemoved = "models_removed";
