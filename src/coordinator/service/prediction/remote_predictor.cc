@@ -550,13 +550,25 @@ void RemotePredictor::wake(const Batch& woken) {
   }
 }
 
+void RemotePredictor::Node::end_calls() {
+  for (const std::shared_ptr<Link>& link : std::exchange(links, {})) {
+    link->interrupted = true;
+    link->link->interrupt();
+  }
+  idle.clear();
+}
+
 void RemotePredictor::node_serves(NodeId id,
                                   const Address& address,
                                   const std::string& incarnation) {
   Batch woken;
   {
     const std::lock_guard lock(mutex_);
-    nodes_[id].address = address;
+    Node& node = nodes_[id];
+    node.address = address;
+    if (std::exchange(node.incarnation, incarnation) != incarnation) {
+      node.end_calls();  // A machine that vanished has closed no connection.
+    }
     choice_.serves(id, incarnation);
     woken = serve_waiting();
   }
@@ -574,10 +586,7 @@ void RemotePredictor::node_gone(NodeId id) {
     const std::lock_guard lock(mutex_);
     choice_.remove(id);
     if (const auto node = nodes_.find(id); node != nodes_.end()) {
-      for (const std::shared_ptr<Link>& link : node->second.links) {
-        link->interrupted = true;
-        link->link->interrupt();
-      }
+      node->second.end_calls();
       nodes_.erase(node);
     }
     woken = serve_waiting();

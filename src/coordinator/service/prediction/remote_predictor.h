@@ -99,7 +99,11 @@ class RemotePredictor final : public NodeListener {
     bool model_kept = true;  // by the node, when it last answered
   };
   struct Node {
+    /// Interrupts and forgets all links.
+    void end_calls();
+
     Address address;
+    std::string incarnation;
     std::vector<std::shared_ptr<Link>> links;
     std::vector<std::shared_ptr<Link>> idle;  // some of them
     // The last times; 0: never.

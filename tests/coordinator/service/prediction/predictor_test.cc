@@ -513,6 +513,20 @@ TEST_F(PredictorTest, WaitsForNoNodeThatIsGone) {
   predictor_->node_gone(0);
 }
 
+TEST_F(PredictorTest, ANewProcessOfANodeEndsTheCallsToTheOldOne) {
+  make({.calls_per_node = 1});
+  serve(0);
+  ASSERT_EQ(ask({1}).size(), 1U);
+  nodes_[0].held = true;
+  const std::jthread caller([&] { EXPECT_EQ(ask({2}), (std::vector{2})); });
+  await(nodes_[0].begun, 3);
+  serve(0);
+  EXPECT_TRUE(nodes_[0].held) << "the same process";
+  predictor_->node_serves(0, {"node", 0}, "another");
+  EXPECT_FALSE(nodes_[0].held) << "an interruption releases it";
+  nodes_[0].release();
+}
+
 TEST_F(PredictorTest, StopEndsWhatIsInProgress) {
   make({.calls_per_node = 1});
   serve(0);
