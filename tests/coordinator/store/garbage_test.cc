@@ -453,6 +453,22 @@ TEST_F(StoreGarbage, RowsOfRemovedJobsGoBitByBitAlsoAfterARestart) {
   EXPECT_EQ(store->events("b", 0, 10).size(), 1U);
 }
 
+TEST_F(StoreGarbage, RoundsOfManyTasksGoFewerAtATime) {
+  std::vector<Record> records = {added("a")};
+  for (std::uint32_t round = 1; round <= 50; ++round) {
+    RoundFinished record = finished("a", round);
+    record.report.tasks.resize(5000, record.report.tasks.at(0));
+    records.emplace_back(std::move(record));
+  }
+  commit(records);
+  const auto store = open_state_folder(path());
+  static_cast<void>(store->load());
+  store->commit(std::vector<Record>{JobRemoved{"a"}});
+  EXPECT_TRUE(Database(at("gradmill.db")).remove_rest_of(1)) << "others wait for each part";
+  static_cast<void>(tidy_all(*store));
+  EXPECT_THAT(Database(at("gradmill.db")).left_behind({}), testing::IsEmpty());
+}
+
 TEST_F(StoreGarbage, DamagedRowsOfRemovedJobsAreLeftToTheNextStart) {
   std::vector<Record> records = {added("a")};
   for (std::uint32_t event = 1; event <= 9000; ++event) {

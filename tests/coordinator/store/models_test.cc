@@ -56,6 +56,28 @@ TEST_F(StoreModels, OutliveTheirJobAndItsGarbage) {
   EXPECT_TRUE(store->model(state.models[0]));
 }
 
+TEST_F(StoreModels, LargeFilesOfVersionsGoOneAtATime) {
+  const std::vector<std::string> before = names_in(at("models"));
+  commit({registered("large", 1), registered("large", 2), registered("large", 3)});
+  const auto store = open_state_folder(path());
+  static_cast<void>(store->load());
+  const auto large_files = [&] {
+    return std::ranges::count_if(names_in(at("models")), [&](const std::string& name) {
+      return std::filesystem::file_size(at("models/" + name)) > 1U << 20U;
+    });
+  };
+  for (const std::string& name : names_in(at("models"))) {
+    if (std::ranges::count(before, name) == 0 && !name.starts_with("aliases")) {
+      std::filesystem::resize_file(at("models/" + name), 100U << 20U);  // It takes no room.
+    }
+  }
+  store->commit(std::vector<Record>{ModelRemoved{"large"}});
+  EXPECT_EQ(large_files(), 2) << "others wait for the commit";
+  while (store->tidy()) {
+  }
+  EXPECT_EQ(large_files(), 0);
+}
+
 TEST_F(StoreModels, FilesOfManyVersionsGoBitByBitAndNoneComesBack) {
   constexpr std::uint32_t kVersions = 300;
   std::vector<Record> records;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <filesystem>
 #include <string>
 #include <system_error>
 #include <variant>
@@ -19,7 +20,7 @@ constexpr std::size_t kGenerations = 2;
 constexpr std::size_t kModelsAtOnce = 16;
 constexpr std::chrono::milliseconds kReadingTurn{10};
 constexpr std::size_t kShardsAtOnce = 64;
-constexpr std::uint64_t kShardBytesAtOnce = std::uint64_t{64} << 20U;
+constexpr std::uint64_t kBytesInOneGo = std::uint64_t{64} << 20U;
 
 void drop(FileSystem& files, const std::string& file) {
   if (is_own_file(file)) {
@@ -130,9 +131,11 @@ void drop_some_of_jobs(FileSystem& files, StoreIndex& index) {
 
 void drop_some_models(const StatePaths& paths, FileSystem& files, StoreIndex& index) {
   std::set<std::uint64_t>& numbers = index.left_models;
-  for (std::size_t n = 0; n < kModelsAtOnce && !numbers.empty(); ++n) {
+  std::uint64_t bytes = 0;
+  for (std::size_t n = 0; n < kModelsAtOnce && bytes < kBytesInOneGo && !numbers.empty(); ++n) {
     const std::string file = model_path(paths, numbers.extract(numbers.begin()).value());
     try {
+      bytes += is_real_file(file) ? std::filesystem::file_size(file) : 0;
       drop(files, file);
     } catch (const std::system_error&) {
       index.left_over.insert(file);  // The folder is sound, and client gc finds what is left.
@@ -159,7 +162,7 @@ void drop_some_shards(const StatePaths& paths,
       }
     }
     for (std::size_t n = 0;
-         n < kShardsAtOnce && bytes < kShardBytesAtOnce && !index.left_shards.empty();
+         n < kShardsAtOnce && bytes < kBytesInOneGo && !index.left_shards.empty();
          ++n) {
       const auto shard = index.left_shards.extract(index.left_shards.begin());
       const std::string path = paths.shard(shard.key());

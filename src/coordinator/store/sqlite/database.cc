@@ -1,5 +1,6 @@
 #include "coordinator/store/sqlite/database.h"
 
+#include <algorithm>
 #include <array>
 #include <fstream>
 #include <string>
@@ -45,7 +46,8 @@ constexpr std::array kLaterTables = {
 constexpr std::array<std::pair<const char*, const char*>, 3> kRowsOfJobs = {
     {{"rounds", "round"}, {"predicted", "first_row"}, {"events", "sequence"}}};
 // Of each of them: all else that is to be durable waits for it.
-constexpr int kRowsAtOnce = 2000;
+constexpr long long kRowsAtOnce = 2000;
+constexpr long long kTaskBytesAtOnce = 4LL << 20U;
 
 /// Whether the SQL of our tables is in the first pages of a database or of its log.
 bool has_own_tables(const std::string& path) {
@@ -381,11 +383,16 @@ bool Database::remove_rest_of(std::uint64_t job) {
 
 bool Database::remove_some_of(std::uint64_t job) {
   const auto number = static_cast<long long>(job);
+  // The row of a round holds all of its tasks, and the rounds of a job have about as many.
+  long long task_bytes = 0;
+  session_ << "SELECT length(tasks) FROM rounds WHERE job = :j ORDER BY round LIMIT 1", use(number),
+      into(task_bytes);
+  const long long at_once = std::clamp(kTaskBytesAtOnce / (task_bytes + 1), 1LL, kRowsAtOnce);
   bool has_more = false;
   for (const auto& [table, key] : kRowsOfJobs) {
     long long next = 0;
     session_ << "SELECT " << key << " FROM " << table << " WHERE job = :j ORDER BY " << key
-             << " LIMIT 1 OFFSET " << kRowsAtOnce,
+             << " LIMIT 1 OFFSET " << at_once,
         use(number), into(next);
     if (session_.got_data()) {
       has_more = true;
