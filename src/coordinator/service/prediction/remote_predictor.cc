@@ -366,12 +366,14 @@ void RemotePredictor::try_again(const std::shared_ptr<Request>& self,
                                 const Trip& trip,
                                 const Error& error) {
   const auto now = Clock::now();
+  // A call that we have cut says nothing of the process that now has the node's address.
+  const bool was_cut = trip.link->interrupted;
   const bool hangs = now - self->sent > options_.call_deadline / 2;
   const bool refused = dynamic_cast<const ConnectionRefused*>(&error) != nullptr;
   const bool is_nodes_fault = dynamic_cast<const NoModelFile*>(&error) == nullptr &&
                               dynamic_cast<const OutOfResources*>(&error) == nullptr;
   const Error failure = for_clients(error);
-  if (is_nodes_fault && !trip.link->interrupted) {
+  if (is_nodes_fault && !was_cut) {
     note_fault(trip, error, now - self->sent);
   }
   Batch again;
@@ -387,7 +389,7 @@ void RemotePredictor::try_again(const std::shared_ptr<Request>& self,
   drop(trip.link);
   {
     const std::lock_guard lock(mutex_);
-    if (refused || hangs) {
+    if ((refused || hangs) && !was_cut) {
       choice_.pauses(trip.link->node);  // Until its next heartbeat.
     }
     if (!stopping_) {

@@ -514,7 +514,7 @@ TEST_F(PredictorTest, WaitsForNoNodeThatIsGone) {
 }
 
 TEST_F(PredictorTest, ANewProcessOfANodeEndsTheCallsToTheOldOne) {
-  make({.calls_per_node = 1});
+  make({.calls_per_node = 1, .call_deadline = milliseconds(0)});  // Each call counts as hanging.
   serve(0);
   ASSERT_EQ(ask({1}).size(), 1U);
   nodes_[0].held = true;
