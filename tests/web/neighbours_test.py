@@ -113,6 +113,10 @@ class Submissions(Case):
         self.crash_and_start()
         self.client("gc", "--keep-jobs", "0")
         self.assertEqual([job["job_id"] for job in self.ok("GET jobs")["jobs"]], ["old"])
+        self.train(job_id="newer")
+        self.crash_and_start()  # From now on it is a result that nobody has fetched.
+        self.client("gc", "--keep-jobs", "1")
+        self.assertEqual([job["job_id"] for job in self.ok("GET jobs")["jobs"]], ["old"])
 
     def test_a_restart_does_not_take_the_job_of_a_deleted_version_for_unfetched(self):
         self.start()

@@ -31,7 +31,6 @@ struct StoredState {
   std::vector<ModelAliases> aliases;  ///< One of each model, if need be made up.
   std::vector<CallMade> calls;        ///< Of the last kCallsKept, oldest first.
   std::vector<std::string> notes;     ///< What was damaged and what was used instead, for people.
-  bool may_lack_versions = false;  ///< This start may have left some out, for want of their files.
 };
 
 /// Files that no stored job or model needs.
@@ -89,6 +88,10 @@ class JobStore {
   [[nodiscard]] virtual std::vector<RoundReport> rounds(const std::string& job,
                                                         std::uint32_t after,
                                                         std::uint32_t limit) = 0;
+  /// The same without tasks, of which a round may have thousands: they are not read.
+  [[nodiscard]] virtual std::vector<RoundReport> round_figures(const std::string& job,
+                                                               std::uint32_t after,
+                                                               std::uint32_t limit) = 0;
   /// At most `limit` events of the job after `after`.
   [[nodiscard]] virtual std::vector<JobEvent> events(const std::string& job,
                                                      std::uint64_t after,

@@ -102,10 +102,10 @@ ServerWork::Hooks Coordinator::hooks_of_work() {
 
 void Coordinator::weigh_result(StoredJob& job) const {
   const std::string version = model_keeper_.registered(job.model, job.job, job.ended_ms);
-  const bool may_be_lost = stored_.may_lack_versions && !job.model.empty() &&
-                           job.state == JobState::kSucceeded && !job.specification->prediction();
-  job.has_last_copy = version.empty() ? may_be_lost : !models_.has_file(version);
-  job.result_taken = !job.has_last_copy && (job.result_taken || !version.empty());
+  if (!version.empty()) {
+    job.has_last_copy = !models_.has_file(version);
+    job.result_taken = !job.has_last_copy;
+  }
 }
 
 void Coordinator::restore() {

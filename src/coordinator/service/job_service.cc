@@ -51,7 +51,8 @@ wire::JobStatus JobService::follow(const JobQuery& query, std::chrono::milliseco
     }
   }
   if (stored > 0) {
-    rounds = store_.rounds(query.job, query.rounds_known, stored);
+    rounds = query.with_tasks ? store_.rounds(query.job, query.rounds_known, stored)
+                              : store_.round_figures(query.job, query.rounds_known, stored);
   }
   for (RoundReport& round : rounds) {
     round.tasks.resize(query.with_tasks ? round.tasks.size() : 0);

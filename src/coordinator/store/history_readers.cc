@@ -8,13 +8,15 @@ namespace gradmill::coordinator {
 
 std::vector<RoundReport> HistoryReaders::rounds(std::uint64_t job,
                                                 std::uint32_t after,
-                                                std::uint32_t last) {
+                                                std::uint32_t last,
+                                                RoundColumns columns) {
   constexpr std::uint32_t kOfTurn = 500;
   // One long read at a time, or a crowd would all have theirs half done, and in memory.
   const auto turn = last - after > kOfTurn ? long_reads_.await_turn(std::to_string(job)) : nullptr;
   std::map<std::uint32_t, RoundReport> known;
   for (std::uint32_t done = after; done < last; done += kOfTurn) {
-    known.merge(borrow(of_rounds_, job)->rounds(job, done, std::min(last, done + kOfTurn)));
+    known.merge(
+        borrow(of_rounds_, job)->rounds(job, done, std::min(last, done + kOfTurn), columns));
   }
   std::vector<RoundReport> reports;
   for (std::uint32_t round = after + 1; round <= last; ++round) {

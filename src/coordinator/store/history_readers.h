@@ -25,7 +25,8 @@ class HistoryReaders {
   /// Rounds `after` + 1 to `last`; of one whose row is damaged, its number alone.
   [[nodiscard]] std::vector<RoundReport> rounds(std::uint64_t job,
                                                 std::uint32_t after,
-                                                std::uint32_t last);
+                                                std::uint32_t last,
+                                                RoundColumns columns);
   /// As DatabaseReader::events().
   [[nodiscard]] std::vector<JobEvent> events(std::uint64_t job,
                                              std::uint64_t after,

@@ -261,13 +261,13 @@ class StateFolderStore final : public JobStore {
   [[nodiscard]] std::vector<RoundReport> rounds(const std::string& job,
                                                 std::uint32_t after,
                                                 std::uint32_t limit) override {
-    const auto entry = find(job);
-    if (!entry || entry->progress.round <= after) {
-      return {};
-    }
-    const std::uint32_t last = after + std::min(limit, entry->progress.round - after);
-    return errors_.translated(
-        [&] { return history_.rounds(entry->definition->number, after, last); });
+    return read_rounds(job, after, limit, RoundColumns::kWithTasks);
+  }
+
+  [[nodiscard]] std::vector<RoundReport> round_figures(const std::string& job,
+                                                       std::uint32_t after,
+                                                       std::uint32_t limit) override {
+    return read_rounds(job, after, limit, RoundColumns::kFigures);
   }
 
   [[nodiscard]] std::vector<JobEvent> events(const std::string& job,
@@ -502,6 +502,19 @@ class StateFolderStore final : public JobStore {
     const std::lock_guard reading(reading_);
     const auto found = index_.jobs.find(job);
     return found == index_.jobs.end() ? std::nullopt : std::optional(found->second);
+  }
+
+  [[nodiscard]] std::vector<RoundReport> read_rounds(const std::string& job,
+                                                     std::uint32_t after,
+                                                     std::uint32_t limit,
+                                                     RoundColumns columns) {
+    const auto entry = find(job);
+    if (!entry || entry->progress.round <= after) {
+      return {};
+    }
+    const std::uint32_t last = after + std::min(limit, entry->progress.round - after);
+    return errors_.translated(
+        [&] { return history_.rounds(entry->definition->number, after, last, columns); });
   }
 
   /// The number of its file.

@@ -99,11 +99,17 @@ void find_shards(const StatePaths& paths,
   }
 }
 
-void find_models(const StatePaths& paths, const Needed& needed, std::vector<UnneededFile>& files) {
+void find_models(const StatePaths& paths,
+                 const Needed& needed,
+                 bool some,
+                 std::vector<UnneededFile>& files) {
   for (const std::string& name : names_below(paths.models())) {
     const bool may_go = is_temporary_name(name) || needed.removed.contains(name);
     if (may_go && !needed.models.contains(name) && find_leftover(paths, name)) {
       add(files, paths, "models/" + name);
+      if (some && is_enough(files)) {
+        return;
+      }
     }
   }
 }
@@ -184,7 +190,7 @@ std::vector<UnneededFile> find_unneeded(const StatePaths& paths, const Needed& n
   find_in_root(paths, needed, files);
   find_shards(paths, needed, some, files);
   if (!some || !is_enough(files)) {
-    find_models(paths, needed, files);
+    find_models(paths, needed, some, files);
     find_in_jobs(paths, needed, some, files);
   }
   std::sort(files.begin(), files.end(), [](const UnneededFile& a, const UnneededFile& b) {

@@ -308,6 +308,16 @@ std::vector<RoundReport> MemoryStore::rounds(const std::string& job,
           all.begin() + static_cast<std::ptrdiff_t>(end)};
 }
 
+std::vector<RoundReport> MemoryStore::round_figures(const std::string& job,
+                                                    std::uint32_t after,
+                                                    std::uint32_t limit) {
+  std::vector<RoundReport> reports = rounds(job, after, limit);
+  for (RoundReport& report : reports) {
+    report.tasks.clear();
+  }
+  return reports;
+}
+
 std::vector<JobEvent> MemoryStore::events(const std::string& job,
                                           std::uint64_t after,
                                           std::uint32_t limit) {

@@ -102,6 +102,9 @@ class MemoryStore final : public JobStore {
   [[nodiscard]] std::vector<RoundReport> rounds(const std::string& job,
                                                 std::uint32_t after,
                                                 std::uint32_t limit) override;
+  [[nodiscard]] std::vector<RoundReport> round_figures(const std::string& job,
+                                                       std::uint32_t after,
+                                                       std::uint32_t limit) override;
   [[nodiscard]] std::vector<JobEvent> events(const std::string& job,
                                              std::uint64_t after,
                                              std::uint32_t limit) override;

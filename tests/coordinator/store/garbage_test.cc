@@ -126,6 +126,20 @@ TEST_F(StoreGarbage, ALargeFolderOfAJobGoesInPartsAndIsNoJobMeanwhile) {
   EXPECT_THAT(names_in(at("jobs")), IsEmpty());
 }
 
+TEST_F(StoreGarbage, ACommitThatRemovesManyJobsLeavesTheirMegabytesToLater) {
+  commit({added("a"), ended("a"), added("b"), ended("b")});
+  const auto store = open_state_folder(path());
+  static_cast<void>(store->load());
+  for (const std::string job : {"a", "b"}) {
+    const std::string folder = job_folder(job);
+    std::filesystem::resize_file(folder + "/" + names_in(folder).back(), 60U << 20U);
+  }
+  store->commit(std::vector<Record>{JobRemoved{"a"}, JobRemoved{"b"}});
+  EXPECT_EQ(names_in(at("jobs")).size(), 2U);
+  tidy_all(*store);
+  EXPECT_THAT(names_in(at("jobs")), IsEmpty());
+}
+
 TEST_F(StoreGarbage, ShardsOfRemovedJobsGoOnceNoOtherJobHasThem) {
   commit({added("a"), ended("a"), added("b"), ended("b")});
   const auto store = open_state_folder(path());
@@ -453,7 +467,7 @@ TEST_F(StoreGarbage, RowsOfRemovedJobsGoBitByBitAlsoAfterARestart) {
   EXPECT_EQ(store->events("b", 0, 10).size(), 1U);
 }
 
-TEST_F(StoreGarbage, RoundsOfManyTasksGoFewerAtATime) {
+TEST_F(StoreGarbage, RoundsOfManyTasksAreReadWithoutThemAndGoFewerAtATime) {
   std::vector<Record> records = {added("a")};
   for (std::uint32_t round = 1; round <= 50; ++round) {
     RoundFinished record = finished("a", round);
@@ -463,6 +477,9 @@ TEST_F(StoreGarbage, RoundsOfManyTasksGoFewerAtATime) {
   commit(records);
   const auto store = open_state_folder(path());
   static_cast<void>(store->load());
+  const std::uint64_t before = bytes_read();
+  EXPECT_EQ(store->round_figures("a", 0, 50).back().seconds, finished("a", 50).report.seconds);
+  EXPECT_LT(bytes_read() - before, std::filesystem::file_size(at("gradmill.db")) / 10);
   store->commit(std::vector<Record>{JobRemoved{"a"}});
   EXPECT_TRUE(Database(at("gradmill.db")).remove_rest_of(1)) << "others wait for each part";
   static_cast<void>(tidy_all(*store));

@@ -58,7 +58,10 @@ TEST_F(StoreModels, OutliveTheirJobAndItsGarbage) {
 
 TEST_F(StoreModels, LargeFilesOfVersionsGoOneAtATime) {
   const std::vector<std::string> before = names_in(at("models"));
-  commit({registered("large", 1), registered("large", 2), registered("large", 3)});
+  commit({registered("large", 1),
+          registered("large", 2),
+          registered("large", 3),
+          registered("large", 4)});
   const auto store = open_state_folder(path());
   static_cast<void>(store->load());
   const auto large_files = [&] {
@@ -72,7 +75,9 @@ TEST_F(StoreModels, LargeFilesOfVersionsGoOneAtATime) {
     }
   }
   store->commit(std::vector<Record>{ModelRemoved{"large"}});
-  EXPECT_EQ(large_files(), 2) << "others wait for the commit";
+  EXPECT_EQ(large_files(), 3) << "others wait for the commit";
+  static_cast<void>(store->collect());
+  EXPECT_EQ(large_files(), 2) << "and for each part of a collection";
   while (store->tidy()) {
   }
   EXPECT_EQ(large_files(), 0);

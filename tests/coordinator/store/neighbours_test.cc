@@ -273,6 +273,10 @@ TEST_F(StoreNeighbours, FilesThatSqliteWouldTakeForItsOwnAreMovedAside) {
     put(at(name), "dear diary");
     EXPECT_THAT(open_state_folder(path())->load().notes, Contains(HasSubstr(name)));
     EXPECT_EQ(content(at(name + ".left-alone-1")), "dear diary");
+    const std::string film = std::string(3, '\0') + " ftypisom";
+    put(at(name), film);
+    static_cast<void>(open_state_folder(path())->load());
+    EXPECT_EQ(content(at(name + ".left-alone-2")), film);
     for (const std::string& torn : {std::string(), std::string(512, '\0')}) {
       put(at(name), torn);
       EXPECT_THAT(open_state_folder(path())->load().notes, IsEmpty()) << name;

@@ -15,6 +15,9 @@ namespace {
 // Names of folders of jobs begin with numbers.
 constexpr std::string_view kUnfinishedPrefix = "gradmill.new-";
 constexpr std::size_t kFilesOfRemoval = 200;
+constexpr std::uintmax_t kBytesOfRemoval = std::uintmax_t{64} << 20U;
+// A commit removes up to eight jobs.
+constexpr std::uintmax_t kBytesOfJobInCommit = kBytesOfRemoval / 8;
 
 std::vector<std::string> first_own_files(const std::string& folder, std::size_t count) {
   std::vector<std::string> names = names_below(folder);
@@ -29,15 +32,18 @@ std::vector<std::string> first_own_files(const std::string& folder, std::size_t 
   return own;
 }
 
-/// How many of the first files can be removed in a moment; one at least.
-std::size_t count_at_once(const std::string& folder, std::span<const std::string> names) {
-  constexpr std::uintmax_t kBytes = std::uintmax_t{64} << 20U;
+/// How many of the first files are few enough, and together no larger than `bytes_max`.
+std::size_t count_within(const std::string& folder,
+                         std::span<const std::string> names,
+                         std::uintmax_t bytes_max) {
   std::size_t count = 0;
-  for (std::uintmax_t bytes = 0; count < std::min(names.size(), kFilesOfRemoval) && bytes < kBytes;
-       ++count) {
+  for (std::uintmax_t bytes = 0; count < std::min(names.size(), kFilesOfRemoval); ++count) {
     std::error_code gone;
     const std::uintmax_t size = std::filesystem::file_size(folder + "/" + names[count], gone);
     bytes += gone ? 0 : size;
+    if (bytes > bytes_max) {
+      break;
+    }
   }
   return count;
 }
@@ -70,7 +76,8 @@ std::vector<std::string> temporary_files_in(const std::string& folder) {
 
 bool is_removed_in_parts(const std::string& folder) {
   const std::vector<std::string> names = names_below(folder);
-  return count_at_once(folder, names) < names.size() && own_files_in(folder).size() == names.size();
+  return count_within(folder, names, kBytesOfJobInCommit) < names.size() &&
+         own_files_in(folder).size() == names.size();
 }
 
 std::string hide(const std::string& folder, FileSystem& files) {
@@ -81,7 +88,8 @@ std::string hide(const std::string& folder, FileSystem& files) {
 
 std::vector<std::string> some_own_files_in(const std::string& folder) {
   std::vector<std::string> names = first_own_files(folder, kFilesOfRemoval);
-  names.resize(count_at_once(folder, names));
+  // The file that crosses the bound goes too, so that one of any size does.
+  names.resize(std::min(names.size(), count_within(folder, names, kBytesOfRemoval) + 1));
   return names;
 }
 

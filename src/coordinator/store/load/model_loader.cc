@@ -95,7 +95,6 @@ void ModelLoader::recover(DatabaseContent& content,
       if (is_empty_file(paths_.gone("models"))) {
         loaded.state.notes.push_back(words_for(version) + " is left out: its file is gone");
         left_out_.push_back(model.number);
-        loaded.state.may_lack_versions = true;
         continue;
       }
       // It keeps its aliases: else another version would answer, also once the file is back.

@@ -36,6 +36,8 @@ class ModelLoader {
                std::uint64_t commit,
                FileBatch& batch,
                LoadedState& loaded);
+  /// Whether recover() has left a version out, for want of its file.
+  [[nodiscard]] bool has_left_out() const { return !left_out_.empty(); }
   /// Within a transaction; all rows if they are made anew.
   void write_rows(Database& database, const LoadedState& loaded, bool rebuilt) const;
   /// Removes files that no row knows, but for those that somebody may want: adds the names of

@@ -98,6 +98,9 @@ LoadedState StateLoader::load() {
     recover(definition, std::move(progress));
   }
   models_.recover(content_, commit_, *batch_, loaded_);
+  if (rebuilt_ || models_.has_left_out()) {
+    find_last_copies();
+  }
   recover_members();
   write();
   tidy();

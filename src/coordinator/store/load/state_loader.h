@@ -5,6 +5,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -78,6 +79,9 @@ class StateLoader {
   /// How far the job in the folder is, by its files alone.
   [[nodiscard]] std::optional<StoredProgress> progress_in(const Folder& folder);
   // state_recovery.cc
+  /// Marks the jobs whose versions this start may have left out. Their results count as unfetched
+  /// from now on, since the next start cannot tell these versions from deleted ones.
+  void find_last_copies();
   void write();
   void write_rows();
   // state_cleanup.cc
@@ -112,6 +116,7 @@ class StateLoader {
   std::unique_ptr<FileBatch> batch_;                // Files that are mended.
   std::vector<std::uint64_t> left_out_;             // Numbers.
   std::map<std::uint64_t, std::uint32_t> trimmed_;  // Last round by number.
+  std::set<std::string> last_copies_;               // Ids of jobs.
 };
 
 }  // namespace gradmill::coordinator

@@ -35,7 +35,6 @@ void StateLoader::rebuild(const std::string& why) {
   move_database_aside();
   rebuilt_ = true;
   make_tables_ = true;
-  loaded_.state.may_lack_versions = true;
   content_ = {};
   loaded_.left_behind.clear();
   loaded_.models_removed.clear();

@@ -1,6 +1,9 @@
 // Makes durable what a load has found and mended.
 #include <cstdint>
+#include <set>
 #include <string>
+#include <string_view>
+#include <utility>
 
 #include "base/random_id.h"
 #include "coordinator/store/files/file_identity.h"
@@ -14,6 +17,23 @@ namespace {
 constexpr unsigned kCoordinatorDigits = 16;
 
 }  // namespace
+
+void StateLoader::find_last_copies() {
+  std::set<std::pair<std::string_view, std::int64_t>> registered;
+  for (const ModelVersion& version : loaded_.state.models) {
+    registered.emplace(version.lineage.job, version.created_ms);
+  }
+  for (StoredJob& job : loaded_.state.jobs) {
+    job.has_last_copy = job.state == JobState::kSucceeded && !job.model.empty() &&
+                        !job.specification->prediction() &&
+                        !registered.contains({job.job, job.ended_ms});
+    if (job.has_last_copy) {
+      job.result_taken = false;
+      loaded_.index.jobs.at(job.job).progress.result_taken = false;
+      last_copies_.insert(job.job);
+    }
+  }
+}
 
 void StateLoader::write() {
   StoredState& state = loaded_.state;
@@ -66,7 +86,7 @@ void StateLoader::write_rows() {
     if (trimmed != trimmed_.end()) {
       database.trim_rounds(number, trimmed->second);
     }
-    if (rebuilt_ || trimmed != trimmed_.end()) {
+    if (rebuilt_ || trimmed != trimmed_.end() || last_copies_.contains(job)) {
       database.put_progress(number, text_of(entry.progress));
     }
   }

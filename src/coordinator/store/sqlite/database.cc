@@ -94,9 +94,10 @@ std::vector<std::string> foreign_companions(const std::string& path) {
       {{"-wal", "\x37\x7f\x06"}, {"-shm", "\x18\xe2\x2d"}, {"-journal", "\xd9\xd5\x05"}}};
   std::vector<std::string> foreign;
   for (const auto& [suffix, start] : kStarts) {
-    std::string found(start.size(), '\0');
+    std::string found(8, '\0');  // Films and icons begin with a few zeros, too.
     std::ifstream(path + suffix, std::ios::binary).read(found.data(), std::ssize(found));
-    if (!start.starts_with(found.substr(0, found.find_last_not_of('\0') + 1))) {
+    found.resize(found.find_last_not_of('\0') + 1);
+    if (!found.starts_with(start) && !start.starts_with(found)) {
       foreign.push_back(path + suffix);
     }
   }
@@ -383,7 +384,8 @@ bool Database::remove_rest_of(std::uint64_t job) {
 
 bool Database::remove_some_of(std::uint64_t job) {
   const auto number = static_cast<long long>(job);
-  // The row of a round holds all of its tasks, and the rounds of a job have about as many.
+  // The row of a round holds all of its tasks, and the rounds of a job have about as many. Its
+  // other rows go at the same pace while it has rounds.
   long long task_bytes = 0;
   session_ << "SELECT length(tasks) FROM rounds WHERE job = :j ORDER BY round LIMIT 1", use(number),
       into(task_bytes);

@@ -15,7 +15,8 @@ DatabaseReader::DatabaseReader(const std::string& path) {
 
 std::map<std::uint32_t, RoundReport> DatabaseReader::rounds(std::uint64_t job,
                                                             std::uint32_t after,
-                                                            std::uint32_t last) {
+                                                            std::uint32_t last,
+                                                            RoundColumns columns) {
   return translated([&] {
     std::map<std::uint32_t, RoundReport> reports;
     const auto number = static_cast<long long>(job);
@@ -27,8 +28,10 @@ std::map<std::uint32_t, RoundReport> DatabaseReader::rounds(std::uint64_t job,
     std::string tasks;
     long long tasks_sum = 0;
     soci::statement rows =
-        (session_.prepare << "SELECT round, content, xxh3, tasks, tasks_xxh3 FROM rounds"
-                             " WHERE job = :j AND round > :l AND round <= :h ORDER BY round",
+        (session_.prepare
+             << "SELECT round, content, xxh3, "
+             << (columns == RoundColumns::kWithTasks ? "tasks, tasks_xxh3" : "'', 0")
+             << " FROM rounds WHERE job = :j AND round > :l AND round <= :h ORDER BY round",
          use(number),
          use(low),
          use(high),
@@ -41,9 +44,11 @@ std::map<std::uint32_t, RoundReport> DatabaseReader::rounds(std::uint64_t job,
     while (rows.fetch()) {
       const std::string key = key_of(number, round);
       auto report = checked(sum, sum_of("rounds", key, text), text, report_of);
-      if (report) {
+      if (report && !tasks.empty()) {
         auto list = checked(tasks_sum, sum_of("tasks", key, tasks), tasks, tasks_of);
         report->tasks = std::move(list).value_or(std::vector<TaskReport>{});
+      }
+      if (report) {
         reports.emplace(report->round, std::move(*report));
       }
     }
