@@ -90,7 +90,7 @@ bool ClientChannel::reuse() {
   }
   reused_ = true;
   bytes_read_before_ = socket_->bytes_read();
-  socket_->bound(deadline_time_, interrupt_.get());
+  socket_->bound_by_pace(deadline_time_, interrupt_.get());
   return true;
 }
 
@@ -106,7 +106,7 @@ std::shared_ptr<apache::thrift::protocol::TProtocol> ClientChannel::connect() {
   socket_ = std::make_shared<Socket>(std::move(stream), address_.text(), traffic_);
   shake_hands(connected_by);
   socket_->begin_waits_with(spin_.get());
-  socket_->bound(deadline_time_, interrupt_.get());
+  socket_->bound_by_pace(deadline_time_, interrupt_.get());
   return std::make_shared<Protocol>(
       std::make_shared<FramedTransport>(socket_, std::nullopt, budget_));
 }

@@ -105,7 +105,7 @@ bool FramedTransport::readFrame() {
   }
   if (bounds_) {
     const auto now = Socket::Clock::now();
-    socket_->bound(now + bounds_->frame, bounds_->abort.get());
+    socket_->bound_by_pace(now + bounds_->frame, bounds_->abort.get());
     if (!first_frame_) {
       bounds_->idleness->begin(now + kMessagePatience);
     }
@@ -188,7 +188,7 @@ void FramedTransport::take_room(std::uint32_t bytes) {
 }
 
 void FramedTransport::skip_call(std::uint32_t bytes) {
-  socket_->bound(Socket::Clock::now() + bounds_->frame, bounds_->drain.get());
+  socket_->bound_by_pace(Socket::Clock::now() + bounds_->frame, bounds_->drain.get());
   while (bytes > 0) {
     const std::uint32_t piece = std::min(bytes, rBufSize_);
     if (!read_all(rBuf_.get(), piece)) {
@@ -253,7 +253,7 @@ void FramedTransport::writeSlow(const std::uint8_t* buffer, std::uint32_t bytes)
 void FramedTransport::flush() {
   if (bounds_) {
     const auto now = Socket::Clock::now();
-    socket_->bound(now + bounds_->frame, bounds_->abort.get());
+    socket_->bound_by_pace(now + bounds_->frame, bounds_->abort.get());
     // From the moment that the peer has the answer, and not when this thread gets to run again.
     const bool is_small = wBase_ - wBuf_.get() <= std::ptrdiff_t{kKeptBufferBytesMax};
     bounds_->idleness->begin(is_small ? now : now + kMessagePatience);

@@ -27,8 +27,12 @@ inline constexpr std::uint64_t kMessageBytesMax = std::uint64_t{256} << 20;
 /// How long such a message may take its time while others wait for that room.
 inline constexpr std::chrono::milliseconds kRoomPatience{200};
 
-/// From the first byte of a frame to its last, absolute; the same for sending one.
+/// From the first byte of a frame to its last, beside what its bytes earn; the same for sending
+/// one.
 inline constexpr std::chrono::milliseconds kFrameDeadline{5'000};
+/// A message or a call that moves so many bytes a second is never out of time, however large it is:
+/// a slow network, or one that many connections share, is no broken one.
+inline constexpr std::uint64_t kBytesPerSecondMin = 25'000;
 /// How long a server keeps a connection on which nothing comes.
 inline constexpr std::chrono::milliseconds kIdleTimeout{30'000};
 /// How long a client waits for a connection.

@@ -8,8 +8,10 @@
 #include <cstring>
 #include <utility>
 
+#include <linux/sockios.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
+#include <sys/ioctl.h>
 #include <sys/socket.h>
 
 #include "rpc/limits.h"
@@ -23,7 +25,10 @@ using apache::thrift::transport::TTransportException;
 // A wait that ends later than this after its time was not slow, but held: by SIGSTOP, a debugger,
 // or a machine without time for us.
 constexpr std::chrono::milliseconds kOversleep{100};
-constexpr int kGiveWayStepMs = 50;
+// How often a wait looks at what the kernel does not wake it for.
+constexpr int kStepMs = 50;
+// Small messages earn nothing, and their waits are not broken up for it.
+constexpr std::uint64_t kCountedBytesMin = 8 << 10;
 
 // Failure is harmless: these only hasten what deadlines find as well.
 void set_option(int fd, int level, int name, int value) {
@@ -66,6 +71,32 @@ void Socket::bound(Clock::time_point deadline, const Interrupt* interrupt) noexc
   deadline_ = deadline;
   interrupt_ = interrupt;
   ran_at_ = Clock::now();
+  pace_.reset();
+}
+
+void Socket::bound_by_pace(Clock::time_point deadline, const Interrupt* interrupt) noexcept {
+  bound(deadline, interrupt);
+  pace_ = {.time_max = deadline - ran_at_, .bytes_counted = bytes_moved(), .counted_at = ran_at_};
+}
+
+bool Socket::may_earn_time() const noexcept {
+  return pace_ && bytes_moved() - pace_->bytes_counted >= kCountedBytesMin;
+}
+
+void Socket::earn_time(Clock::time_point now) noexcept {
+  if (!may_earn_time() || now - pace_->counted_at < std::chrono::milliseconds(kStepMs)) {
+    return;
+  }
+  // What is written may lie in the kernel for long: megabytes do.
+  int unacknowledged = 0;
+  ::ioctl(stream_->fd(), SIOCOUTQ, &unacknowledged);
+  const std::uint64_t uncounted = bytes_moved() - pace_->bytes_counted;
+  const std::uint64_t moved =
+      uncounted - std::min(uncounted, static_cast<std::uint64_t>(unacknowledged));
+  const std::chrono::microseconds earned(moved * 1'000'000 / kBytesPerSecondMin);
+  deadline_ = std::max(deadline_, std::min(deadline_ + earned, now + pace_->time_max));
+  pace_->bytes_counted += moved;
+  pace_->counted_at = now;
 }
 
 void Socket::limit_unsent(std::uint32_t bytes) noexcept {
@@ -171,7 +202,7 @@ void Socket::wait(short events) {
     deadline_ += gap;  // As below.
   }
   const int timeout = poll_timeout_ms(deadline_);
-  const int step = gives_way_ ? std::min(timeout, kGiveWayStepMs) : timeout;
+  const int step = gives_way_ || may_earn_time() ? std::min(timeout, kStepMs) : timeout;
   const int ready = ::poll(waits.data(), waits.size(), step);
   if (ready < 0 && errno != EINTR) {
     fail(errno);
@@ -187,7 +218,8 @@ void Socket::wait(short events) {
     deadline_ = now + std::chrono::milliseconds(timeout);
     return;
   }
-  // Time is up even while bytes keep coming: the deadline is absolute.
+  earn_time(now);
+  // Time is up even while a few bytes keep coming.
   if (now >= deadline_) {
     throw TTransportException(TTransportException::TIMED_OUT, "out of time");
   }

@@ -22,8 +22,9 @@
 namespace gradmill::rpc {
 
 /// Thrift's transport at the bottom, in place of TSocket, whose timeouts count from each recv and
-/// so let one byte a second hold a thread for ever. Deadlines here are absolute. One thread at a
-/// time; only the Interrupt may be triggered by others.
+/// so let one byte a second hold a thread for ever. Deadlines here are absolute, or put off only
+/// in proportion to the bytes that move. One thread at a time; only the Interrupt may be triggered
+/// by others.
 ///
 /// Throws TTransportException: TIMED_OUT past the deadline, INTERRUPTED, END_OF_FILE when the peer
 /// closed or reset the connection (a read returns 0 bytes then), UNKNOWN for anything else, and
@@ -43,6 +44,10 @@ class Socket final : public apache::thrift::transport::TVirtualTransport<Socket>
   /// Bounds all reads and writes until the next call: by a time, and by an Interrupt (not owned,
   /// may be null).
   void bound(Clock::time_point deadline, const Interrupt* interrupt) noexcept;
+  /// As bound(), but each kBytesPerSecondMin bytes that come, or that the peer acknowledges, put
+  /// the deadline off by a second. It is never further away than at first, so that a peer who falls
+  /// silent has no credit. For what is limited in size.
+  void bound_by_pace(Clock::time_point deadline, const Interrupt* interrupt) noexcept;
   [[nodiscard]] Clock::time_point deadline() const noexcept { return deadline_; }
   /// Lets no more than about so many bytes wait in the kernel. Else megabytes do, and a write goes
   /// on only once a third of them is gone, so that a deadline measures those and not the write.
@@ -91,7 +96,17 @@ class Socket final : public apache::thrift::transport::TVirtualTransport<Socket>
   void handle(const StreamStep& step);
   // Returns once one of `events` may be possible.
   void wait(short events);
+  // Whether enough bytes have moved, or wait in the kernel, to be worth counting.
+  [[nodiscard]] bool may_earn_time() const noexcept;
+  void earn_time(Clock::time_point now) noexcept;
   [[noreturn]] void fail(int error);
+
+  /// What bound_by_pace() keeps.
+  struct Pace {
+    Clock::duration time_max{};
+    std::uint64_t bytes_counted = 0;  // of bytes_moved()
+    Clock::time_point counted_at{};
+  };
 
   std::unique_ptr<Stream> stream_;
   std::string origin_;
@@ -102,6 +117,7 @@ class Socket final : public apache::thrift::transport::TVirtualTransport<Socket>
   std::uint32_t ahead_end_ = 0;
   std::shared_ptr<Traffic> traffic_;
   Clock::time_point deadline_ = Clock::time_point::max();
+  std::optional<Pace> pace_;
   Clock::time_point ran_at_ = Clock::now();  // when this process last did something with it
   const Interrupt* interrupt_ = nullptr;
   Spin* spin_ = nullptr;

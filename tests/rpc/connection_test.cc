@@ -186,6 +186,18 @@ TEST(Connection, BoundsACallWhoseRequestNobodyReads) {
   EXPECT_EQ(failure.message, silent.address().text() + ": no answer within 150 ms");
 }
 
+TEST(Connection, ALargeCallOverASlowNetworkHasTimeWhileItsBytesGo) {
+  const std::string text(7 << 20, 'x');
+  RawListener listener;
+  const std::jthread server([&] {
+    RawPeer peer = listener.accept();
+    peer.receive_slowly(hello_call(text).size());
+    peer.send_slowly(hello_answer(text), 64 << 10);
+  });
+  NodeConnection connection(listener.address());
+  EXPECT_EQ(failure_of(connection, text, milliseconds(1000)).message, "no failure");
+}
+
 TEST(Connection, NeverHandsALateAnswerToTheNextCall) {
   World world;
   Server server(options(), make_handlers(world));

@@ -150,6 +150,32 @@ TEST(Server, CutsAFrameThatComesByteByByte) {
   EXPECT_EQ(world.calls, 1);
 }
 
+TEST(Server, GivesALargeMessageTimeWhileItsBytesGoAndNoLonger) {
+  World world;
+  ServerOptions strict = options();
+  strict.frame_deadline = milliseconds(1000);
+  Server server(strict, make_handlers(world));
+  server.start();
+  RawPeer peer(address_of(server));
+  const std::string text(7 << 20, 'x');
+  const std::string call = hello_call(text);
+  ASSERT_TRUE(peer.send_slowly(call, 64 << 10));
+  const std::size_t answer = hello_answer(text).size();
+  EXPECT_EQ(peer.receive_slowly(answer).size(), answer);
+  ASSERT_TRUE(peer.send(std::string_view(call).substr(0, call.size() - 1)));
+  EXPECT_TRUE(peer.closed_within(kAmple / 2)) << "what has come is no credit for a silence";
+}
+
+TEST(Server, CutsALargeMessageThatComesTooSlowly) {
+  World world;
+  ServerOptions strict = options();
+  strict.frame_deadline = milliseconds(2000);
+  Server server(strict, make_handlers(world));
+  server.start();
+  RawPeer peer(address_of(server));
+  EXPECT_FALSE(peer.send_slowly(hello_call(std::string(100'000, 'x')), 200));
+}
+
 TEST(Server, CutsAConnectionThatSaysNothingAtFirst) {
   World world;
   ServerOptions strict = options();

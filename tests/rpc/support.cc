@@ -170,6 +170,32 @@ std::string RawPeer::receive(std::size_t bytes, milliseconds timeout) {
   return received;
 }
 
+bool RawPeer::send_slowly(std::string_view bytes, std::size_t part) {
+  for (std::size_t sent = 0; sent < bytes.size(); sent += part) {
+    std::this_thread::sleep_for(milliseconds(20));
+    if (!send(bytes.substr(sent, part))) {
+      return false;
+    }
+  }
+  return true;
+}
+
+std::string RawPeer::receive_slowly(std::size_t bytes) {
+  constexpr int kPart = 64 << 10;
+  // Else the kernel would take megabytes at once.
+  ::setsockopt(fd_.get(), SOL_SOCKET, SO_RCVBUF, &kPart, sizeof kPart);
+  std::string received;
+  while (received.size() < bytes) {
+    std::this_thread::sleep_for(milliseconds(20));
+    const std::string part = receive(std::min<std::size_t>(kPart, bytes - received.size()), kAmple);
+    if (part.empty()) {
+      break;
+    }
+    received += part;
+  }
+  return received;
+}
+
 std::string RawPeer::receive_frame() {
   std::string header = receive(4, kAmple);
   if (header.size() < 4) {

@@ -80,6 +80,10 @@ class RawPeer {
 
   /// Sends what the peer takes; false if it closed the connection.
   bool send(std::string_view bytes);
+  /// As send(), a part every 20 ms, as over a slow network.
+  bool send_slowly(std::string_view bytes, std::size_t part);
+  /// Reads so many bytes, 64 KiB every 20 ms; whatever came if the peer ends early.
+  std::string receive_slowly(std::size_t bytes);
   /// Reads one frame with its header; whatever came if the peer ends early.
   std::string receive_frame();
   /// Reads and drops all until the peer closes the connection; false if it stays open so long.
