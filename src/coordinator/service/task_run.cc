@@ -1,5 +1,6 @@
 #include "coordinator/service/task_run.h"
 
+#include <algorithm>
 #include <chrono>
 #include <stdexcept>
 
@@ -14,7 +15,7 @@ namespace {
 constexpr std::chrono::milliseconds kWait{1000};
 // A node that still lacks blobs after so many deliveries is at fault.
 constexpr int kDeliveriesMax = 3;
-// So many blobs are known to be with a node; then all are forgotten, and sent once more.
+// So many blobs are known to be with a node; others are sent once more.
 constexpr std::size_t kSentKept = 64;
 
 /// The state of one run.
@@ -86,6 +87,7 @@ class TaskRun {
     }
     // At once, so that it is known to have begun whatever becomes of its node.
     const std::chrono::milliseconds wait = offer_.prompt ? std::chrono::milliseconds(0) : kWait;
+    offered_at_ = std::chrono::steady_clock::now();
     return link_.run_task(offer_, enclosed, wait);
   }
 
@@ -110,7 +112,7 @@ class TaskRun {
       if (!blob) {
         throw Error(ErrorCode::kFailed, "asked for a blob that is no part of its task");
       }
-      link_.put_blob(*blob);
+      sent_.put(link_, *blob, offered_at_);
     }
     return true;
   }
@@ -172,10 +174,42 @@ class TaskRun {
   std::optional<Blob> shard_;
   SentBlobs& sent_;
   const TaskRunHooks& hooks_;
+  SentBlobs::TimePoint offered_at_{};  // last
   int deliveries_ = 0;
 };
 
 }  // namespace
+
+void SentBlobs::put(NodeLink& link, const Blob& blob, TimePoint asked_at) {
+  const Digest& digest = blob.ref.digest;
+  {
+    std::unique_lock lock(mutex_);
+    put_ended_.wait(lock, [&] { return !under_way_.contains(digest); });
+    if (const auto put = put_at_.find(digest); put != put_at_.end() && put->second > asked_at) {
+      return;
+    }
+    under_way_.insert(digest);
+  }
+  try {
+    link.put_blob(blob);
+    const std::lock_guard lock(mutex_);
+    if (put_at_.size() >= kSentKept) {
+      put_at_.erase(
+          std::ranges::min_element(put_at_, {}, [](const auto& put) { return put.second; }));
+    }
+    put_at_[digest] = std::chrono::steady_clock::now();
+  } catch (...) {
+    end_put(digest);
+    throw;
+  }
+  end_put(digest);
+}
+
+void SentBlobs::end_put(const Digest& digest) {
+  const std::lock_guard lock(mutex_);
+  under_way_.erase(digest);
+  put_ended_.notify_all();
+}
 
 bool SentBlobs::mark(const Digest& digest) {
   const std::lock_guard lock(mutex_);

@@ -1,7 +1,10 @@
 // One offer from the first call to its outcome.
 #pragma once
 
+#include <chrono>
+#include <condition_variable>
 #include <functional>
+#include <map>
 #include <mutex>
 #include <optional>
 #include <set>
@@ -29,11 +32,16 @@ struct TaskLost {
 
 using TaskOutcome = std::variant<TaskRefused, TaskResult, TaskFailed, TaskDiverged, TaskLost>;
 
-/// Which weights a node has been sent since it last lost anything, so that a round's weights go to
-/// it once. Thread-safe.
+/// Which blobs a node has been sent since it last lost anything, so that a round's weights go to it
+/// once, however many slots it has. Thread-safe.
 class SentBlobs {
  public:
-  /// Notes that the node gets the blob now; true if it had not yet.
+  using TimePoint = std::chrono::steady_clock::time_point;
+
+  /// Sends a blob that the node lacked when it was asked at `asked_at`, unless another link has
+  /// done so since; waits while one is at it. Throws as NodeLink::put_blob().
+  void put(NodeLink& link, const Blob& blob, TimePoint asked_at);
+  /// Notes that the node gets the blob now, along with an offer; true if it had not yet.
   bool mark(const Digest& digest);
   /// The node lacks the blob after all.
   void forget(const Digest& digest);
@@ -41,8 +49,13 @@ class SentBlobs {
   void clear();
 
  private:
+  void end_put(const Digest& digest);
+
   std::mutex mutex_;
-  std::set<Digest> sent_;
+  std::condition_variable put_ended_;
+  std::set<Digest> sent_;               // along with offers
+  std::set<Digest> under_way_;          // by put()
+  std::map<Digest, TimePoint> put_at_;  // when their last piece was answered
 };
 
 /// What a run needs to know from outside. Each is called without a lock held.

@@ -1,9 +1,14 @@
 #include "coordinator/service/task_run.h"
 
+#include <algorithm>
+#include <array>
+#include <atomic>
 #include <chrono>
 #include <functional>
+#include <latch>
 #include <memory>
 #include <string>
+#include <thread>
 #include <utility>
 #include <variant>
 
@@ -27,7 +32,7 @@ class DoneLink final : public NodeLink {
     return answer;
   }
   void cancel_task(const TaskId& /*task*/) override {}
-  void put_blob(const Blob& /*blob*/) override {}
+  void put_blob(const Blob& /*blob*/) override { put(); }
   std::optional<Predictions> predict(const Digest& /*model*/,
                                      std::span<const RawRows> /*parts*/,
                                      std::chrono::milliseconds /*deadline*/) override {
@@ -47,6 +52,7 @@ class DoneLink final : public NodeLink {
 
   TaskAnswer answer;
   std::function<Blob(const BlobRef&)> get;
+  std::function<void()> put = [] {};
   int fetched = 0;
 };
 
@@ -130,6 +136,45 @@ TEST_F(TaskRunTest, AShardThatIsNoLongerHereIsNoFaultOfTheNode) {
   const auto* const lost = std::get_if<TaskLost>(&outcome);
   ASSERT_NE(lost, nullptr);
   EXPECT_FALSE(lost->fault);
+}
+
+TEST_F(TaskRunTest, LargeWeightsGoToANodeOnceForAllItsSlotsOrAgainIfThatFails) {
+  constexpr int kSlots = 6;
+  offer_.weights = make_blob(std::string(kInlineBytesMax + 1, '\1'));
+  std::latch all_lack_them(kSlots);
+  std::atomic<int> puts = 0;
+  std::atomic<int> delivered = 0;
+  const auto slot = [&] {
+    DoneLink link;
+    link.answer = link_.answer;
+    link.answer.state = TaskState::kMissing;
+    link.answer.missing = {offer_.weights.ref.digest};
+    link.put = [&] {
+      if (++puts == 1) {
+        throw Error(ErrorCode::kUnreachable, "connection reset");
+      }
+    };
+    const auto taken = [&] {
+      link.answer.state = TaskState::kRefused;  // The answer to the second offer.
+      all_lack_them.arrive_and_wait();
+    };
+    const TaskOutcome outcome =
+        run_task(link,
+                 offer_,
+                 sent_,
+                 {.taken = taken, .accepted = {}, .wanted = [] { return true; }, .blob = {}});
+    delivered += std::holds_alternative<TaskRefused>(outcome) ? 1 : 0;
+  };
+  {
+    std::array<std::jthread, kSlots> slots;
+    std::ranges::generate(slots, [&] { return std::jthread(slot); });
+  }
+  EXPECT_EQ(puts, 2);
+  EXPECT_EQ(delivered, kSlots - 1);
+  const auto asked_at = std::chrono::steady_clock::now();
+  link_.put = [&] { ++puts; };
+  sent_.put(link_, offer_.weights, asked_at);
+  EXPECT_EQ(puts, 3) << "a node that lacks them afterwards has lost them";
 }
 
 TEST_F(TaskRunTest, AnAnswerForAnotherRoundIsInvalidAndNothingIsFetchedForIt) {
