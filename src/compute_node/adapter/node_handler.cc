@@ -63,7 +63,8 @@ class NodeHandler final : public wire::NodeServiceIf {
         models_(parts.worker.models()),
         faults_(parts.faults),
         refusal_(std::move(refusal)),
-        receiver_(parts.worker.inbox().bytes_max(), &parts.worker.inbox()) {}
+        blob_receiver_(parts.worker.inbox().bytes_max(), &parts.worker.inbox()),
+        model_receiver_(models_.bytes_max(), &models_) {}
 
   void hello(wire::HelloResponse& response, const wire::HelloRequest& request) override {
     if (refusal_) {
@@ -149,7 +150,7 @@ class NodeHandler final : public wire::NodeServiceIf {
                           wire::digest_from(request.blob.digest, "the blob"),
                           request.data.size());
     });
-    receive(response, request, [&](const Blob& blob) {
+    receive(blob_receiver_, response, request, [&](const Blob& blob) {
       worker_.put_blob(wire::fence_from(request.fence), blob);
     });
   }
@@ -178,7 +179,7 @@ class NodeHandler final : public wire::NodeServiceIf {
     gate_.check();
     // Before all of it has come.
     wire::translate([&] { models_.check_size(wire::blob_from(request.blob, "the blob").bytes); });
-    receive(response, request, [&](const Blob& blob) {
+    receive(model_receiver_, response, request, [&](const Blob& blob) {
       worker_.admit(wire::fence_from(request.fence));
       given_ = models_.put(blob);
     });
@@ -203,18 +204,19 @@ class NodeHandler final : public wire::NodeServiceIf {
  private:
   /// Takes a piece; the last one is followed by take(blob).
   template <class Take>
-  void receive(wire::PutBlobResponse& response,
-               const wire::PutBlobRequest& request,
-               const Take& take) {
+  static void receive(rpc::BlobReceiver& receiver,
+                      wire::PutBlobResponse& response,
+                      const wire::PutBlobRequest& request,
+                      const Take& take) {
     wire::translate([&] {
       const BlobRef ref = wire::blob_from(request.blob, "the blob");
       const auto offset = wire::unsigned_from<std::uint64_t>(request.offset, "the offset");
       response.digest = request.blob.digest;
-      if (const std::optional<Blob> blob = receiver_.add(ref, offset, request.data)) {
+      if (const std::optional<Blob> blob = receiver.add(ref, offset, request.data)) {
         take(*blob);
         response.received = request.blob.bytes;
       } else {
-        response.received = static_cast<std::int64_t>(receiver_.received());
+        response.received = static_cast<std::int64_t>(receiver.received());
       }
     });
   }
@@ -238,7 +240,8 @@ class NodeHandler final : public wire::NodeServiceIf {
   std::optional<double> spoiled_fetch_;  // where to flip a bit of the next piece that is fetched
   const std::optional<std::string> refusal_;  // Why the peer is not to be served.
   wire::HelloGate gate_;
-  rpc::BlobReceiver receiver_;
+  rpc::BlobReceiver blob_receiver_;
+  rpc::BlobReceiver model_receiver_;
 };
 
 class HandlerFactory final : public wire::NodeServiceIfFactory {

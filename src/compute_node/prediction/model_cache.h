@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "base/blob.h"
+#include "base/byte_room.h"
 #include "base/error.h"
 #include "ml/predictor.h"
 #include "protocol/prediction.h"
@@ -53,9 +54,9 @@ class LoadedModel {
 /// turn with a large one leaves that where it is. Its sendings count all the same: the large one
 /// goes in the end if nobody asks for it.
 ///
-/// A model that is larger than the bound would be sent for each call, so it is refused.
-/// Thread-safe.
-class ModelCache {
+/// A model that is larger than the bound would be sent for each call, so it is refused. Files on
+/// their way in may take as many bytes again, and push out nothing. Thread-safe.
+class ModelCache final : public ByteRoom {
  public:
   explicit ModelCache(std::uint64_t bytes_max) : bytes_max_(bytes_max) {}
 
@@ -66,6 +67,10 @@ class ModelCache {
   std::shared_ptr<LoadedModel> put(const Blob& file);
   /// Null if it is not here.
   [[nodiscard]] std::shared_ptr<LoadedModel> find(const Digest& model);
+  [[nodiscard]] std::uint64_t bytes_max() const noexcept { return bytes_max_; }
+
+  void take_room(std::uint64_t bytes) override;
+  void give_room_back(std::uint64_t bytes) noexcept override;
 
  private:
   struct Kept {
@@ -83,7 +88,8 @@ class ModelCache {
   // Guarded by mutex_.
   Models models_;
   std::uint64_t bytes_ = 0;
-  std::uint64_t sent_ = 0;  // the price of all that was ever put
+  std::uint64_t unfinished_ = 0;  // bytes
+  std::uint64_t sent_ = 0;        // the price of all that was ever put
 };
 
 }  // namespace gradmill::node
