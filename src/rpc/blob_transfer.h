@@ -71,7 +71,7 @@ template <class Put>
 void send_pieces(const Blob& blob, Put&& put) {
   std::uint64_t offset = 0;
   do {
-    const auto bytes = std::min<std::uint64_t>(kBlobPieceBytesMax, blob.bytes->size() - offset);
+    const auto bytes = std::min<std::uint64_t>(kBlobPieceBytes, blob.bytes->size() - offset);
     const auto has = static_cast<std::uint64_t>(put(offset, blob.bytes->substr(offset, bytes)));
     offset += bytes;
     internal::check_acknowledged(blob.ref, offset, has);
@@ -92,7 +92,7 @@ template <class Get>
   }
   for (;;) {
     const auto left = blob.bytes - receiver.received();
-    const auto asked = static_cast<std::int32_t>(std::min<std::uint64_t>(kBlobPieceBytesMax, left));
+    const auto asked = static_cast<std::int32_t>(std::min<std::uint64_t>(kBlobPieceBytes, left));
     const std::string piece = get(receiver.received(), asked);
     internal::check_piece(static_cast<std::uint64_t>(asked), piece.size());
     if (auto whole = receiver.add(blob, receiver.received(), piece)) {

@@ -46,8 +46,8 @@ void answer_greeting(std::string_view first_bytes, Socket& socket) {
 }
 
 /// While others wait for the room that a large message holds, its peer has to keep the pace at
-/// which it would be moved in time: what was announced and does not come gives way to what is
-/// there.
+/// which it would be moved without earning time: what was announced and does not come gives way to
+/// what is there.
 std::function<bool()> falls_behind(const Socket& socket,
                                    const ByteShare& room,
                                    std::uint64_t bytes) {
@@ -55,12 +55,14 @@ std::function<bool()> falls_behind(const Socket& socket,
           &room,
           bytes,
           moved_before = socket.bytes_moved(),
+          earned_before = socket.time_earned(),
           start = Socket::Clock::now() + kRoomPatience] {
     const std::chrono::duration<double> late = Socket::Clock::now() - start;
     if (late.count() <= 0 || !room.is_wanted()) {
       return false;
     }
-    const std::chrono::duration<double> time = socket.deadline() - start;
+    const std::chrono::duration<double> time =
+        socket.deadline() - (socket.time_earned() - earned_before) - start;
     const auto moved = static_cast<double>(socket.bytes_moved() - moved_before);
     return moved * time.count() < static_cast<double>(bytes) * late.count();
   };

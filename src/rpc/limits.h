@@ -17,6 +17,9 @@ inline constexpr std::int32_t kContainerElementsMax = 65'536;
 inline constexpr std::int32_t kRecursionMax = 32;
 /// Largest piece of a blob in one call.
 inline constexpr std::int32_t kBlobPieceBytesMax = 4 << 20;
+/// What we send, or ask for, in one call. Whoever holds something for a blob on its way hears of it
+/// with each piece, so one must not take long on a slow network.
+inline constexpr std::int32_t kBlobPieceBytes = 1 << 20;
 /// Largest blob that travels inside another call.
 inline constexpr std::int32_t kInlineBlobBytesMax = 1 << 20;
 /// Buffers that grew beyond this are freed when their message is done.
@@ -30,8 +33,8 @@ inline constexpr std::chrono::milliseconds kRoomPatience{200};
 /// From the first byte of a frame to its last, beside what its bytes earn; the same for sending
 /// one.
 inline constexpr std::chrono::milliseconds kFrameDeadline{5'000};
-/// A message or a call that moves so many bytes a second is never out of time, however large it is:
-/// a slow network, or one that many connections share, is no broken one.
+/// A message or a call that moves so many bytes a second is not out of time, however large it is,
+/// unless others wait for its room: a slow network, or one that many share, is no broken one.
 inline constexpr std::uint64_t kBytesPerSecondMin = 25'000;
 /// How long a server keeps a connection on which nothing comes.
 inline constexpr std::chrono::milliseconds kIdleTimeout{30'000};

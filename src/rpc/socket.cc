@@ -93,8 +93,10 @@ void Socket::earn_time(Clock::time_point now) noexcept {
   const std::uint64_t uncounted = bytes_moved() - pace_->bytes_counted;
   const std::uint64_t moved =
       uncounted - std::min(uncounted, static_cast<std::uint64_t>(unacknowledged));
-  const std::chrono::microseconds earned(moved * 1'000'000 / kBytesPerSecondMin);
-  deadline_ = std::max(deadline_, std::min(deadline_ + earned, now + pace_->time_max));
+  const Clock::duration worth = std::chrono::microseconds(moved * 1'000'000 / kBytesPerSecondMin);
+  const Clock::duration earned = std::clamp(now + pace_->time_max - deadline_, {}, worth);
+  deadline_ += earned;
+  pace_->earned += earned;
   pace_->bytes_counted += moved;
   pace_->counted_at = now;
 }

@@ -49,6 +49,10 @@ class Socket final : public apache::thrift::transport::TVirtualTransport<Socket>
   /// silent has no credit. For what is limited in size.
   void bound_by_pace(Clock::time_point deadline, const Interrupt* interrupt) noexcept;
   [[nodiscard]] Clock::time_point deadline() const noexcept { return deadline_; }
+  /// By how much bytes have put the deadline off.
+  [[nodiscard]] Clock::duration time_earned() const noexcept {
+    return pace_ ? pace_->earned : Clock::duration{};
+  }
   /// Lets no more than about so many bytes wait in the kernel. Else megabytes do, and a write goes
   /// on only once a third of them is gone, so that a deadline measures those and not the write.
   void limit_unsent(std::uint32_t bytes) noexcept;
@@ -104,6 +108,7 @@ class Socket final : public apache::thrift::transport::TVirtualTransport<Socket>
   /// What bound_by_pace() keeps.
   struct Pace {
     Clock::duration time_max{};
+    Clock::duration earned{};
     std::uint64_t bytes_counted = 0;  // of bytes_moved()
     Clock::time_point counted_at{};
   };

@@ -232,6 +232,27 @@ TEST_F(Room, ForLargeMessagesIsNotKeptByThoseThatDoNotCome) {
       peers.begin(), peers.end(), [](const auto& peer) { return peer->closed_within(kShort); }));
 }
 
+TEST_F(Room, ForLargeMessagesIsNotKeptBeyondTheDeadlineWhileOthersWait) {
+  ServerOptions tight = options();
+  tight.message_bytes_max = 8 << 20;
+  tight.frame_deadline = milliseconds(1000);
+  start(tight);
+  const std::string call = hello_call(std::string(7 << 19, 'x'));
+  const std::size_t at_once = call.size() - 500'000;
+  RawPeer holder(address_of(*server_));
+  ASSERT_TRUE(holder.send(call.substr(0, at_once)));
+  const std::jthread other([&](const std::stop_token& stop) {
+    const std::string large = hello_call(std::string(1 << 20, 'x'));
+    while (!stop.stop_requested()) {
+      RawPeer peer(address_of(*server_));
+      peer.send(large);
+      peer.receive_frame();
+    }
+  });
+  EXPECT_FALSE(holder.send_slowly(call.substr(at_once), 1000))
+      << "which earns time, for ten seconds";
+}
+
 TEST_F(Room, ForLargeMessagesIsNotAllTakenByCallsThatWait) {
   ServerOptions tight = options();
   tight.message_bytes_max = 8 << 20;
