@@ -112,8 +112,18 @@ class TaskRun {
       if (!blob) {
         throw Error(ErrorCode::kFailed, "asked for a blob that is no part of its task");
       }
-      sent_.put(link_, *blob, offered_at_);
+      if (!sent_.put(digest, offered_at_, [&] { return put_if_wanted(*blob); })) {
+        return false;
+      }
     }
+    return true;
+  }
+
+  bool put_if_wanted(const Blob& blob) {
+    if (!hooks_.wanted()) {  // It may have waited long for its turn.
+      return false;
+    }
+    link_.put_blob(blob);
     return true;
   }
 
@@ -180,29 +190,36 @@ class TaskRun {
 
 }  // namespace
 
-void SentBlobs::put(NodeLink& link, const Blob& blob, TimePoint asked_at) {
-  const Digest& digest = blob.ref.digest;
+bool SentBlobs::put(const Digest& digest, TimePoint asked_at, const std::function<bool()>& send) {
   {
     std::unique_lock lock(mutex_);
     put_ended_.wait(lock, [&] { return !under_way_.contains(digest); });
     if (const auto put = put_at_.find(digest); put != put_at_.end() && put->second > asked_at) {
-      return;
+      return true;
     }
     under_way_.insert(digest);
   }
+  bool is_sent = false;
   try {
-    link.put_blob(blob);
-    const std::lock_guard lock(mutex_);
-    if (put_at_.size() >= kSentKept) {
-      put_at_.erase(
-          std::ranges::min_element(put_at_, {}, [](const auto& put) { return put.second; }));
+    is_sent = send();
+    if (is_sent) {
+      note_put(digest);
     }
-    put_at_[digest] = std::chrono::steady_clock::now();
   } catch (...) {
     end_put(digest);
     throw;
   }
   end_put(digest);
+  return is_sent;
+}
+
+void SentBlobs::note_put(const Digest& digest) {
+  const std::lock_guard lock(mutex_);
+  if (put_at_.size() >= kSentKept) {
+    put_at_.erase(
+        std::ranges::min_element(put_at_, {}, [](const auto& put) { return put.second; }));
+  }
+  put_at_[digest] = std::chrono::steady_clock::now();
 }
 
 void SentBlobs::end_put(const Digest& digest) {

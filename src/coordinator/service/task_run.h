@@ -32,15 +32,19 @@ struct TaskLost {
 
 using TaskOutcome = std::variant<TaskRefused, TaskResult, TaskFailed, TaskDiverged, TaskLost>;
 
-/// Which blobs a node has been sent since it last lost anything, so that a round's weights go to it
-/// once, however many slots it has. Thread-safe.
+/// Which blobs a node has been sent since it last lost anything, so that large weights go to it
+/// once a round, however many slots it has. Small ones, which go along with offers, go again with
+/// those that overtake the first. Thread-safe.
 class SentBlobs {
  public:
   using TimePoint = std::chrono::steady_clock::time_point;
 
-  /// Sends a blob that the node lacked when it was asked at `asked_at`, unless another link has
-  /// done so since; waits while one is at it. Throws as NodeLink::put_blob().
-  void put(NodeLink& link, const Blob& blob, TimePoint asked_at);
+  /// Calls `send` for a blob that the node lacked when it was asked at `asked_at`, unless somebody
+  /// else has sent it since; waits while one is at it. False if `send` says that it has not sent
+  /// it.
+  [[nodiscard]] bool put(const Digest& digest,
+                         TimePoint asked_at,
+                         const std::function<bool()>& send);
   /// Notes that the node gets the blob now, along with an offer; true if it had not yet.
   bool mark(const Digest& digest);
   /// The node lacks the blob after all.
@@ -49,6 +53,7 @@ class SentBlobs {
   void clear();
 
  private:
+  void note_put(const Digest& digest);
   void end_put(const Digest& digest);
 
   std::mutex mutex_;

@@ -150,6 +150,8 @@ TEST_F(TaskRunTest, LargeWeightsGoToANodeOnceForAllItsSlotsOrAgainIfThatFails) {
     link.answer.state = TaskState::kMissing;
     link.answer.missing = {offer_.weights.ref.digest};
     link.put = [&] {
+      std::this_thread::sleep_for(
+          std::chrono::milliseconds(50));  // Nothing tells that others wait.
       if (++puts == 1) {
         throw Error(ErrorCode::kUnreachable, "connection reset");
       }
@@ -171,10 +173,9 @@ TEST_F(TaskRunTest, LargeWeightsGoToANodeOnceForAllItsSlotsOrAgainIfThatFails) {
   }
   EXPECT_EQ(puts, 2);
   EXPECT_EQ(delivered, kSlots - 1);
-  const auto asked_at = std::chrono::steady_clock::now();
-  link_.put = [&] { ++puts; };
-  sent_.put(link_, offer_.weights, asked_at);
-  EXPECT_EQ(puts, 3) << "a node that lacks them afterwards has lost them";
+  EXPECT_FALSE(sent_.put(offer_.weights.ref.digest, std::chrono::steady_clock::now(), [] {
+    return false;
+  })) << "a node that lacks them afterwards has lost them";
 }
 
 TEST_F(TaskRunTest, AnAnswerForAnotherRoundIsInvalidAndNothingIsFetchedForIt) {
