@@ -230,6 +230,20 @@ TEST_F(CoordinatorClientTest, SaysThatACallTakesLongWhereTheCoordinatorLives) {
                 "it has worked now"}));
 }
 
+TEST_F(CoordinatorClientTest, ASlowCoordinatorGetsMoreTimeForEachTryAndASilentOneDoesNot) {
+  reach();
+  const auto deadline_after = [&](int late) {
+    inner_.late = late;
+    remove_job();
+    return inner_.last_deadline;
+  };
+  EXPECT_EQ(deadline_after(2), milliseconds(5000));
+  inner_.lives = true;
+  EXPECT_EQ(deadline_after(1), milliseconds(20'000));
+  EXPECT_EQ(deadline_after(2), milliseconds(59'900)) << "what is left of the timeout";
+  EXPECT_EQ(deadline_after(0), milliseconds(5000));
+}
+
 TEST_F(CoordinatorClientTest, SaysThatTheCoordinatorDoesNotAnswerWhereNothingComesAtAll) {
   reach();
   inner_.late = 3;

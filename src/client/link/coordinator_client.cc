@@ -13,6 +13,7 @@ constexpr std::chrono::milliseconds kPauseMax{1000};
 constexpr int kUntoldHangUps = 4;
 // For a coordinator to say who it is, which waits for nothing else that it does.
 constexpr std::chrono::milliseconds kHelloDeadline{2000};
+constexpr int kDeadlineGrowth = 4;
 constexpr std::uint64_t kBlobBytesMax = std::uint64_t{4} << 30U;
 
 std::string seconds_text(std::chrono::milliseconds duration) {
@@ -131,6 +132,10 @@ bool CoordinatorClient::again(const Error& error, Outage& outage) {
   if (left.count() <= 0) {
     return false;
   }
+  // A slow coordinator still works on the try that was given up. Clients who all tried again at the
+  // same pace would keep it busy with answers that nobody waits for.
+  deadline_min_ = trouble == Trouble::kSlow ? std::min(kDeadlineGrowth * last_deadline_, left)
+                                            : std::chrono::milliseconds(0);
   const auto pause = std::min(outage.pause, left);
   outage.pause = std::min(2 * outage.pause, kPauseMax);
   return timer_.pause(pause);

@@ -214,7 +214,8 @@ class CoordinatorClient {
       deadline += std::chrono::milliseconds(request.wait_ms);
     }
     Response response;
-    channel_.call(deadline, [&](Service& service) { (service.*method)(response, request); });
+    last_deadline_ = std::max(deadline, deadline_min_);
+    channel_.call(last_deadline_, [&](Service& service) { (service.*method)(response, request); });
     if constexpr (requires { response.job_id == request.job_id; }) {
       check_echo(response.job_id, request.job_id);
     } else if constexpr (requires { response.digest == request.blob.digest; }) {
@@ -229,6 +230,7 @@ class CoordinatorClient {
   template <class Call>
   auto retried(const Call& call, std::string_view doubt) {
     Outage outage;
+    deadline_min_ = {};
     for (;;) {
       try {
         auto answer = call(outage);
@@ -267,6 +269,8 @@ class CoordinatorClient {
   const ReconnectOptions options_;
   bool reached_ = false;  // some call was answered
   bool was_repeated_ = false;
+  std::chrono::milliseconds last_deadline_{};
+  std::chrono::milliseconds deadline_min_{};  // of the next try
   std::atomic<bool> interrupted_ = false;
 };
 
