@@ -5,8 +5,15 @@
 #include <utility>
 
 #include "base/error.h"
+#include "rpc/closed_by_server.h"
 
 namespace gradmill::rpc {
+namespace {
+
+// How a receiver's message ends, by which a sender knows this refusal from others.
+constexpr std::string_view kOutOfOrder = " of a blob does not follow the last one";
+
+}  // namespace
 
 std::optional<Blob> BlobReceiver::add(const BlobRef& blob,
                                       std::uint64_t offset,
@@ -68,8 +75,7 @@ void BlobReceiver::check(const BlobRef& blob, std::uint64_t offset, std::string_
                         " bytes is larger than the limit of " + std::to_string(kBlobPieceBytesMax));
   }
   if (offset != 0 && (blob_ != blob || offset != bytes_.size())) {
-    throw invalid_input("a piece at byte " + std::to_string(offset) +
-                        " of a blob does not follow the last one");
+    throw invalid_input("a piece at byte " + std::to_string(offset) + std::string(kOutOfOrder));
   }
   if (piece.size() > blob.bytes - offset) {
     throw invalid_input("a piece goes beyond the end of its blob");
@@ -95,6 +101,12 @@ void check_acknowledged(const BlobRef& blob, std::uint64_t expected, std::uint64
     throw Error(ErrorCode::kFailed,
                 "the peer acknowledged " + std::to_string(acknowledged) + " bytes of a blob, not " +
                     std::to_string(expected));
+  }
+}
+
+void check_same_connection(const Error& error) {
+  if (std::string_view(error.what()).ends_with(kOutOfOrder)) {
+    throw ClosedByServer("the connection ended amid an upload");
   }
 }
 

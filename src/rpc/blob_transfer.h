@@ -11,6 +11,7 @@
 #include "base/blob.h"
 #include "base/byte_room.h"
 #include "base/digest.h"
+#include "base/error.h"
 #include "rpc/limits.h"
 
 namespace gradmill::rpc {
@@ -59,6 +60,10 @@ namespace internal {
 /// Throws Error(kFailed) unless a peer acknowledged `expected` bytes or all of the blob.
 void check_acknowledged(const BlobRef& blob, std::uint64_t expected, std::uint64_t acknowledged);
 
+/// Throws ClosedByServer if the peer's `error` says that it knows nothing of the pieces before: the
+/// piece went by a new connection, since the old one had ended.
+void check_same_connection(const Error& error);
+
 /// Throws Error(kInvalidInput) if a peer sent nothing, or more than it was asked for.
 void check_piece(std::uint64_t asked, std::uint64_t got);
 
@@ -66,13 +71,20 @@ void check_piece(std::uint64_t asked, std::uint64_t got);
 
 /// Sends `blob` in pieces: `put(std::uint64_t offset, std::string piece)` sends one and returns how
 /// many bytes of the blob the peer then has. Stops early when the peer has all of them. Throws what
-/// `put` throws, and Error(kFailed) when the peer's count is wrong.
+/// `put` throws, Error(kFailed) when the peer's count is wrong, and ClosedByServer when a
+/// connection has ended between two pieces: then the blob has to be sent anew.
 template <class Put>
 void send_pieces(const Blob& blob, Put&& put) {
   std::uint64_t offset = 0;
   do {
     const auto bytes = std::min<std::uint64_t>(kBlobPieceBytes, blob.bytes->size() - offset);
-    const auto has = static_cast<std::uint64_t>(put(offset, blob.bytes->substr(offset, bytes)));
+    std::uint64_t has = 0;
+    try {
+      has = static_cast<std::uint64_t>(put(offset, blob.bytes->substr(offset, bytes)));
+    } catch (const Error& error) {
+      internal::check_same_connection(error);
+      throw;
+    }
     offset += bytes;
     internal::check_acknowledged(blob.ref, offset, has);
     if (has == blob.ref.bytes) {

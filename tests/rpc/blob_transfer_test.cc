@@ -6,6 +6,7 @@
 #include <gtest/gtest.h>
 
 #include "base/error.h"
+#include "rpc/closed_by_server.h"
 #include "rpc/limits.h"
 
 namespace gradmill::rpc {
@@ -192,6 +193,24 @@ TEST(BlobReceiver, TakesRoomForWhatHasComeAndGivesItBack) {
     EXPECT_LT(room.left, 1'000U);
   }
   EXPECT_EQ(room.left, 1'000U) << "a receiver that goes takes nothing along";
+}
+
+TEST(BlobUpload, WhoseConnectionWasRenewedIsWorthAnotherTryAndNoBadInput) {
+  const Blob blob = make_blob(std::string(kBlobPieceBytes + 1, 'x'));
+  const auto by_new_connections = [&](std::uint64_t offset, const std::string& piece) {
+    BlobReceiver receiver(blob.ref.bytes);
+    static_cast<void>(receiver.add(blob.ref, offset, piece));
+    return receiver.received();
+  };
+  EXPECT_THROW(send_pieces(blob, by_new_connections), ClosedByServer);
+
+  BlobReceiver receiver(blob.ref.bytes);
+  const auto spoiled = [&](std::uint64_t offset, const std::string& piece) {
+    static_cast<void>(receiver.add(blob.ref, offset, std::string(piece.size(), 'y')));
+    return receiver.received();
+  };
+  EXPECT_THAT([&] { send_pieces(blob, spoiled); },
+              testing::Throws<Error>(testing::Property(&Error::code, ErrorCode::kInvalidInput)));
 }
 
 }  // namespace

@@ -13,6 +13,7 @@ constexpr std::chrono::milliseconds kPauseMax{1000};
 constexpr int kUntoldHangUps = 4;
 // For a coordinator to say who it is, which waits for nothing else that it does.
 constexpr std::chrono::milliseconds kHelloDeadline{2000};
+// So many times as long as the last try has the next one, where the coordinator lives but is slow.
 constexpr int kDeadlineGrowth = 4;
 constexpr std::uint64_t kBlobBytesMax = std::uint64_t{4} << 30U;
 
