@@ -47,7 +47,8 @@ void answer_greeting(std::string_view first_bytes, Socket& socket) {
 
 /// While others wait for the room that a large message holds, its peer has to keep the pace at
 /// which it would be moved without earning time: what was announced and does not come gives way to
-/// what is there.
+/// what is there. For its own caller it gives way only if it all but stands still: his next message
+/// would come by the same network, and be cut in turn.
 std::function<bool()> falls_behind(const Socket& socket,
                                    const ByteShare& room,
                                    std::uint64_t bytes) {
@@ -61,9 +62,12 @@ std::function<bool()> falls_behind(const Socket& socket,
     if (late.count() <= 0 || !room.is_wanted()) {
       return false;
     }
+    const auto moved = static_cast<double>(socket.bytes_moved() - moved_before);
+    if (!room.is_wanted_by_others()) {
+      return moved < static_cast<double>(kBytesPerSecondMin) * late.count();
+    }
     const std::chrono::duration<double> time =
         socket.deadline() - (socket.time_earned() - earned_before) - start;
-    const auto moved = static_cast<double>(socket.bytes_moved() - moved_before);
     return moved * time.count() < static_cast<double>(bytes) * late.count();
   };
 }
@@ -181,9 +185,9 @@ void FramedTransport::read_body(std::uint32_t length) {
 }
 
 void FramedTransport::take_room(std::uint32_t bytes) {
-  if (bounds_) {
-    room_.set_caller(caller_of(*socket_, {start_.data(), start_.size()}));
-  }
+  // A client shares his room by the servers that he calls.
+  room_.set_caller(bounds_ ? caller_of(*socket_, {start_.data(), start_.size()})
+                           : socket_->getOrigin());
   if (!room_.take(2 * std::uint64_t{bytes}, socket_->deadline())) {
     throw NoRoomForMessage();
   }

@@ -34,7 +34,7 @@ inline constexpr std::chrono::milliseconds kRoomPatience{200};
 /// one.
 inline constexpr std::chrono::milliseconds kFrameDeadline{5'000};
 /// A message or a call that moves so many bytes a second is not out of time, however large it is,
-/// unless others wait for its room: a slow network, or one that many share, is no broken one.
+/// unless other callers want its room: a slow network, or one that many share, is no broken one.
 inline constexpr std::uint64_t kBytesPerSecondMin = 25'000;
 /// How long a server keeps a connection on which nothing comes.
 inline constexpr std::chrono::milliseconds kIdleTimeout{30'000};

@@ -242,7 +242,8 @@ TEST_F(Room, ForLargeMessagesIsNotKeptBeyondTheDeadlineWhileOthersWait) {
   RawPeer holder(address_of(*server_));
   ASSERT_TRUE(holder.send(call.substr(0, at_once)));
   const std::jthread other([&](const std::stop_token& stop) {
-    const std::string large = hello_call(std::string(1 << 20, 'x'));
+    std::string large = hello_call(std::string(1 << 20, 'x'));
+    large.replace(large.find("hello"), 5, "other");  // Without names, that is another caller.
     while (!stop.stop_requested()) {
       RawPeer peer(address_of(*server_));
       peer.send(large);
@@ -251,6 +252,26 @@ TEST_F(Room, ForLargeMessagesIsNotKeptBeyondTheDeadlineWhileOthersWait) {
   });
   EXPECT_FALSE(holder.send_slowly(call.substr(at_once), 1000))
       << "which earns time, for ten seconds";
+}
+
+TEST_F(Room, ForLargeMessagesIsKeptByOneThatMovesWhileItsOwnCallerWaits) {
+  ServerOptions tight = options();
+  tight.message_bytes_max = 8 << 20;
+  tight.frame_deadline = milliseconds(1000);
+  start(tight);
+  const std::string call = hello_call(std::string(1'000'000, 'x'));
+  std::vector<std::future<bool>> answered;
+  // Two hold the room and take longer than their deadline. The third waits for it.
+  for (int i = 0; i < 3; ++i) {
+    answered.push_back(std::async(std::launch::async, [&] {
+      RawPeer peer(address_of(*server_));
+      return peer.send(call.substr(0, 100'000)) && peer.send_slowly(call.substr(100'000), 10'000) &&
+             !peer.receive_frame().empty();
+    }));
+  }
+  for (std::future<bool>& one : answered) {
+    EXPECT_TRUE(one.get());
+  }
 }
 
 TEST_F(Room, ForLargeMessagesIsNotAllTakenByCallsThatWait) {
