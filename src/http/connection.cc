@@ -341,6 +341,8 @@ class Connection final : public Exchange {
     }
   }
 
+  [[nodiscard]] bool has_hung_up() const override { return socket_.has_hung_up(); }
+
   void set_caller(std::string caller) override { room_.set_caller(std::move(caller)); }
 
   void take_room(std::uint64_t bytes) override {

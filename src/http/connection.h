@@ -36,6 +36,8 @@ class Exchange {
   /// For long work, between its steps: throws Refusal(503) if others wait for its room and the
   /// client has hung up.
   virtual void give_way_if_abandoned() = 0;
+  /// Whether the client has ended his side. For any thread, while the request is being served.
+  [[nodiscard]] virtual bool has_hung_up() const = 0;
 
   /// The whole body, for which it takes room, `factor` times its size, once it has come. Until then
   /// a large one waits on disk, so that a slow sender holds no memory that others need; what is

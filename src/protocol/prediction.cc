@@ -244,6 +244,12 @@ std::uint32_t rows_at_once(const ServedModel& model) {
                                 std::min(kRowsMax, of_answer)));
 }
 
+std::uint32_t rows_of_part(const ServedModel& model) {
+  constexpr std::uint64_t kBytesOfPart = 1U << 20U;
+  return static_cast<std::uint32_t>(std::clamp<std::uint64_t>(
+      kBytesOfPart / (model.features * sizeof(float)), 1, rows_at_once(model)));
+}
+
 void check_served_model(const ServedModel& model) {
   const std::uint32_t amounts = model.layout.amounts;
   if (model.features == 0 || model.labels.empty() == (amounts == 0)) {

@@ -152,6 +152,9 @@ void check_predictions(const PredictionsView& predictions,
 /// How many rows, >= 1, a node is asked about at a time: few enough that their predictions fit in a
 /// call, and that of a large model a slow node answers within some seconds.
 [[nodiscard]] std::uint32_t rows_at_once(const ServedModel& model);
+/// How many rows of floats whoever has many asks for in one call: few enough bytes that a crowd on
+/// a slow network all get their answers in time.
+[[nodiscard]] std::uint32_t rows_of_part(const ServedModel& model);
 
 /// Throws Error(kInvalidInput) unless features and labels are within the caps of models.
 void check_served_model(const ServedModel& model);

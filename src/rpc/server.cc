@@ -408,6 +408,13 @@ std::optional<PeerIdentity> peer_of(const apache::thrift::TConnectionInfo& conne
   return socket->peer();
 }
 
+std::function<bool()> hang_up_probe(const apache::thrift::TConnectionInfo& connection) {
+  // The connection owns its handler, and so outlives it.
+  const auto* const socket = dynamic_cast<const Socket*>(connection.transport.get());
+  GRADMILL_CHECK(socket != nullptr);
+  return [socket] { return socket->has_hung_up(); };
+}
+
 Server::Server(const ServerOptions& options,
                std::shared_ptr<apache::thrift::TProcessorFactory> handlers)
     : Server(options, thrift_calls(std::move(handlers), options.faults)) {}

@@ -66,6 +66,11 @@ struct ServerOptions {
 [[nodiscard]] std::optional<PeerIdentity> peer_of(
     const apache::thrift::TConnectionInfo& connection);
 
+/// Tells whether the peer of that connection has ended its side. For any thread, while one of its
+/// calls is being served.
+[[nodiscard]] std::function<bool()> hang_up_probe(
+    const apache::thrift::TConnectionInfo& connection);
+
 /// Serves one service on one port, with a thread for each connection. Owns its threads and
 /// sockets. Public functions are thread-safe, except that start() and destruction are the owner's.
 class Server {

@@ -37,6 +37,7 @@ class SlowSender final : public Exchange {
   void take_room(std::uint64_t bytes) override { room_ += bytes; }
   void keep_room(std::uint64_t /*bytes*/) override {}
   void give_way_if_abandoned() override {}
+  [[nodiscard]] bool has_hung_up() const override { return false; }
 
   std::string body;
   std::uint64_t disk_meanwhile = 0;

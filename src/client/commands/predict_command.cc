@@ -61,11 +61,7 @@ class Answers {
   [[nodiscard]] const engine::Signature& signature() const { return signature_; }
 
   [[nodiscard]] std::size_t rows_of_piece() const {
-    constexpr std::size_t kBytesOfCall = std::size_t{4} << 20U;
-    const std::size_t most = rows_at_once(model_);
-    return local_
-               ? most
-               : std::clamp<std::size_t>(kBytesOfCall / (model_.features * sizeof(float)), 1, most);
+    return local_ ? rows_at_once(model_) : rows_of_part(model_);
   }
 
   [[nodiscard]] Predictions of(const table::Table& table, const engine::Rows& rows) {

@@ -60,6 +60,7 @@ struct Caller {
   std::string name;
   std::shared_ptr<const AccessList> access;
   std::optional<std::string> address;  ///< None: what he does is audited elsewhere.
+  std::function<bool()> has_left{};    ///< Empty: there is no connection to look at.
 
   /// By whom shares go: the name. Without one a host may be many people, who are told apart by what
   /// they call.
@@ -408,8 +409,8 @@ class CoordinatorHandler final : public CheckedHandler {
 
   void predict(wire::PredictResponse& response, const wire::PredictRequest& request) override {
     response = wire::translate([&] {
-      return wire::to_wire(
-          predictor_.predict(request.model, wire::rows_from(request.rows), caller_.name));
+      return wire::to_wire(predictor_.predict(
+          request.model, wire::rows_from(request.rows), {caller_.name, caller_.has_left}));
     });
   }
 
@@ -513,7 +514,8 @@ class ProcessorFactory final : public apache::thrift::TProcessorFactory {
       const apache::thrift::TConnectionInfo& connection) override {
     Caller caller{rpc::peer_of(connection).value_or(rpc::PeerIdentity{}).name,
                   access_,
-                  parse_address(connection.transport->getOrigin()).value_or(Address()).host};
+                  parse_address(connection.transport->getOrigin()).value_or(Address()).host,
+                  rpc::hang_up_probe(connection)};
     return make_checking_processor(
         std::make_shared<CoordinatorHandler>(parts_(), waits_, std::move(caller)), calls_);
   }

@@ -76,16 +76,15 @@ Predictions TableModels::predict(const TableModel& model,
                                  std::size_t rows,
                                  const Encode& encode,
                                  const Asker& asker) {
-  constexpr std::size_t kBytesOfCall = 1 << 20;
   check_answer_size(model, rows);
   const std::size_t row_bytes = model.served->features * sizeof(float);
-  const std::size_t at_once =
-      std::clamp<std::size_t>(kBytesOfCall / row_bytes, 1, rows_at_once(*model.served));
+  const std::size_t at_once = rows_of_part(*model.served);
   // The body, its rows as they were written, and its texts; cells, where rows start, and results.
   const std::size_t of_row = (model.signature.encoder.columns().size() + 1) * sizeof(table::Cell) +
                              2 * model.served->layout.value_bytes();
   asker.exchange.keep_room(3 * asker.body_bytes + rows * of_row +
                            std::min(rows, at_once) * row_bytes);
+  const PredictionCaller caller = {asker.caller, [&] { return asker.exchange.has_hung_up(); }};
   Predictions all;
   for (std::size_t first = 0; first < rows; first += at_once) {
     asker.exchange.give_way_if_abandoned();
@@ -96,7 +95,7 @@ Predictions TableModels::predict(const TableModel& model,
                          model.served->features,
                          {reinterpret_cast<const char*>(features.data()), count * row_bytes}};
     check_rows(raw);
-    const Predictions part = predictor_.predict(model.served, raw, asker.caller).rows;
+    const Predictions part = predictor_.predict(model.served, raw, caller).rows;
     all.classes += part.classes;
     all.values += part.values;
   }

@@ -88,6 +88,7 @@ struct RemotePredictor::Failure {
 struct RemotePredictor::Request : QueuedRows {
   std::atomic<State> state = State::kWaits;  // Tells its thread.
   Trip trip;                                 // kLeads
+  std::function<bool()> has_left;
   int tries = 0;
   std::vector<NodeId> failed_by;  // nodes that did not answer it
   Clock::time_point sent{};
@@ -189,24 +190,25 @@ void RemotePredictor::await_answer(const std::shared_ptr<Request>& self) {
 
 ModelPredictions RemotePredictor::predict(const std::string& reference,
                                           const RawRows& rows,
-                                          const std::string& caller) {
-  return predict(models_.resolve(reference), rows, caller);
+                                          PredictionCaller caller) {
+  return predict(models_.resolve(reference), rows, std::move(caller));
 }
 
 ModelPredictions RemotePredictor::predict(std::shared_ptr<const ServedModel> served,
                                           const RawRows& rows,
-                                          const std::string& caller) {
+                                          PredictionCaller caller) {
   const auto self = std::make_shared<Request>();
   self->model = std::move(served);
   self->rows = rows;
-  self->caller = caller;
+  self->caller = std::move(caller.name);
+  self->has_left = std::move(caller.has_left);
   self->arrived = Clock::now();
   const ServedModel& model = *self->model;
   if (listener_ != nullptr) {
     listener_->asked(model);
   }
   try {
-    const std::shared_ptr<void> under_way = caller.empty() ? nullptr : admit(*self);
+    const std::shared_ptr<void> under_way = self->caller.empty() ? nullptr : admit(*self);
     await_answer(self);
   } catch (const Error& error) {
     if (listener_ != nullptr) {
@@ -256,9 +258,12 @@ void RemotePredictor::lead(const std::shared_ptr<Request>& self) {
   }
   std::shared_ptr<const Predictions> answer;
   try {
+    if (drops_abandoned(trip)) {
+      return;
+    }
     std::optional<Predictions> predictions = ask(trip);
     if (!predictions) {
-      wait_for_model(trip);
+      postpone(trip, trip.batch);
       return;
     }
     answer = std::make_shared<const Predictions>(*std::move(predictions));
@@ -315,20 +320,41 @@ bool RemotePredictor::may_send_model(const Trip& trip) {
   return link.sends_model;
 }
 
-void RemotePredictor::wait_for_model(const Trip& trip) {
+// Whoever gives up tries again, and would wait behind what he himself has left in the queue.
+bool RemotePredictor::drops_abandoned(const Trip& trip) {
+  const auto is_abandoned = [&](const std::shared_ptr<Request>& request) {
+    return request->sent - request->arrived >= options_.long_wait && request->has_left &&
+           request->has_left();
+  };
+  if (std::ranges::none_of(trip.batch, is_abandoned)) {
+    return false;
+  }
+  Batch abandoned;
+  Batch waiting;
+  std::ranges::partition_copy(
+      trip.batch, std::back_inserter(abandoned), std::back_inserter(waiting), is_abandoned);
+  const Error why(ErrorCode::kUnavailable,
+                  "the connection was closed while others waited; try again, and keep it open");
+  postpone(trip, waiting);
+  fail(abandoned, why);
+  wake(abandoned);
+  return true;
+}
+
+void RemotePredictor::postpone(const Trip& trip, const Batch& waiting) {
   {
     const std::lock_guard lock(mutex_);
-    for (const std::shared_ptr<Request>& request : trip.batch) {
+    for (const std::shared_ptr<Request>& request : waiting) {
       --request->tries;
     }
     if (stopping_) {
-      fail(trip.batch, stopping());
+      fail(waiting, stopping());
     } else {
-      queue_.put_back(trip.batch);
+      queue_.put_back(waiting);
     }
   }
   end(trip);
-  wake(trip.batch);
+  wake(waiting);
 }
 
 void RemotePredictor::give(const ServedModel& model, NodeLink& link) {

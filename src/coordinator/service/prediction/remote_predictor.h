@@ -5,6 +5,7 @@
 #include <chrono>
 #include <condition_variable>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <memory>
 #include <mutex>
@@ -41,6 +42,15 @@ struct PredictorOptions {
   std::uint32_t calls_per_node = 2;                    ///< At a time; each is a connection.
   std::chrono::milliseconds call_deadline{3000};       ///< Of one call, beside its arithmetic.
   std::chrono::milliseconds request_deadline{10'000};  ///< Of all tries for one request.
+  /// Whoever has waited so long is looked at before his rows go to a node: he may have left.
+  std::chrono::milliseconds long_wait{1000};
+};
+
+/// Who asks for predictions.
+struct PredictionCaller {
+  std::string name;  ///< One with a name first waits while he has many rows under way.
+  /// Whether nobody would read the answer; may be empty. Called by any thread while he waits.
+  std::function<bool()> has_left;
 };
 
 /// Asks nodes for predictions, over connections that nothing else uses. A request that finds a node
@@ -59,15 +69,15 @@ class RemotePredictor final : public NodeListener {
 
   /// What the model says of the rows, which check_rows() has seen; they stay the caller's. Throws
   /// Error: kNotFound for an unknown model, kInvalidInput for rows of another width, kUnavailable
-  /// at once if too many wait or no node serves, and if no node has answered in time. A `caller`
-  /// with a name first waits while he has many rows under way.
+  /// at once if too many wait or no node serves, if no node has answered in time, and if the
+  /// caller has left.
   [[nodiscard]] ModelPredictions predict(const std::string& model,
                                          const RawRows& rows,
-                                         const std::string& caller = "");
+                                         PredictionCaller caller = {});
   /// As predict() by a reference, with the model that served() has found for it.
   [[nodiscard]] ModelPredictions predict(std::shared_ptr<const ServedModel> served,
                                          const RawRows& rows,
-                                         const std::string& caller = "");
+                                         PredictionCaller caller = {});
   /// The model that a reference stands for now; throws as predict().
   [[nodiscard]] std::shared_ptr<const ServedModel> served(const std::string& model) const {
     return models_.resolve(model);
@@ -130,7 +140,10 @@ class RemotePredictor final : public NodeListener {
   void lead(const std::shared_ptr<Request>& self);
   [[nodiscard]] std::optional<Predictions> ask(const Trip& trip);
   [[nodiscard]] bool may_send_model(const Trip& trip);
-  void wait_for_model(const Trip& trip);
+  /// Ends the trip without a call if some of its callers have left; false if none has.
+  [[nodiscard]] bool drops_abandoned(const Trip& trip);
+  /// Ends the trip without a call; these of its requests wait again.
+  void postpone(const Trip& trip, const Batch& waiting);
   static void deliver(const Trip& trip, const std::shared_ptr<const Predictions>& answer);
   void record(const Request& request) const;
   [[nodiscard]] Blob file_of(const ServedModel& model);

@@ -318,6 +318,41 @@ TEST_F(PredictorTest, ABatchThatFindsNoConnectionFailsAsAWhole) {
   nodes_[0].release();
 }
 
+TEST_F(PredictorTest, RowsOfACallerWhoHasLeftGoToNoNodeAndThoseBesideThemDo) {
+  make({.queued_requests_max = 3, .calls_per_node = 1, .long_wait = milliseconds(0)});
+  serve(0);
+  ASSERT_EQ(ask({1}).size(), 1U);
+  nodes_[0].held = true;
+  std::vector<std::jthread> threads;
+  threads.emplace_back([&] { EXPECT_EQ(ask({99}), (std::vector{99})); });
+  await(nodes_[0].begun, 3);
+  std::atomic<int> turned_away = 0;
+  std::atomic<std::uint32_t> awaited_rows = 0;
+  for (const std::uint32_t count : {1U, 2U, 4U, 8U}) {
+    threads.emplace_back([&, count] {
+      const bool has_left = count < 4;
+      const std::string values(std::size_t{2} * count, '\1');
+      try {
+        static_cast<void>(predictor_->predict(
+            "m", {ElementType::kByte, count, 2, values}, {"", [&] { return has_left; }}));
+        EXPECT_FALSE(has_left);
+        awaited_rows += count;
+      } catch (const Error& error) {
+        if (std::string_view(error.what()).starts_with("too many")) {
+          ++turned_away;
+          turned_away.notify_all();
+        } else {
+          EXPECT_TRUE(has_left) << error.what();
+        }
+      }
+    });
+  }
+  await(turned_away, 1);  // So the other three wait, of both kinds.
+  nodes_[0].release();
+  threads.clear();
+  EXPECT_EQ(nodes_[0].batches, (std::vector<std::uint32_t>{1, 1, awaited_rows}));
+}
+
 TEST_F(PredictorTest, TurnsAwayWhatIsTooMuchAtOnce) {
   make({.queued_requests_max = 1, .calls_per_node = 1});
   serve(0);
