@@ -96,6 +96,12 @@ Blob BlobReceiver::finish() {
 
 namespace internal {
 
+std::uint64_t next_piece_bytes(std::uint64_t bytes, std::chrono::duration<double> took) {
+  const double in_a_second = static_cast<double>(bytes) / std::max(took.count(), 1e-6);
+  return static_cast<std::uint64_t>(
+      std::clamp<double>(in_a_second, kBlobPieceBytesMin, kBlobPieceBytesMax));
+}
+
 void check_acknowledged(const BlobRef& blob, std::uint64_t expected, std::uint64_t acknowledged) {
   if (acknowledged != expected && acknowledged != blob.bytes) {
     throw Error(ErrorCode::kFailed,

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <algorithm>
+#include <chrono>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -57,6 +58,12 @@ class BlobReceiver {
 
 namespace internal {
 
+/// The size of the piece after one of `bytes` that took so long: about what moves in a second.
+/// Whoever holds something for a blob on its way hears of it with each piece, so one must not take
+/// long; but each is a call that may be lost, and the whole transfer with it.
+[[nodiscard]] std::uint64_t next_piece_bytes(std::uint64_t bytes,
+                                             std::chrono::duration<double> took);
+
 /// Throws Error(kFailed) unless a peer acknowledged `expected` bytes or all of the blob.
 void check_acknowledged(const BlobRef& blob, std::uint64_t expected, std::uint64_t acknowledged);
 
@@ -76,8 +83,10 @@ void check_piece(std::uint64_t asked, std::uint64_t got);
 template <class Put>
 void send_pieces(const Blob& blob, Put&& put) {
   std::uint64_t offset = 0;
+  std::uint64_t bytes = kBlobPieceBytesMin;
   do {
-    const auto bytes = std::min<std::uint64_t>(kBlobPieceBytes, blob.bytes->size() - offset);
+    const auto start = std::chrono::steady_clock::now();
+    bytes = std::min<std::uint64_t>(bytes, blob.bytes->size() - offset);
     std::uint64_t has = 0;
     try {
       has = static_cast<std::uint64_t>(put(offset, blob.bytes->substr(offset, bytes)));
@@ -90,6 +99,7 @@ void send_pieces(const Blob& blob, Put&& put) {
     if (has == blob.ref.bytes) {
       return;
     }
+    bytes = internal::next_piece_bytes(bytes, std::chrono::steady_clock::now() - start);
   } while (offset < blob.ref.bytes);
 }
 
@@ -102,14 +112,15 @@ template <class Get>
   if (blob.bytes == 0 || blob.bytes > blob_bytes_max) {
     return receiver.add(blob, 0, {}).value();
   }
-  for (;;) {
-    const auto left = blob.bytes - receiver.received();
-    const auto asked = static_cast<std::int32_t>(std::min<std::uint64_t>(kBlobPieceBytes, left));
+  for (std::uint64_t bytes = kBlobPieceBytesMin;;) {
+    const auto start = std::chrono::steady_clock::now();
+    const auto asked = static_cast<std::int32_t>(std::min(bytes, blob.bytes - receiver.received()));
     const std::string piece = get(receiver.received(), asked);
     internal::check_piece(static_cast<std::uint64_t>(asked), piece.size());
     if (auto whole = receiver.add(blob, receiver.received(), piece)) {
       return std::move(*whole);
     }
+    bytes = internal::next_piece_bytes(piece.size(), std::chrono::steady_clock::now() - start);
   }
 }
 

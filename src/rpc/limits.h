@@ -17,9 +17,8 @@ inline constexpr std::int32_t kContainerElementsMax = 65'536;
 inline constexpr std::int32_t kRecursionMax = 32;
 /// Largest piece of a blob in one call.
 inline constexpr std::int32_t kBlobPieceBytesMax = 4 << 20;
-/// What we send, or ask for, in one call. Whoever holds something for a blob on its way hears of it
-/// with each piece, so one must not take long on a slow network.
-inline constexpr std::int32_t kBlobPieceBytes = 1 << 20;
+/// What we send, or ask for, in the first call of a blob, and in all on a slow network.
+inline constexpr std::int32_t kBlobPieceBytesMin = 1 << 20;
 /// Largest blob that travels inside another call.
 inline constexpr std::int32_t kInlineBlobBytesMax = 1 << 20;
 /// Buffers that grew beyond this are freed when their message is done.

@@ -195,8 +195,30 @@ TEST(BlobReceiver, TakesRoomForWhatHasComeAndGivesItBack) {
   EXPECT_EQ(room.left, 1'000U) << "a receiver that goes takes nothing along";
 }
 
+TEST(BlobUpload, TakesSmallPiecesOnASlowNetworkAndFewCallsOnAFastOne) {
+  using std::chrono::milliseconds;
+  EXPECT_EQ(internal::next_piece_bytes(1 << 20, milliseconds(0)), kBlobPieceBytesMax);
+  EXPECT_EQ(internal::next_piece_bytes(1 << 20, milliseconds(500)), 2 << 20);
+  EXPECT_EQ(internal::next_piece_bytes(4 << 20, milliseconds(9000)), kBlobPieceBytesMin);
+
+  const Blob blob = make_blob(std::string(16 << 20, 'x'));
+  int calls = 0;
+  send_pieces(blob, [&](std::uint64_t offset, const std::string& piece) {
+    ++calls;
+    return offset + piece.size();
+  });
+  EXPECT_LT(calls, 10);
+  calls = 0;
+  static_cast<void>(
+      receive_pieces(blob.ref, blob.ref.bytes, [&](std::uint64_t offset, std::int32_t bytes) {
+        ++calls;
+        return blob.bytes->substr(offset, static_cast<std::size_t>(bytes));
+      }));
+  EXPECT_LT(calls, 10);
+}
+
 TEST(BlobUpload, WhoseConnectionWasRenewedIsWorthAnotherTryAndNoBadInput) {
-  const Blob blob = make_blob(std::string(kBlobPieceBytes + 1, 'x'));
+  const Blob blob = make_blob(std::string(kBlobPieceBytesMin + 1, 'x'));
   const auto by_new_connections = [&](std::uint64_t offset, const std::string& piece) {
     BlobReceiver receiver(blob.ref.bytes);
     static_cast<void>(receiver.add(blob.ref, offset, piece));
