@@ -240,7 +240,7 @@ TEST_F(CoordinatorClientTest, ASlowCoordinatorGetsMoreTimeForEachTryAndASilentOn
   EXPECT_EQ(deadline_after(2), milliseconds(5000));
   inner_.lives = true;
   EXPECT_EQ(deadline_after(1), milliseconds(20'000));
-  EXPECT_EQ(deadline_after(2), milliseconds(59'900)) << "what is left of the timeout";
+  EXPECT_EQ(deadline_after(2), milliseconds(59'700)) << "what is left of the timeout";
   EXPECT_EQ(deadline_after(0), milliseconds(5000));
 }
 

@@ -80,6 +80,11 @@ Blob CoordinatorClient::get_blob(const BlobRef& blob) {
       "");
 }
 
+std::chrono::milliseconds CoordinatorClient::deadline_min() const {
+  return std::min(deadline_min_,
+                  std::chrono::ceil<std::chrono::milliseconds>(patient_until_ - timer_.now()));
+}
+
 void CoordinatorClient::check_echo(const std::string& got, const std::string& sent) {
   if (got != sent) {
     channel_.drop();
@@ -135,8 +140,9 @@ bool CoordinatorClient::again(const Error& error, Outage& outage) {
   }
   // A slow coordinator still works on the try that was given up. Clients who all tried again at the
   // same pace would keep it busy with answers that nobody waits for.
-  deadline_min_ = trouble == Trouble::kSlow ? std::min(kDeadlineGrowth * last_deadline_, left)
-                                            : std::chrono::milliseconds(0);
+  deadline_min_ =
+      trouble == Trouble::kSlow ? kDeadlineGrowth * last_deadline_ : std::chrono::milliseconds(0);
+  patient_until_ = outage.until;
   const auto pause = std::min(outage.pause, left);
   outage.pause = std::min(2 * outage.pause, kPauseMax);
   return timer_.pause(pause);

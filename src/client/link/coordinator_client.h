@@ -214,7 +214,7 @@ class CoordinatorClient {
       deadline += std::chrono::milliseconds(request.wait_ms);
     }
     Response response;
-    last_deadline_ = std::max(deadline, deadline_min_);
+    last_deadline_ = std::max(deadline, deadline_min());
     channel_.call(last_deadline_, [&](Service& service) { (service.*method)(response, request); });
     if constexpr (requires { response.job_id == request.job_id; }) {
       check_echo(response.job_id, request.job_id);
@@ -248,6 +248,8 @@ class CoordinatorClient {
     }
   }
 
+  /// What a slow coordinator has for a call at least; it ends with the time for trying.
+  [[nodiscard]] std::chrono::milliseconds deadline_min() const;
   void check_echo(const std::string& got, const std::string& sent);
   /// Waits on for what the coordinator has accepted; false when interrupted.
   bool wait_on(const NotDurableYet& answer, Outage& outage);
@@ -271,6 +273,7 @@ class CoordinatorClient {
   bool was_repeated_ = false;
   std::chrono::milliseconds last_deadline_{};
   std::chrono::milliseconds deadline_min_{};  // of the next try
+  std::chrono::steady_clock::time_point patient_until_{};
   std::atomic<bool> interrupted_ = false;
 };
 
