@@ -47,8 +47,8 @@ void answer_greeting(std::string_view first_bytes, Socket& socket) {
 
 /// While others wait for the room that a large message holds, its peer has to keep the pace at
 /// which it would be moved without earning time: what was announced and does not come gives way to
-/// what is there. For its own caller it gives way only if it all but stands still: his next message
-/// would come by the same network, and be cut in turn.
+/// what is there. For its own caller it gives way only if its mean pace is below the least: his
+/// next message would come by the same network, and be cut in turn.
 std::function<bool()> falls_behind(const Socket& socket,
                                    const ByteShare& room,
                                    std::uint64_t bytes) {

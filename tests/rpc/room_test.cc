@@ -1,7 +1,9 @@
 // What a server does when there is no room: for one more connection, or for one more large message.
 #include <algorithm>
+#include <functional>
 #include <future>
 #include <memory>
+#include <optional>
 #include <thread>
 #include <vector>
 
@@ -260,18 +262,46 @@ TEST_F(Room, ForLargeMessagesIsKeptByOneThatMovesWhileItsOwnCallerWaits) {
   tight.frame_deadline = milliseconds(1000);
   start(tight);
   const std::string call = hello_call(std::string(1'000'000, 'x'));
-  std::vector<std::future<bool>> answered;
-  // Two hold the room and take longer than their deadline. The third waits for it.
+  std::vector<std::future<std::string>> answers;
+  // Two hold the room and take longer than their deadline. The third waits for it in vain.
   for (int i = 0; i < 3; ++i) {
-    answered.push_back(std::async(std::launch::async, [&] {
+    answers.push_back(std::async(std::launch::async, [&] {
       RawPeer peer(address_of(*server_));
-      return peer.send(call.substr(0, 100'000)) && peer.send_slowly(call.substr(100'000), 10'000) &&
-             !peer.receive_frame().empty();
+      const bool is_sent =
+          peer.send(call.substr(0, 100'000)) && peer.send_slowly(call.substr(100'000), 10'000);
+      return is_sent ? peer.receive_frame() : "";
     }));
   }
-  for (std::future<bool>& one : answered) {
-    EXPECT_TRUE(one.get());
+  int echoes = 0;
+  for (std::future<std::string>& one : answers) {
+    const std::size_t bytes = one.get().size();
+    EXPECT_GT(bytes, 0U);
+    echoes += bytes > 1'000'000 ? 1 : 0;
   }
+  EXPECT_GE(echoes, 1);
+}
+
+TEST_F(Room, AHandlerCanTellThatItsCallerHasLeft) {
+  struct Probing : apache::thrift::TProcessorFactory {
+    std::shared_ptr<apache::thrift::TProcessor> getProcessor(
+        const apache::thrift::TConnectionInfo& connection) override {
+      probe.set_value(hang_up_probe(connection));
+      return handlers->getProcessor(connection);
+    }
+    std::shared_ptr<TProcessorFactory> handlers;
+    std::promise<std::function<bool()>> probe;
+  };
+  const auto probing = std::make_shared<Probing>();
+  probing->handlers = make_handlers(world_);
+  std::future<std::function<bool()>> probe = probing->probe.get_future();
+  server_ = std::make_unique<Server>(options(), probing);
+  server_->start();
+  std::optional<RawPeer> peer = peer_in_a_call();
+  const std::function<bool()> has_left = probe.get();
+  EXPECT_FALSE(has_left());
+  peer.reset();
+  EXPECT_TRUE(eventually(has_left));
+  world_.gate.open();
 }
 
 TEST_F(Room, ForLargeMessagesIsNotAllTakenByCallsThatWait) {

@@ -86,7 +86,7 @@ TEST_F(Predictions, GoOnWithoutANodeThatDies) {
   }
 }
 
-// Two parts of a file fill a call; parts of many clients wait together.
+// A file goes in several parts; those of many clients wait together.
 TEST(WidePredictions, OfManyClientsAtOnceAreThoseOfOne) {
   constexpr int kFeatures = 784;
   const auto rows = [](int count, const std::string& end) {

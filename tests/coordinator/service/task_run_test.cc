@@ -75,7 +75,7 @@ class TaskRunTest : public testing::Test {
                     sent_,
                     {.taken = [] {},
                      .accepted = [] {},
-                     .wanted = [] { return true; },
+                     .wanted = wanted_,
                      .blob = [](const Digest& /*digest*/) { return std::nullopt; }});
   }
   void expect_invalid(const std::string& why) {
@@ -90,6 +90,7 @@ class TaskRunTest : public testing::Test {
   TaskOffer offer_;
   DoneLink link_;
   SentBlobs sent_;
+  std::function<bool()> wanted_ = [] { return true; };
 };
 
 TEST_F(TaskRunTest, FetchesTheDeltaByItsName) {
@@ -136,6 +137,18 @@ TEST_F(TaskRunTest, AShardThatIsNoLongerHereIsNoFaultOfTheNode) {
   const auto* const lost = std::get_if<TaskLost>(&outcome);
   ASSERT_NE(lost, nullptr);
   EXPECT_FALSE(lost->fault);
+}
+
+TEST_F(TaskRunTest, NothingIsSentForATaskThatEndsBeforeItsBlobHasItsTurn) {
+  offer_.weights = make_blob(std::string(kInlineBytesMax + 1, '\1'));
+  link_.answer.state = TaskState::kMissing;
+  link_.answer.missing = {offer_.weights.ref.digest};
+  link_.put = [] { ADD_FAILURE() << "sent"; };
+  wanted_ = [is_first = true]() mutable { return std::exchange(is_first, false); };
+  const TaskOutcome outcome = run();
+  const auto* const lost = std::get_if<TaskLost>(&outcome);
+  ASSERT_NE(lost, nullptr);
+  EXPECT_EQ(lost->reason, LossReason::kCancelled);
 }
 
 TEST_F(TaskRunTest, LargeWeightsGoToANodeOnceForAllItsSlotsOrAgainIfThatFails) {

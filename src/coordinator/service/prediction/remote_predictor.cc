@@ -333,6 +333,10 @@ bool RemotePredictor::drops_abandoned(const Trip& trip) {
   Batch waiting;
   std::ranges::partition_copy(
       trip.batch, std::back_inserter(abandoned), std::back_inserter(waiting), is_abandoned);
+  // One who has only ended his side may still read, and alone he is in nobody's way.
+  if (const std::lock_guard lock(mutex_); waiting.empty() && queue_.empty()) {
+    return false;
+  }
   const Error why(ErrorCode::kUnavailable,
                   "the connection was closed while others waited; try again, and keep it open");
   postpone(trip, waiting);

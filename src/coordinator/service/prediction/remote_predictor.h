@@ -70,7 +70,7 @@ class RemotePredictor final : public NodeListener {
   /// What the model says of the rows, which check_rows() has seen; they stay the caller's. Throws
   /// Error: kNotFound for an unknown model, kInvalidInput for rows of another width, kUnavailable
   /// at once if too many wait or no node serves, if no node has answered in time, and if the
-  /// caller has left.
+  /// caller has left while others wait.
   [[nodiscard]] ModelPredictions predict(const std::string& model,
                                          const RawRows& rows,
                                          PredictionCaller caller = {});
@@ -140,7 +140,7 @@ class RemotePredictor final : public NodeListener {
   void lead(const std::shared_ptr<Request>& self);
   [[nodiscard]] std::optional<Predictions> ask(const Trip& trip);
   [[nodiscard]] bool may_send_model(const Trip& trip);
-  /// Ends the trip without a call if some of its callers have left; false if none has.
+  /// Ends the trip without a call if some of its callers have left while others wait; else false.
   [[nodiscard]] bool drops_abandoned(const Trip& trip);
   /// Ends the trip without a call; these of its requests wait again.
   void postpone(const Trip& trip, const Batch& waiting);

@@ -353,6 +353,13 @@ TEST_F(PredictorTest, RowsOfACallerWhoHasLeftGoToNoNodeAndThoseBesideThemDo) {
   EXPECT_EQ(nodes_[0].batches, (std::vector<std::uint32_t>{1, 1, awaited_rows}));
 }
 
+TEST_F(PredictorTest, ACallerWhoHasEndedHisSideIsAnsweredWhileHeIsAlone) {
+  make({.long_wait = milliseconds(0)});
+  serve(0);
+  EXPECT_NO_THROW(static_cast<void>(
+      predictor_->predict("m", {ElementType::kByte, 1, 2, "\1\1"}, {"", [] { return true; }})));
+}
+
 TEST_F(PredictorTest, TurnsAwayWhatIsTooMuchAtOnce) {
   make({.queued_requests_max = 1, .calls_per_node = 1});
   serve(0);
