@@ -13,6 +13,7 @@
 #include "table/names.h"
 #include "table/plain_number.h"
 #include "table/preamble.h"
+#include "table/quoted_lines.h"
 #include "table/text_input.h"
 
 namespace gradmill::table {
@@ -101,6 +102,9 @@ class TextReader {
                                    // rows.
       file_.table.notes.push_back(file_.name + ": blank lines and comments, as line " +
                                   std::to_string(first_skipped_) + ", are no rows");
+    }
+    if (const std::optional<std::string> doubt = long_rows_.doubt()) {
+      file_.table.notes.push_back(file_.name + ": " + *doubt);
     }
     flush_tile();
     if (is_guessing_ && !settle_decimal()) {
@@ -261,7 +265,11 @@ class TextReader {
         at = begin;
         break;
       }
-      if (is_no_row({begin, static_cast<std::size_t>(at - begin)}, fields)) {
+      const std::string_view row(begin, at);
+      if (quoted_lines_ > 0) {
+        long_rows_.add(row, line_, width_, dialect_.delimiter);
+      }
+      if (is_no_row(row, fields)) {
         take_back_votes(begin, end);
         first_skipped_ = first_skipped_ == 0 ? line_ : first_skipped_;
       } else {
@@ -295,12 +303,17 @@ class TextReader {
   std::size_t read_row(const char*& at, const char* end) {
     std::size_t fields = dialect_.delimiter == ' ' ? 0 : read_counts(at, end);
     while (!read_numbers(at, end, fields)) {
+      const char* const begin = at;
       std::string_view field;
       const FieldEnd how = read_field(at, end, dialect_, unquoted_, field);
       if (how == FieldEnd::kText) {
         return 0;
       }
-      quoted_lines_ += line_ends_in(field);
+      const std::uint64_t lines = line_ends_in(field);
+      if (lines > 0 && !ends_in_quotes({begin, at}, dialect_.delimiter)) {
+        throw stray_quote(lines);
+      }
+      quoted_lines_ += lines;
       if (fields < width_) {
         tile_[fields * tile_rows_ + tile_row_] = cell_in(field, fields);
       }
@@ -432,6 +445,15 @@ class TextReader {
     tile_row_ = 0;
   }
 
+  /// The next field has so many ends of lines, and goes on behind the quote that would close it.
+  [[nodiscard]] Error stray_quote(std::uint64_t lines) const {
+    const std::uint64_t first = line_ + quoted_lines_;
+    return invalid_input(file_.name + ": line " + std::to_string(first) +
+                         " opens a quote that ends amid a field of line " +
+                         std::to_string(first + lines) +
+                         "; put a field that has quotes in quotes, and double its own");
+  }
+
   /// The text is a row without an end.
   [[nodiscard]] Error unfinished_row() const {
     const bool is_quoted = line_ends_in(text_) > 0 && text_.find('"') != std::string::npos;
@@ -459,6 +481,7 @@ class TextReader {
   std::size_t tile_rows_ = 0;
   std::size_t tile_row_ = 0;  // the next one
   RaggedRows ragged_;
+  QuotedLines long_rows_;
   std::string unquoted_;
 };
 

@@ -256,6 +256,19 @@ TEST(ReadTable, JoinsFilesWithoutNamesByPlace) {
               EndsWith("has 1 column; the files before it have 2"));
 }
 
+TEST(ReadTable, LosesNoRowsBetweenTwoStrayQuotesWithoutAWord) {
+  EXPECT_THAT(
+      error_of([] { return table_of("t\ta\nx\t1\n\"Best of\t2\ny\t3\n12\" round\t4\nz\t5\n"); }),
+      HasSubstr(": line 3 opens a quote that ends amid a field of line 5; "));
+  EXPECT_THAT(
+      table_of("t,a\r\nx,1\r\n\"Best of,2\r\ny,3\r\npipe 12\",4\r\nz,5\r\n").notes,
+      ElementsAre(HasSubstr("3 lines that look like rows are parts of cells, since line 3")));
+  const Table texts =
+      table_of("t,a\n\"Dear all,\nsay \"\"no\"\"\nthanks\" ,1\n\"one\n\ntwo\",2\n\"12\" round,3\n");
+  EXPECT_EQ(texts.rows(), 3U);
+  EXPECT_THAT(texts.notes, testing::IsEmpty());
+}
+
 TEST(ReadTable, NamesWhatIsWrongWithAFile) {
   const auto refusal = [](std::string_view text) {
     return error_of([&] { return table_of(text); });
