@@ -409,7 +409,8 @@ void RemotePredictor::try_again(const std::shared_ptr<Request>& self,
   Batch again;
   Batch ended;
   for (const std::shared_ptr<Request>& request : trip.batch) {
-    const bool in_time = now - request->arrived < options_.request_deadline;
+    // It may have taken all of that time to find out that one node does not answer.
+    const bool in_time = request->tries == 1 || now - request->arrived < options_.request_deadline;
     const bool may_help = is_nodes_fault || may_pass(error);
     (may_help && in_time && request->tries < kTriesOfBatchMax ? again : ended).push_back(request);
     if (is_nodes_fault) {
@@ -447,6 +448,9 @@ void RemotePredictor::note_fault(const Trip& trip, const Error& error, Duration 
     const auto node = nodes_.find(id);
     if (node == nodes_.end()) {
       return;
+    }
+    if (error.code() == ErrorCode::kUnreachable) {
+      node->second.drop_idle();
     }
     node->second.failed_at = now;
     node->second.fault = error.what();
@@ -590,6 +594,12 @@ void RemotePredictor::Node::end_calls() {
   idle.clear();
 }
 
+void RemotePredictor::Node::drop_idle() {
+  for (const std::shared_ptr<Link>& link : std::exchange(idle, {})) {
+    std::erase(links, link);
+  }
+}
+
 void RemotePredictor::node_serves(NodeId id,
                                   const Address& address,
                                   const std::string& incarnation) {
@@ -610,6 +620,9 @@ void RemotePredictor::node_serves(NodeId id,
 void RemotePredictor::node_silent(NodeId id) {
   const std::lock_guard lock(mutex_);
   choice_.pauses(id);
+  if (const auto node = nodes_.find(id); node != nodes_.end()) {
+    node->second.drop_idle();
+  }
 }
 
 void RemotePredictor::node_gone(NodeId id) {

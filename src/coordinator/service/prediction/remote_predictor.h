@@ -41,7 +41,7 @@ struct PredictorOptions {
   std::uint32_t queued_requests_max = 1024;
   std::uint32_t calls_per_node = 2;                    ///< At a time; each is a connection.
   std::chrono::milliseconds call_deadline{3000};       ///< Of one call, beside its arithmetic.
-  std::chrono::milliseconds request_deadline{10'000};  ///< Of all tries for one request.
+  std::chrono::milliseconds request_deadline{10'000};  ///< For a third try, or more, to begin.
   /// Whoever has waited so long is looked at before his rows go to a node: he may have left.
   std::chrono::milliseconds long_wait{1000};
 };
@@ -111,6 +111,9 @@ class RemotePredictor final : public NodeListener {
   struct Node {
     /// Interrupts and forgets all links.
     void end_calls();
+    /// Forgets the idle ones. What has silenced one connection, such as a firewall that lost its
+    /// state, has most likely silenced them too, and each would cost a request its deadline.
+    void drop_idle();
 
     Address address;
     std::string incarnation;

@@ -34,6 +34,7 @@ struct FakeNode {
   std::atomic<bool> takes_no_end = false;  // of models that it is sent
   std::atomic<bool> keeps_none = false;    // of them, after the call that one was sent for
   milliseconds needs{0};                   // for a call
+  std::atomic<int> outages = 0;            // each breaks the connections that there are
   std::atomic<int> sendings = 0;
   std::atomic<int> calls = 0;
   std::atomic<int> begun = 0;
@@ -93,7 +94,7 @@ class FakeLink final : public NodeLink {
     if (node_.refuses) {
       throw ConnectionRefused("connection refused");
     }
-    if (node_.breaks || interrupted_) {
+    if (node_.breaks || interrupted_ || node_.outages != outages_) {
       throw Error(ErrorCode::kUnreachable, "closed the connection");
     }
     if (node_.mumbles) {
@@ -128,6 +129,7 @@ class FakeLink final : public NodeLink {
 
  private:
   FakeNode& node_;
+  const int outages_ = node_.outages;
   std::atomic<bool> interrupted_ = false;
 };
 
@@ -397,6 +399,45 @@ TEST_F(PredictorTest, WhatANodeFailsToAnswerIsAskedOfAnother) {
   nodes_[1].breaks = true;
   serve(0);
   EXPECT_EQ(ask({4}), (std::vector{4}));
+}
+
+TEST_F(PredictorTest, AFirstTryThatTookAllTheTimeIsNotTheLast) {
+  make({.request_deadline = milliseconds(0)});
+  serve(0);
+  ASSERT_EQ(ask({1}), (std::vector{1}));
+  serve(1);
+  nodes_[0].breaks = true;
+  EXPECT_EQ(ask({2}), (std::vector{2}));
+}
+
+TEST_F(PredictorTest, ConnectionsFromBeforeAnOutageAreNotTriedOneByOne) {
+  make({.calls_per_node = 3});
+  serve(0);
+  FakeNode& node = nodes_[0];
+  ASSERT_EQ(ask({1}), (std::vector{1}));
+  const auto open_three = [&] {
+    node.held = true;
+    const int before = node.begun;
+    std::vector<std::jthread> threads;
+    for (int n = 1; n <= 3; ++n) {
+      threads.emplace_back([&] { EXPECT_EQ(ask({1}), (std::vector{1})); });
+      await(node.begun, before + n);
+    }
+    node.release();
+  };
+  const auto calls_for_an_answer = [&] {
+    const int before = node.begun;
+    EXPECT_EQ(ask({2}), (std::vector{2}));
+    return node.begun - before;
+  };
+  open_three();
+  ++node.outages;
+  predictor_->node_silent(0);
+  serve(0);
+  EXPECT_EQ(calls_for_an_answer(), 1) << "the heartbeat has told of it";
+  open_three();
+  ++node.outages;
+  EXPECT_EQ(calls_for_an_answer(), 2) << "the first call has";
 }
 
 // It answers heartbeats, and holds the model, which makes it the first choice.
