@@ -19,13 +19,13 @@ class QuotedLines {
  public:
   /// `row` is as written, and begins in `line` of a table of `columns` columns.
   void add(std::string_view row, std::uint64_t line, std::size_t columns, char delimiter);
-  /// A line for the user if most of their lines would be rows of the table by themselves.
+  /// A line for the user if one of them has three lines or more, most of which would be rows of the
+  /// table by themselves.
   [[nodiscard]] std::optional<std::string> doubt() const;
 
  private:
-  std::uint64_t first_line_ = 0;  // of the first row with such a line
-  std::uint64_t lines_ = 0;
-  std::uint64_t like_rows_ = 0;  // of these
+  std::uint64_t first_line_ = 0;  // of the first such row
+  std::uint64_t like_rows_ = 0;   // lines in all of them
 };
 
 }  // namespace gradmill::table

@@ -301,6 +301,7 @@ class TextReader {
 
   /// Reads a row into the tile. Returns its number of fields, or 0 if the text ends amid it.
   std::size_t read_row(const char*& at, const char* end) {
+    const bool may_be_comment = *at == '#';
     std::size_t fields = dialect_.delimiter == ' ' ? 0 : read_counts(at, end);
     while (!read_numbers(at, end, fields)) {
       const char* const begin = at;
@@ -310,7 +311,7 @@ class TextReader {
         return 0;
       }
       const std::uint64_t lines = line_ends_in(field);
-      if (lines > 0 && !ends_in_quotes({begin, at}, dialect_.delimiter)) {
+      if (lines > 0 && !may_be_comment && !ends_in_quotes({begin, at}, dialect_.delimiter)) {
         throw stray_quote(lines);
       }
       quoted_lines_ += lines;

@@ -267,6 +267,11 @@ TEST(ReadTable, LosesNoRowsBetweenTwoStrayQuotesWithoutAWord) {
       table_of("t,a\n\"Dear all,\nsay \"\"no\"\"\nthanks\" ,1\n\"one\n\ntwo\",2\n\"12\" round,3\n");
   EXPECT_EQ(texts.rows(), 3U);
   EXPECT_THAT(texts.notes, testing::IsEmpty());
+  EXPECT_THAT(table_of("t,a\n\"Hi Bob,\nthanks\",1\nx,2\ny,3\n").notes, testing::IsEmpty());
+  EXPECT_THAT(table_of("t,a\n\"a\nb\",1\n\"c\nd\",1\n\"Best,2\ny,3\n12\",4\nz,5\n").notes,
+              ElementsAre(HasSubstr("since line 6")));
+  EXPECT_EQ(table_of("a,b,c\n1,2,3\n3,4,5\n# by Smith, \"A long\n# title\" (1999)\n5,6,7\n").rows(),
+            3U);
 }
 
 TEST(ReadTable, NamesWhatIsWrongWithAFile) {
