@@ -2,6 +2,8 @@
 
 #include <chrono>
 #include <memory>
+#include <thread>
+#include <utility>
 
 #include <gtest/gtest.h>
 
@@ -58,6 +60,18 @@ TEST(Spin, IsSeldomTriedWhereItFindsNothing) {
   }
   EXPECT_LT(until_found, 64);
   EXPECT_TRUE(spin.finds([] { return true; })) << "at once, since the last time it was found";
+}
+
+TEST(Spin, IsSeldomTriedWhereAnotherProcessTakesWhatItYields) {
+  Spin spin(milliseconds(200));
+  bool has_yielded = false;
+  EXPECT_TRUE(spin.finds([&] {
+    if (has_yielded) {
+      std::this_thread::sleep_for(milliseconds(210));  // As if it had not run for so long.
+    }
+    return std::exchange(has_yielded, true);
+  }));
+  EXPECT_FALSE(spin.finds([] { return true; }));
 }
 
 TEST(Spin, ChangesNoAnswerOfAConnection) {
