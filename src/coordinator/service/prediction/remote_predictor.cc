@@ -398,7 +398,9 @@ void RemotePredictor::try_again(const std::shared_ptr<Request>& self,
   const auto now = Clock::now();
   // A call that we have cut says nothing of the process that now has the node's address.
   const bool was_cut = trip.link->interrupted;
-  const bool hangs = now - self->sent > options_.call_deadline / 2;
+  // A connection that has answered before may have died alone; the node is only set aside for it.
+  const bool hangs =
+      now - self->sent > options_.call_deadline / 2 && trip.link->answered_at == TimePoint{};
   const bool refused = dynamic_cast<const ConnectionRefused*>(&error) != nullptr;
   const bool is_nodes_fault = dynamic_cast<const NoModelFile*>(&error) == nullptr &&
                               dynamic_cast<const OutOfResources*>(&error) == nullptr;

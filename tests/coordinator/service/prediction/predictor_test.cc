@@ -203,6 +203,15 @@ class PredictorTest : public testing::Test {
     }
     return {ErrorCode::kCancelled, "no error"};
   }
+  /// Node 0 serves, has the model, and holds back its answer to the thread that is returned.
+  [[nodiscard]] std::jthread hold_a_call() {
+    serve(0);
+    EXPECT_EQ(ask({1}).size(), 1U);
+    nodes_[0].held = true;
+    std::jthread caller([this] { EXPECT_EQ(ask({99}), (std::vector{99})); });
+    await(nodes_[0].begun, 3);
+    return caller;
+  }
   static void await(std::atomic<int>& count, int wanted) {
     for (int now = count; now < wanted; now = count) {
       count.wait(now);
@@ -275,12 +284,8 @@ TEST_F(PredictorTest, SaysWhatIsWrongWithARequest) {
 // While the only call is held, others gather; then they go together, and each gets its own.
 TEST_F(PredictorTest, WhatComesTogetherGoesTogether) {
   make({.calls_per_node = 1});
-  serve(0);
-  ASSERT_EQ(ask({1}).size(), 1U);
-  nodes_[0].held = true;
   std::vector<std::jthread> threads;
-  threads.emplace_back([&] { EXPECT_EQ(ask({99}), (std::vector{99})); });
-  await(nodes_[0].begun, 3);
+  threads.push_back(hold_a_call());
   constexpr int kWaiting = 20;
   std::latch started(kWaiting);
   for (int n = 0; n < kWaiting; ++n) {
@@ -301,11 +306,7 @@ TEST_F(PredictorTest, WhatComesTogetherGoesTogether) {
 
 TEST_F(PredictorTest, ABatchThatFindsNoConnectionFailsAsAWhole) {
   make({.queued_requests_max = 2, .calls_per_node = 1});
-  serve(0);
-  ASSERT_EQ(ask({1}).size(), 1U);
-  nodes_[0].held = true;
-  const std::jthread held([&] { EXPECT_EQ(ask({99}), (std::vector{99})); });
-  await(nodes_[0].begun, 3);
+  const std::jthread held = hold_a_call();
   std::atomic<int> failed = 0;
   const auto fail = [&] {
     EXPECT_EQ(failure({1}).first, ErrorCode::kUnavailable);
@@ -322,12 +323,8 @@ TEST_F(PredictorTest, ABatchThatFindsNoConnectionFailsAsAWhole) {
 
 TEST_F(PredictorTest, RowsOfACallerWhoHasLeftGoToNoNodeAndThoseBesideThemDo) {
   make({.queued_requests_max = 3, .calls_per_node = 1, .long_wait = milliseconds(0)});
-  serve(0);
-  ASSERT_EQ(ask({1}).size(), 1U);
-  nodes_[0].held = true;
   std::vector<std::jthread> threads;
-  threads.emplace_back([&] { EXPECT_EQ(ask({99}), (std::vector{99})); });
-  await(nodes_[0].begun, 3);
+  threads.push_back(hold_a_call());
   std::atomic<int> turned_away = 0;
   std::atomic<std::uint32_t> awaited_rows = 0;
   for (const std::uint32_t count : {1U, 2U, 4U, 8U}) {
@@ -364,11 +361,7 @@ TEST_F(PredictorTest, ACallerWhoHasEndedHisSideIsAnsweredWhileHeIsAlone) {
 
 TEST_F(PredictorTest, TurnsAwayWhatIsTooMuchAtOnce) {
   make({.queued_requests_max = 1, .calls_per_node = 1});
-  serve(0);
-  ASSERT_EQ(ask({1}).size(), 1U);
-  nodes_[0].held = true;
-  const std::jthread first([&] { EXPECT_EQ(ask({2}), (std::vector{2})); });
-  await(nodes_[0].begun, 3);
+  const std::jthread first = hold_a_call();
   std::atomic<int> turned_away = 0;
   std::vector<std::jthread> others;
   for (int n = 0; n < 2; ++n) {
@@ -408,6 +401,18 @@ TEST_F(PredictorTest, AFirstTryThatTookAllTheTimeIsNotTheLast) {
   serve(1);
   nodes_[0].breaks = true;
   EXPECT_EQ(ask({2}), (std::vector{2}));
+}
+
+TEST_F(PredictorTest, TheOnlyNodeIsAskedAgainWhenAnOldConnectionHangs) {
+  make({.call_deadline = milliseconds(0)});  // Each call counts as hanging.
+  serve(0);
+  ASSERT_EQ(ask({1}), (std::vector{1}));
+  ++nodes_[0].outages;
+  EXPECT_EQ(ask({2}), (std::vector{2}));
+  nodes_[0].breaks = true;
+  const int before = nodes_[0].begun;
+  EXPECT_EQ(failure({3}).first, ErrorCode::kUnavailable);
+  EXPECT_EQ(nodes_[0].begun, before + 2) << "a new connection that hangs tells of the node";
 }
 
 TEST_F(PredictorTest, ConnectionsFromBeforeAnOutageAreNotTriedOneByOne) {
@@ -598,11 +603,7 @@ TEST_F(PredictorTest, WaitsForNoNodeThatIsGone) {
 
 TEST_F(PredictorTest, ANewProcessOfANodeEndsTheCallsToTheOldOne) {
   make({.calls_per_node = 1, .call_deadline = milliseconds(0)});  // Each call counts as hanging.
-  serve(0);
-  ASSERT_EQ(ask({1}).size(), 1U);
-  nodes_[0].held = true;
-  const std::jthread caller([&] { EXPECT_EQ(ask({2}), (std::vector{2})); });
-  await(nodes_[0].begun, 3);
+  const std::jthread caller = hold_a_call();
   serve(0);
   EXPECT_TRUE(nodes_[0].held) << "the same process";
   predictor_->node_serves(0, {"node", 0}, "another");
