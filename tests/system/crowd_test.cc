@@ -18,7 +18,11 @@ constexpr int kClients = kSanitized ? 20 : 100;
 
 TEST(Crowd, OfClientsAtOnceGetsItsResults) {
   const std::vector<std::string> job = {GRADMILL_LETTERS, "2", "1", "24", "0.0001"};
-  Cluster cluster;
+  // glibc does not give back what is free at the top of its further arenas, and how much that is
+  // depends on which threads met. With one arena, what stays is what the coordinator holds.
+  Cluster::Options options;
+  options.coordinator_limits = "export MALLOC_ARENA_MAX=1";
+  Cluster cluster(options);
   const std::string right = hash_of(cluster.train(job));
   ASSERT_EQ(right.size(), 64U) << right;
   const Base coordinator(cluster.coordinator().pid());
