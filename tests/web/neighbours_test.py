@@ -108,15 +108,20 @@ class Submissions(Case):
         self.crash_and_start()
         self.refused(503, "missing", "GET /v2/models/fruit/versions/1/ready")
         self.client("gc", "--keep-jobs", "0")
+        self.train(job_id="deleted", model="other")
+        self.ok("DELETE models/other")
         file.unlink()
         (file.parent / "gone").touch()
         self.crash_and_start()
         self.client("gc", "--keep-jobs", "0")
         self.assertEqual([job["job_id"] for job in self.ok("GET jobs")["jobs"]], ["old"])
-        self.train(job_id="newer")
-        self.crash_and_start()  # From now on it is a result that nobody has fetched.
-        self.client("gc", "--keep-jobs", "1")
-        self.assertEqual([job["job_id"] for job in self.ok("GET jobs")["jobs"]], ["old"])
+        self.crash_and_start()
+        self.client("gc", "--keep-jobs", "0")
+        self.client("job", "output", "old", "--output", "copy.safetensors")
+        self.train(job_id="newer")  # Once this is stored, so is that the result was fetched.
+        self.crash_and_start()
+        self.client("gc", "--keep-jobs", "0")
+        self.assertEqual(self.ok("GET jobs")["jobs"], [])
 
     def test_a_restart_does_not_take_the_job_of_a_deleted_version_for_unfetched(self):
         self.start()
@@ -127,6 +132,22 @@ class Submissions(Case):
         self.crash_and_start()
         self.client("gc", "--keep-jobs", "1")
         self.assertEqual([job["job_id"] for job in self.ok("GET jobs")["jobs"]], ["unfetched"])
+
+    def test_jobs_that_a_rebuild_finds_without_versions_push_out_no_result(self):
+        self.start()
+        self.train(job_id="first", model="kept")
+        self.finish(self.ok("POST jobs:predict", {"model": "kept", "data_id": self.upload(), "job_id": "unfetched"})["job_id"])
+        self.train(job_id="last")
+        self.ok("DELETE models/fruit")
+        self.kill(self.coordinator)
+        for file in (self.folder / "state").glob("gradmill.db*"):
+            file.unlink()
+        self.start(nodes=0)
+        said = self.coordinator.log()
+        self.crash_and_start()
+        self.client("gc", "--keep-jobs", "1")
+        self.assertEqual([job["job_id"] for job in self.ok("GET jobs")["jobs"]], ["last", "unfetched"])
+        self.assertIn("job last may have the last copy", said)
 
     def test_a_signal_at_any_moment_does_not_crash_the_client(self):
         self.start(nodes=0)

@@ -286,7 +286,7 @@ struct StoredJob {
   std::uint32_t batch_rows = 0;                 ///< As it was changed last; 0: as it was submitted.
   std::optional<QueryStatistics> statistics{};  ///< As in StateChanged.
   bool result_taken = false;                    ///< As ResultTaken says.
-  bool has_last_copy = false;       ///< As Job has it; found at each start, and not stored.
+  bool has_last_copy = false;                   ///< As Job has it.
   bool has_data = true;             ///< As Job::has_data: for whoever restores it to say.
   std::vector<FinishedFit> fits{};  ///< Of an ensemble that goes on: those beyond its checkpoint.
 };

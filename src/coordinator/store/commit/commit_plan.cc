@@ -106,6 +106,7 @@ void CommitPlan::apply(const ResultTaken& record) {
   if (Touched* const touched = find(record.job)) {
     touched->moved = true;
     touched->entry.progress.result_taken = true;
+    touched->entry.progress.has_last_copy = false;
   }
 }
 

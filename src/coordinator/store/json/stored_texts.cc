@@ -289,6 +289,9 @@ std::string text_of(const StoredProgress& progress) {
   if (progress.result_taken) {
     object["result_taken"] = true;
   }
+  if (progress.has_last_copy) {
+    object["has_last_copy"] = true;
+  }
   return dump(object);
 }
 
@@ -331,6 +334,9 @@ StoredProgress progress_of(std::string_view text) {
     }
     if (object.contains("result_taken")) {
       get(object, "result_taken", progress.result_taken);
+    }
+    if (object.contains("has_last_copy")) {
+      get(object, "has_last_copy", progress.has_last_copy);
     }
     return progress;
   });

@@ -54,6 +54,7 @@ struct StoredProgress {
   std::uint64_t place = 0;
   std::optional<QueryStatistics> statistics{};
   bool result_taken = false;
+  bool has_last_copy = false;  ///< A start has left out its version, or may have.
 };
 
 /// A text of those below that also says whose file it is in. The readers overlook that.

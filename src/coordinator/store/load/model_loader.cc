@@ -94,7 +94,7 @@ void ModelLoader::recover(DatabaseContent& content,
     if (!std::binary_search(found_.numbers.begin(), found_.numbers.end(), model.number)) {
       if (is_empty_file(paths_.gone("models"))) {
         loaded.state.notes.push_back(words_for(version) + " is left out: its file is gone");
-        left_out_.push_back(model.number);
+        left_out_.push_back(std::move(model));
         continue;
       }
       // It keeps its aliases: else another version would answer, also once the file is back.
@@ -133,8 +133,8 @@ void ModelLoader::recover(DatabaseContent& content,
 }
 
 void ModelLoader::write_rows(Database& database, const LoadedState& loaded, bool rebuilt) const {
-  for (const std::uint64_t number : left_out_) {
-    database.remove_model(number);
+  for (const NumberedModel& model : left_out_) {
+    database.remove_model(model.number);
   }
   for (const ModelAliases& aliases : mended_) {
     database.put_aliases(aliases.model, text_of(aliases));

@@ -36,8 +36,8 @@ class ModelLoader {
                std::uint64_t commit,
                FileBatch& batch,
                LoadedState& loaded);
-  /// Whether recover() has left a version out, for want of its file.
-  [[nodiscard]] bool has_left_out() const { return !left_out_.empty(); }
+  /// The versions that recover() has left out, for want of their files.
+  [[nodiscard]] const std::vector<NumberedModel>& left_out() const { return left_out_; }
   /// Within a transaction; all rows if they are made anew.
   void write_rows(Database& database, const LoadedState& loaded, bool rebuilt) const;
   /// Removes files that no row knows, but for those that somebody may want: adds the names of
@@ -58,9 +58,9 @@ class ModelLoader {
   std::map<std::string, FromFile<ModelAliases>> aliases_;  // Sound files, by name.
   // Names of the files of aliases whose model is in the database, with no version left.
   std::set<std::string> without_versions_;
-  std::vector<ModelAliases> mended_;     // Rows that say something else.
-  std::vector<std::uint64_t> left_out_;  // Numbers.
-  std::vector<std::uint64_t> damaged_;   // Numbers; their files are kept.
+  std::vector<ModelAliases> mended_;  // Rows that say something else.
+  std::vector<NumberedModel> left_out_;
+  std::vector<std::uint64_t> damaged_;  // Numbers; their files are kept.
 };
 
 }  // namespace gradmill::coordinator

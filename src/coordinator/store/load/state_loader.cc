@@ -98,9 +98,7 @@ LoadedState StateLoader::load() {
     recover(definition, std::move(progress));
   }
   models_.recover(content_, commit_, *batch_, loaded_);
-  if (rebuilt_ || models_.has_left_out()) {
-    find_last_copies();
-  }
+  find_last_copies();
   recover_members();
   write();
   tidy();
@@ -331,6 +329,7 @@ void StateLoader::recover(const Definition& definition, StoredProgress progress)
   job.batch_rows = entry.progress.batch_rows;
   job.statistics = entry.progress.statistics;
   job.result_taken = entry.progress.result_taken;
+  job.has_last_copy = entry.progress.has_last_copy;
   if (has_ended(job.state)) {
     const auto known = content_.validation_errors.find(definition.number);
     job.validation_error =

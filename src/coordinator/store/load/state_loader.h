@@ -79,8 +79,8 @@ class StateLoader {
   /// How far the job in the folder is, by its files alone.
   [[nodiscard]] std::optional<StoredProgress> progress_in(const Folder& folder);
   // state_recovery.cc
-  /// Marks the jobs whose versions this start may have left out. Their results count as unfetched
-  /// from now on, since the next start cannot tell these versions from deleted ones.
+  /// Marks the jobs whose versions this start has left out; a rebuild cannot tell these from
+  /// deleted ones, and marks both. The mark is stored, and stays until the result is fetched.
   void find_last_copies();
   void write();
   void write_rows();

@@ -16,22 +16,42 @@ namespace {
 
 constexpr unsigned kCoordinatorDigits = 16;
 
+std::string words_for_last_copies(const std::set<std::string>& jobs) {
+  const std::string others =
+      jobs.size() > 1 ? " (and " + std::to_string(jobs.size() - 1) + " more)" : "";
+  return "job " + *jobs.begin() + others +
+         " may have the last copy of a model that is not in the registry; it stays beside "
+         "--keep-jobs until 'job output' fetches that or 'job delete' removes it";
+}
+
 }  // namespace
 
 void StateLoader::find_last_copies() {
-  std::set<std::pair<std::string_view, std::int64_t>> registered;
+  using Origins = std::set<std::pair<std::string_view, std::int64_t>>;  // Jobs and their ends.
+  Origins registered;
   for (const ModelVersion& version : loaded_.state.models) {
     registered.emplace(version.lineage.job, version.created_ms);
   }
+  Origins left_out;
+  for (const NumberedModel& model : models_.left_out()) {
+    left_out.emplace(model.version.lineage.job, model.version.created_ms);
+  }
   for (StoredJob& job : loaded_.state.jobs) {
-    job.has_last_copy = job.state == JobState::kSucceeded && !job.model.empty() &&
-                        !job.specification->prediction() &&
-                        !registered.contains({job.job, job.ended_ms});
-    if (job.has_last_copy) {
-      job.result_taken = false;
-      loaded_.index.jobs.at(job.job).progress.result_taken = false;
+    const Origins::value_type origin(job.job, job.ended_ms);
+    const bool makes_version =
+        job.state == JobState::kSucceeded && !job.model.empty() && !job.specification->prediction();
+    if (!makes_version || registered.contains(origin)) {
+      continue;
+    }
+    if (rebuilt_ || left_out.contains(origin)) {
+      StoredProgress& progress = loaded_.index.jobs.at(job.job).progress;
+      job.has_last_copy = progress.has_last_copy = true;
+      job.result_taken = progress.result_taken = false;
       last_copies_.insert(job.job);
     }
+  }
+  if (!last_copies_.empty()) {
+    note(words_for_last_copies(last_copies_));
   }
 }
 
