@@ -23,7 +23,8 @@ gradmill_sources(gradmill_coordinator
           service/model_building.cc service/model_keeper.cc service/model_report.cc
           service/model_service.cc service/node_report.cc service/node_session.cc
           service/node_sessions.cc service/note_log.cc service/prediction/node_choice.cc
-          service/prediction/remote_predictor.cc service/prediction/predictor_answers.cc
+          service/prediction/remote_predictor.cc service/prediction/predictor_nodes.cc
+          service/prediction/predictor_trips.cc
           service/prediction/registered_models.cc service/recent_calls.cc service/result_room.cc
           service/server_work.cc service/shared_scheduler.cc service/sliced_work.cc
           service/statistics/duration_sketch.cc service/statistics/job_recorders.cc

@@ -98,6 +98,7 @@ class RemotePredictor final : public NodeListener {
   void stop();
 
  private:
+  using Clock = std::chrono::steady_clock;
   /// A connection to a node, in use or not.
   struct Link {
     NodeId node = 0;
@@ -140,6 +141,14 @@ class RemotePredictor final : public NodeListener {
   [[nodiscard]] std::shared_ptr<void> admit(const Request& request);
   /// Returns once the request has its answer; throws as predict().
   void await_answer(const std::shared_ptr<Request>& self);
+  void record(const Request& request) const;
+  [[nodiscard]] static Error no_node();
+  [[nodiscard]] static Error stopping();
+  /// These set what a request's thread finds; it sleeps on until wake().
+  static void fail(const Batch& batch, const Error& error);
+  static void wake(const Batch& woken);
+
+  // predictor_trips.cc
   void lead(const std::shared_ptr<Request>& self);
   [[nodiscard]] std::optional<Predictions> ask(const Trip& trip);
   [[nodiscard]] bool may_send_model(const Trip& trip);
@@ -148,19 +157,17 @@ class RemotePredictor final : public NodeListener {
   /// Ends the trip without a call; these of its requests wait again.
   void postpone(const Trip& trip, const Batch& waiting);
   static void deliver(const Trip& trip, const std::shared_ptr<const Predictions>& answer);
-  void record(const Request& request) const;
   [[nodiscard]] Blob file_of(const ServedModel& model);
   void give(const ServedModel& model, NodeLink& link);
   void try_again(const std::shared_ptr<Request>& self, const Trip& trip, const Error& error);
   void note_fault(const Trip& trip, const Error& error, Duration took);
+
+  // predictor_nodes.cc
   [[nodiscard]] Trip start(Batch batch, NodeId node);
   void end(const Trip& trip);
   void drop(const std::shared_ptr<Link>& link);
   [[nodiscard]] bool holds_back() const;
   [[nodiscard]] Batch serve_waiting();
-  /// These set what a request's thread finds; it sleeps on until wake().
-  static void fail(const Batch& batch, const Error& error);
-  static void wake(const Batch& woken);
   void keep_time();
 
   const PredictorOptions options_;
