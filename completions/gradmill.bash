@@ -1,5 +1,5 @@
-# Completes the command lines of client, coordinator and compute_node in bash: source this. The
-# programs themselves say what may stand where; the client asks the coordinator for names.
+# Completes the command lines of gradmill's programs in bash: source this. The programs themselves
+# say what may stand where; the client asks the coordinator for names.
 _gradmill() {
   # bash also splits words at such as '=' and ':'; blanks alone part those that the program gets.
   local line=${COMP_LINE:0:COMP_POINT} word words=()
@@ -24,4 +24,4 @@ _gradmill() {
   COMPREPLY=("${COMPREPLY[@]:1}")
   COMPREPLY=("${COMPREPLY[@]#"${cursor%"${cursor##*[$COMP_WORDBREAKS]}"}"}")
 }
-complete -F _gradmill client coordinator compute_node
+complete -F _gradmill gradmill client coordinator compute_node

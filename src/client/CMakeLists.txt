@@ -21,3 +21,5 @@ gradmill_program(client LINK gradmill_client)
 add_custom_command(TARGET client POST_BUILD VERBATIM
   COMMAND "${CMAKE_COMMAND}" -E create_symlink client "${PROJECT_BINARY_DIR}/bin/gradmill")
 install(FILES "${PROJECT_BINARY_DIR}/bin/gradmill" DESTINATION ${CMAKE_INSTALL_BINDIR})
+install(FILES "${PROJECT_SOURCE_DIR}/completions/gradmill.bash" RENAME gradmill
+        DESTINATION ${CMAKE_INSTALL_DATADIR}/bash-completion/completions)

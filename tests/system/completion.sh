@@ -50,7 +50,10 @@ expect 'coordinator 9000 1 --state-dir ' ' (files)' coordinator 9000 1 --state-d
 expect 'compute_node 9001 0 --log-format ' 'text json' compute_node 9001 0 --log-format ''
 expect 'client job show --coordinator 127.0.0.1:1 ' latest \
   client job show --coordinator 127.0.0.1 : 1 ''
-[ "$(complete -p client)" = 'complete -F _gradmill client' ]
+expect 'gradmill jo' job gradmill jo
+for name in gradmill client; do
+  [ "$(complete -p $name)" = "complete -F _gradmill $name" ]
+done
 
 printf '127.0.0.1,1\n' >"$folder/nodes"
 "$2/bin/coordinator" 0 1 --state-dir "$folder/state" --nodes "$folder/nodes" 2>"$folder/log" &

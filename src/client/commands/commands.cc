@@ -155,7 +155,7 @@ std::optional<Request> parse_bare(const Words& words) {
                 "Each has --help.\n");
   return answer(
       line,
-      lone_verbs(),
+      first_words(),
       words,
       "what to do is missing: train FILE, for example; see " + program_name() + " --help");
 }

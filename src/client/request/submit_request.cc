@@ -119,7 +119,7 @@ std::optional<Request> parse_without_kind(const Words& words) {
                    "Submits a job of one of two kinds; each has --help:");
   line.epilogue(verbs_text("job", kinds()));
   return answer(line,
-                kinds(),
+                names_of(kinds()),
                 words,
                 "job submit: what kind of job is missing: train or predict; see " + program_name() +
                     " job submit --help");

@@ -40,7 +40,7 @@ std::optional<Request> parse_bare(const std::string& noun,
   program::CommandLine line(program_name() + " " + noun, "What can be done with a " + noun + ":");
   line.epilogue(verbs_text(noun, verbs));
   return answer(line,
-                verbs,
+                names_of(verbs),
                 words,
                 noun + ": what to do is missing: " + listed(verbs) + "; see " + program_name() +
                     " " + noun + " --help");
@@ -101,7 +101,7 @@ std::optional<Request> parse_verb(const std::string& noun,
 }
 
 std::nullopt_t answer(program::CommandLine line,
-                      std::span<const Verb> verbs,
+                      std::vector<std::string_view> verbs,
                       const std::vector<std::string>& words,
                       const std::string& missing) {
   const auto question = std::find_if(words.begin(), words.end(), [](const std::string& word) {
@@ -110,7 +110,7 @@ std::nullopt_t answer(program::CommandLine line,
   if (question == words.end()) {
     throw invalid_input(missing);
   }
-  line.positional("<verb>", "see below").values(names_of(verbs));
+  line.positional("<verb>", "see below").values(std::move(verbs));
   static_cast<void>(line.parse({*question}));
   return std::nullopt;
 }

@@ -47,7 +47,7 @@ struct Verb {
 /// Lets `line` answer words that only ask, for help, the version or completion, and so need no
 /// verb. Others lack one: throws Error(kInvalidInput, `missing`).
 std::nullopt_t answer(program::CommandLine line,
-                      std::span<const Verb> verbs,
+                      std::vector<std::string_view> verbs,
                       const std::vector<std::string>& words,
                       const std::string& missing);
 
