@@ -244,6 +244,20 @@ TEST_F(CoordinatorClientTest, ASlowCoordinatorGetsMoreTimeForEachTryAndASilentOn
   EXPECT_EQ(deadline_after(0), milliseconds(5000));
 }
 
+TEST_F(CoordinatorClientTest, ASlowCoordinatorKeepsItsTimeWhileDataOfASubmissionArrive) {
+  reach();
+  const Blob data = make_blob("bytes");
+  inner_.lives = true;
+  inner_.late = 1;
+  inner_.crowded = 2;
+  const auto slowly = [&](const std::string&) -> const Blob& {
+    EXPECT_TRUE(timer_.pause(milliseconds(100'000)));
+    return data;
+  };
+  link_.submit({}, slowly, "in doubt");
+  EXPECT_GT(inner_.last_deadline, milliseconds(30'000));
+}
+
 TEST_F(CoordinatorClientTest, SaysThatTheCoordinatorDoesNotAnswerWhereNothingComesAtAll) {
   reach();
   inner_.late = 3;

@@ -46,7 +46,7 @@ void CoordinatorClient::submit(const wire::SubmitJobRequest& job,
       for (const std::string& digest : missing) {
         put(blob_of(digest));
         if (put_before.insert(digest).second) {
-          outage.until = timer_.now() + options_.timeout;
+          patient_until_ = outage.until = timer_.now() + options_.timeout;
         }
       }
     }
