@@ -149,6 +149,31 @@ class Submissions(Case):
         self.assertEqual([job["job_id"] for job in self.ok("GET jobs")["jobs"]], ["last", "unfetched"])
         self.assertIn("job last may have the last copy", said)
 
+    def test_a_last_copy_is_let_go_once_there_is_another(self):
+        def rebuild():
+            self.kill(self.coordinator)
+            for file in (self.folder / "state").glob("gradmill.db*"):
+                file.unlink()
+            self.start(nodes=0)
+
+        self.start()
+        self.train(job_id="back", model="away")
+        [file] = (self.folder / "state/models").glob("[0-9]*")
+        file.rename(self.folder / "away")
+        rebuild()
+        (self.folder / "away").rename(file)
+        for twin in "one", "two":
+            self.train(job_id=twin)
+        self.ok("DELETE models/fruit")
+        rebuild()
+        self.ok("DELETE models/away")
+        self.crash_and_start()
+        self.client("gc", "--keep-jobs", "0")
+        self.assertEqual([job["job_id"] for job in self.ok("GET jobs")["jobs"]], ["two", "one"])
+        self.client("job", "output", "one", "--output", "copy.safetensors")
+        self.client("gc", "--keep-jobs", "0")
+        self.assertEqual(self.ok("GET jobs")["jobs"], [])
+
     def test_a_signal_at_any_moment_does_not_crash_the_client(self):
         self.start(nodes=0)
         words = [BIN / "gradmill", "job", "list", "--coordinator", self.address]

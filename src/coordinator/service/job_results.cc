@@ -50,8 +50,11 @@ void JobResults::note_taken(const BlobRef& ref) {
       owners.push_back(id);
     }
   }
-  if (owners.size() == 1) {  // Of several, who knows whose it was?
-    spend(owners.front());
+  for (const std::string& id : owners) {
+    // Of several, who knows whose it was? But none of them has the last copy any more.
+    if (owners.size() == 1 || scheduler_.job_at(id).has_last_copy) {
+      spend(id);
+    }
   }
 }
 

@@ -85,7 +85,7 @@ struct Job {
   EndReason end;
   std::uint64_t end_number = 0;  ///< Rises with the order in which jobs have ended.
   bool is_spent = false;  ///< It has ended, and nobody is known to need its result from here.
-  /// A start has missed the file of its version. It stays, beside all bounds, until it is spent.
+  /// The start found its version lost, or without a file. Unless spent, it stays beside all bounds.
   bool has_last_copy = false;
 
   [[nodiscard]] bool registers_model() const { return !model.empty() && work->makes_model(); }

@@ -80,7 +80,8 @@ class StateLoader {
   [[nodiscard]] std::optional<StoredProgress> progress_in(const Folder& folder);
   // state_recovery.cc
   /// Marks the jobs whose versions this start has left out; a rebuild cannot tell these from
-  /// deleted ones, and marks both. The mark is stored, and stays until the result is fetched.
+  /// deleted ones, and marks both. The mark is stored, and stays until the result is fetched or the
+  /// version is back.
   void find_last_copies();
   void write();
   void write_rows();
@@ -116,7 +117,7 @@ class StateLoader {
   std::unique_ptr<FileBatch> batch_;                // Files that are mended.
   std::vector<std::uint64_t> left_out_;             // Numbers.
   std::map<std::uint64_t, std::uint32_t> trimmed_;  // Last round by number.
-  std::set<std::string> last_copies_;               // Ids of jobs.
+  std::set<std::string> marks_changed_;             // Ids of jobs; see find_last_copies().
 };
 
 }  // namespace gradmill::coordinator

@@ -4,6 +4,7 @@
 #include <string>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 #include "base/random_id.h"
 #include "coordinator/store/files/file_identity.h"
@@ -16,10 +17,10 @@ namespace {
 
 constexpr unsigned kCoordinatorDigits = 16;
 
-std::string words_for_last_copies(const std::set<std::string>& jobs) {
+std::string words_for_last_copies(const std::vector<std::string>& jobs) {
   const std::string others =
       jobs.size() > 1 ? " (and " + std::to_string(jobs.size() - 1) + " more)" : "";
-  return "job " + *jobs.begin() + others +
+  return "job " + jobs.front() + others +
          " may have the last copy of a model that is not in the registry; it stays beside "
          "--keep-jobs until 'job output' fetches that or 'job delete' removes it";
 }
@@ -36,22 +37,25 @@ void StateLoader::find_last_copies() {
   for (const NumberedModel& model : models_.left_out()) {
     left_out.emplace(model.version.lineage.job, model.version.created_ms);
   }
+  std::vector<std::string> keepers;
   for (StoredJob& job : loaded_.state.jobs) {
     const Origins::value_type origin(job.job, job.ended_ms);
     const bool makes_version =
         job.state == JobState::kSucceeded && !job.model.empty() && !job.specification->prediction();
-    if (!makes_version || registered.contains(origin)) {
-      continue;
-    }
-    if (rebuilt_ || left_out.contains(origin)) {
+    const bool has_last_copy = makes_version && !registered.contains(origin) &&
+                               (job.has_last_copy || rebuilt_ || left_out.contains(origin));
+    if (has_last_copy != job.has_last_copy) {
       StoredProgress& progress = loaded_.index.jobs.at(job.job).progress;
-      job.has_last_copy = progress.has_last_copy = true;
-      job.result_taken = progress.result_taken = false;
-      last_copies_.insert(job.job);
+      job.has_last_copy = progress.has_last_copy = has_last_copy;
+      job.result_taken = progress.result_taken = !has_last_copy;
+      marks_changed_.insert(job.job);
+    }
+    if (has_last_copy) {
+      keepers.push_back(job.job);
     }
   }
-  if (!last_copies_.empty()) {
-    note(words_for_last_copies(last_copies_));
+  if (!keepers.empty()) {
+    note(words_for_last_copies(keepers));
   }
 }
 
@@ -106,7 +110,7 @@ void StateLoader::write_rows() {
     if (trimmed != trimmed_.end()) {
       database.trim_rounds(number, trimmed->second);
     }
-    if (rebuilt_ || trimmed != trimmed_.end() || last_copies_.contains(job)) {
+    if (rebuilt_ || trimmed != trimmed_.end() || marks_changed_.contains(job)) {
       database.put_progress(number, text_of(entry.progress));
     }
   }
