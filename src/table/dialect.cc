@@ -230,6 +230,15 @@ FieldEnd read_field(const char*& at,
   return skip_end(at, end, dialect);
 }
 
+bool ends_in_quotes(std::string_view written, const Dialect& dialect) {
+  const char* at = written.data() + written.find('"') + 1;
+  const char* const end = written.data() + written.size();
+  std::string unquoted;
+  const std::string behind = {' ', '\t', '\r', '\n', '\x1A', dialect.delimiter};
+  return read_quoted(at, end, dialect, unquoted) &&
+         std::string_view(at, end).find_first_not_of(behind) == std::string_view::npos;
+}
+
 Fields take_row(std::string_view& text, const Dialect& dialect) {
   const char* at = text.data();
   const char* const end = at + text.size();

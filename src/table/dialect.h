@@ -50,6 +50,10 @@ FieldEnd read_field(const char*& at,
                     std::string& unquoted,
                     std::string_view& field);
 
+/// Whether nothing of a field in quotes stands behind the one that closes them. `written` is what
+/// read_field() has read.
+[[nodiscard]] bool ends_in_quotes(std::string_view written, const Dialect& dialect);
+
 /// Takes the first row that is not blank off the text; empty if there is no whole one. It has at
 /// most one field more than kColumnsMax.
 [[nodiscard]] Fields take_row(std::string_view& text, const Dialect& dialect);

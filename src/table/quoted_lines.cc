@@ -3,9 +3,12 @@
 #include <algorithm>
 
 namespace gradmill::table {
-namespace {
 
-/// If quotes meant nothing. A run of blanks is one delimiter.
+std::string_view first_line_of(std::string_view text) {
+  const std::size_t end = std::min(text.find_first_of("\r\n"), text.size());
+  return text.substr(0, end + (text.substr(end).starts_with("\r\n") ? 2 : 1));
+}
+
 std::size_t fields_in(std::string_view line, char delimiter) {
   if (delimiter != ' ') {
     return static_cast<std::size_t>(std::ranges::count(line, delimiter)) + 1;
@@ -18,13 +21,6 @@ std::size_t fields_in(std::string_view line, char delimiter) {
     is_between = is_blank;
   }
   return words;
-}
-
-}  // namespace
-
-bool ends_in_quotes(std::string_view written, char delimiter) {
-  const std::string behind = {' ', '\t', '\r', '\n', '\x1A', delimiter};
-  return written.substr(0, written.find_last_not_of(behind) + 1).ends_with('"');
 }
 
 void QuotedLines::add(std::string_view row,
@@ -42,19 +38,23 @@ void QuotedLines::add(std::string_view row,
     lines += one.empty() ? 0 : 1;
     like_rows += fields_in(one, delimiter) == columns ? 1 : 0;
   }
-  // A text of two lines is like two rows too often by chance.
-  if (lines > 2 && 4 * like_rows > 3 * lines) {
-    like_rows_ += like_rows;
-    first_line_ = first_line_ == 0 ? line : first_line_;
+  ++rows_;
+  if (lines > 1 && 4 * like_rows > 3 * lines) {
+    Suspects& suspects = lines == 2 ? pairs_ : longer_;
+    suspects.like_rows += like_rows;
+    suspects.first_line = suspects.first_line == 0 ? line : suspects.first_line;
   }
 }
 
 std::optional<std::string> QuotedLines::doubt() const {
-  if (like_rows_ == 0) {
+  const std::uint64_t pairs = pairs_.like_rows / 2;
+  const Suspects& suspects = pairs > 2 && 4 * pairs > 3 * rows_ ? pairs_ : longer_;
+  if (suspects.like_rows == 0) {
     return std::nullopt;
   }
-  return std::to_string(like_rows_) + " lines that look like rows are parts of cells, since line " +
-         std::to_string(first_line_) +
+  return std::to_string(suspects.like_rows) +
+         " lines that look like rows are parts of cells, since line " +
+         std::to_string(suspects.first_line) +
          " opens a quote; if they are rows, put that field in quotes and double its own";
 }
 

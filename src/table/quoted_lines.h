@@ -9,9 +9,11 @@
 
 namespace gradmill::table {
 
-/// Whether a field that begins with a quote also ends with one. `written` is as the file has it,
-/// with the delimiter or the end of the line behind it.
-[[nodiscard]] bool ends_in_quotes(std::string_view written, char delimiter);
+/// With its end, which may be "\r\n".
+[[nodiscard]] std::string_view first_line_of(std::string_view text);
+
+/// How many fields a line has if quotes mean nothing. A run of blanks is one delimiter.
+[[nodiscard]] std::size_t fields_in(std::string_view line, char delimiter);
 
 /// Looks at the rows of a file that have ends of lines in quotes. Texts have those, but so do two
 /// stray quotes, which make one cell of all rows between them. A single-threaded value.
@@ -20,12 +22,18 @@ class QuotedLines {
   /// `row` is as written, and begins in `line` of a table of `columns` columns.
   void add(std::string_view row, std::uint64_t line, std::size_t columns, char delimiter);
   /// A line for the user if one of them has three lines or more, most of which would be rows of the
-  /// table by themselves.
+  /// table by themselves, or if nearly all of them, and not just a few, are two such lines.
   [[nodiscard]] std::optional<std::string> doubt() const;
 
  private:
-  std::uint64_t first_line_ = 0;  // of the first such row
-  std::uint64_t like_rows_ = 0;   // lines in all of them
+  struct Suspects {
+    std::uint64_t first_line = 0;
+    std::uint64_t like_rows = 0;  // lines in all of them
+  };
+
+  std::uint64_t rows_ = 0;
+  Suspects pairs_;  // A text of two lines is like two rows too often by chance.
+  Suspects longer_;
 };
 
 }  // namespace gradmill::table

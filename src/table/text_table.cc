@@ -259,6 +259,7 @@ class TextReader {
     while (at != end) {
       const char* const begin = at;
       quoted_lines_ = 0;
+      stray_ = {};
       const std::size_t fields = read_row(at, end);
       if (fields == 0) {
         take_back_votes(begin, end);
@@ -266,10 +267,12 @@ class TextReader {
         break;
       }
       const std::string_view row(begin, at);
-      if (quoted_lines_ > 0) {
-        long_rows_.add(row, line_, width_, dialect_.delimiter);
+      const std::size_t comment = quoted_lines_ > 0 ? judge_long_row(row, fields) : 0;
+      if (comment > 0) {
+        at = begin + comment;
+        quoted_lines_ = 0;
       }
-      if (is_no_row(row, fields)) {
+      if (comment > 0 || is_no_row(row, fields)) {
         take_back_votes(begin, end);
         first_skipped_ = first_skipped_ == 0 ? line_ : first_skipped_;
       } else {
@@ -289,6 +292,22 @@ class TextReader {
     text_.erase(0, static_cast<std::size_t>(at - text_.data()));
   }
 
+  /// Of a row of several lines: the length of the first one if that is a comment, whose quotes mean
+  /// nothing; else 0. Throws if a stray quote has made the row.
+  std::size_t judge_long_row(std::string_view row, std::size_t fields) {
+    const std::string_view first = first_line_of(row);
+    const bool is_sound = stray_.opens == 0 && fields == width_ && !is_no_row(row, fields);
+    if (!is_sound && first.front() == '#' &&
+        is_no_row(first, fields_in(first, dialect_.delimiter))) {
+      return first.size();
+    }
+    if (stray_.opens > 0) {
+      throw stray_quote();
+    }
+    long_rows_.add(row, line_, width_, dialect_.delimiter);
+    return 0;
+  }
+
   /// Whether a line is a comment, blank, or the Ctrl-Z with which DOS ends a file.
   [[nodiscard]] bool is_no_row(std::string_view line, std::size_t fields) const {
     if (line.front() == '#') {
@@ -301,7 +320,6 @@ class TextReader {
 
   /// Reads a row into the tile. Returns its number of fields, or 0 if the text ends amid it.
   std::size_t read_row(const char*& at, const char* end) {
-    const bool may_be_comment = *at == '#';
     std::size_t fields = dialect_.delimiter == ' ' ? 0 : read_counts(at, end);
     while (!read_numbers(at, end, fields)) {
       const char* const begin = at;
@@ -311,8 +329,8 @@ class TextReader {
         return 0;
       }
       const std::uint64_t lines = line_ends_in(field);
-      if (lines > 0 && !may_be_comment && !ends_in_quotes({begin, at}, dialect_.delimiter)) {
-        throw stray_quote(lines);
+      if (lines > 0 && stray_.opens == 0 && !ends_in_quotes({begin, at}, dialect_)) {
+        stray_ = {line_ + quoted_lines_, line_ + quoted_lines_ + lines};
       }
       quoted_lines_ += lines;
       if (fields < width_) {
@@ -447,11 +465,10 @@ class TextReader {
   }
 
   /// The next field has so many ends of lines, and goes on behind the quote that would close it.
-  [[nodiscard]] Error stray_quote(std::uint64_t lines) const {
-    const std::uint64_t first = line_ + quoted_lines_;
-    return invalid_input(file_.name + ": line " + std::to_string(first) +
+  [[nodiscard]] Error stray_quote() const {
+    return invalid_input(file_.name + ": line " + std::to_string(stray_.opens) +
                          " opens a quote that ends amid a field of line " +
-                         std::to_string(first + lines) +
+                         std::to_string(stray_.ends) +
                          "; put a field that has quotes in quotes, and double its own");
   }
 
@@ -478,7 +495,11 @@ class TextReader {
   std::string text_;                // that is not read yet
   std::uint64_t line_ = 1;          // of the next row
   std::uint64_t quoted_lines_ = 0;  // that end within the fields of this row
-  std::vector<Cell> tile_;          // width_ x tile_rows_
+  struct {
+    std::uint64_t opens = 0;
+    std::uint64_t ends = 0;
+  } stray_;  // The lines of this row's first quote that ends amid a field of a later line, if any.
+  std::vector<Cell> tile_;  // width_ x tile_rows_
   std::size_t tile_rows_ = 0;
   std::size_t tile_row_ = 0;  // the next one
   RaggedRows ragged_;

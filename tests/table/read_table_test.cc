@@ -260,6 +260,8 @@ TEST(ReadTable, LosesNoRowsBetweenTwoStrayQuotesWithoutAWord) {
   EXPECT_THAT(
       error_of([] { return table_of("t\ta\nx\t1\n\"Best of\t2\ny\t3\n12\" round\t4\nz\t5\n"); }),
       HasSubstr(": line 3 opens a quote that ends amid a field of line 5; "));
+  EXPECT_THAT(error_of([] { return table_of("t,a\nx,1\n\"Best of,2\n\"sound\",3\nz,5\n"); }),
+              HasSubstr(": line 3 opens a quote that ends amid a field of line 4; "));
   EXPECT_THAT(
       table_of("t,a\r\nx,1\r\n\"Best of,2\r\ny,3\r\npipe 12\",4\r\nz,5\r\n").notes,
       ElementsAre(HasSubstr("3 lines that look like rows are parts of cells, since line 3")));
@@ -270,8 +272,18 @@ TEST(ReadTable, LosesNoRowsBetweenTwoStrayQuotesWithoutAWord) {
   EXPECT_THAT(table_of("t,a\n\"Hi Bob,\nthanks\",1\nx,2\ny,3\n").notes, testing::IsEmpty());
   EXPECT_THAT(table_of("t,a\n\"a\nb\",1\n\"c\nd\",1\n\"Best,2\ny,3\n12\",4\nz,5\n").notes,
               ElementsAre(HasSubstr("since line 6")));
-  EXPECT_EQ(table_of("a,b,c\n1,2,3\n3,4,5\n# by Smith, \"A long\n# title\" (1999)\n5,6,7\n").rows(),
-            3U);
+  EXPECT_THAT(table_of("a,t\n1,x\n2,\"\n3,\"\n4,\"\n5,\"\n6,\"\n7,\"\n8,y\n").notes,
+              ElementsAre(HasSubstr("6 lines that look like rows")));
+}
+
+TEST(ReadTable, QuotesInCommentsTakeNoRows) {
+  const std::string head = "id,t,x\n1,a,1\n2,b,2\n3,c,3\n";
+  EXPECT_EQ(table_of(head + "# by Smith, \"A long\n# title\" (1999)\n4,d,4\n").rows(), 4U);
+  EXPECT_EQ(table_of(head + "# by Smith, \"A long\r\n4,d,4\r\n5,e,5\r\n# title\"\r\n").rows(), 5U);
+  EXPECT_EQ(table_of(head + "# sizes, \"inches\n4,d,4\n5,\"e\",5\n").rows(), 5U);
+  EXPECT_EQ(table_of(head + "# 4,\"a text\nof a row\",4\n").rows(), 4U);
+  EXPECT_THAT(error_of([&] { return table_of(head + "#4,\"Best of,4\n#5,12\" long,5\n"); }),
+              HasSubstr(": line 5 opens a quote that ends amid a field of line 6; "));
 }
 
 TEST(ReadTable, NamesWhatIsWrongWithAFile) {
