@@ -45,6 +45,15 @@ std::uint32_t quorum_of(const Quorum& quorum, std::size_t shards) {
   return std::max(1U, static_cast<std::uint32_t>(least));
 }
 
+/// The names of all columns, in an order that also tells which of them are learned.
+std::vector<std::string> with_targets_last(const table::Header& header) {
+  std::vector<std::string> names = header.names;
+  const std::set<std::string> targets(header.targets.begin(), header.targets.end());
+  std::erase_if(names, [&](const std::string& name) { return targets.contains(name); });
+  names.insert(names.end(), header.targets.begin(), header.targets.end());
+  return names;
+}
+
 /// Training squares targets and adds that up.
 void check_targets(const ml::Shard& truth, const std::vector<std::string>& names) {
   for (std::size_t k = 0; k < truth.amounts; ++k) {
@@ -385,7 +394,7 @@ class JobMaker {
       warn(data_.validation ? leak_warning(learned, sorted_keys(keys, rows))
                             : copies_warning(learned));
     }
-    const RowKeys whole = table::row_keys(table, signature_.encoder.header().names);
+    const RowKeys whole = table::row_keys(table, with_targets_last(signature_.encoder.header()));
     plan().table.validation_rows =
         sha256(ml::bytes_from<std::uint64_t>(sorted_keys(whole, rows.empty() ? rows_ : rows)));
     std::sort(rows.begin(), rows.end(), [&](std::uint32_t a, std::uint32_t b) {

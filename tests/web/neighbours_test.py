@@ -5,6 +5,7 @@ import csv
 import json
 import random
 import select
+import os
 import sqlite3
 import struct
 import subprocess
@@ -98,6 +99,34 @@ class Submissions(Case):
         self.assertEqual(self.ok("POST predictions?model=fruit", {"rows": [{"weight": 1}]})["version"], 2)
         (self.folder / "away").rename(file)
         self.client("model", "rollback", "fruit")
+
+    def test_a_version_that_tells_another_column_is_not_better(self):
+        self.start()
+        rows = "".join(f"{n},{1000 * n + n % 7},{n / 100}\n" for n in range(200))
+        (self.folder / "t.csv").write_text("n,price,kg\n" + rows)
+        for label in "price", "kg":
+            self.client("job", "submit", "train", "--data", "t.csv", "--validation", "t.csv", "--label", label,
+                        "--preset", "fast")
+        for rows in (), ("--validation", "t.csv"):
+            self.assertIn("t@2 tells column 'kg', and t@1 column 'price'", self.client("model", "promote", "t@2", *rows, code=2))
+        self.refused(400, "other rows", "POST models/t@2:promote", {})
+
+    def test_the_version_that_is_promoted_is_the_one_that_was_measured(self):
+        self.start()
+        (self.folder / "t.csv").write_bytes(fruit())
+        for eta in "1e-9", "0.01", "2e-9":
+            self.client("job", "submit", "train", "--data", "t.csv", "--rounds", "5", "--epochs", "20", "--hidden", "8",
+                        "--optimizer", "adam", "--eta", eta)
+        for version, alias in (1, "champion"), (2, "candidate"):
+            self.client("model", "promote", f"t@{version}", "--alias", alias, "--force")
+        os.mkfifo(self.folder / "rows")
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            promoted = pool.submit(self.client, "model", "promote", "t@candidate", "--validation", "rows")
+            with open(self.folder / "rows", "wb") as rows:  # It opens once the client measures.
+                self.client("model", "promote", "t@3", "--alias", "candidate", "--force")
+                rows.write(fruit())
+            promoted.result()
+        self.assertEqual(self.client("model", "show", "t@champion")["version"], 2)
 
     def test_the_job_of_a_version_whose_file_is_lost_keeps_the_last_copy(self):
         self.start()

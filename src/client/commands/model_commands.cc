@@ -135,10 +135,12 @@ int run(const ImportModelRequest& request, CoordinatorClient& link, const Consol
 }
 
 int run(const PromoteModelRequest& request, CoordinatorClient& link, const Console& console) {
+  // By its number from here on: an alias that names it may move while it is measured.
+  const wire::ModelDetails ours = find_model(link, request.model);
   const std::optional<wire::Remeasurement> measured =
-      request.force ? std::nullopt : remeasure(request, link, console);
+      request.force ? std::nullopt : remeasure(ours, request, link, console);
   const auto answer = link.call(&Service::promoteModel, [&](auto& ask) {
-    ask.reference = request.model;
+    ask.reference = version_reference(ours.model, ours.version);
     ask.alias_name = request.alias;
     ask.force = request.force;
     if (measured) {

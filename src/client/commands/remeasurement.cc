@@ -73,14 +73,34 @@ void check_keeps_words(const table::Encoder& ours, const table::Encoder& theirs)
   }
 }
 
+/// By their names if both tables had those, else by their places.
+bool have_same_targets(const table::Header& ours, const table::Header& theirs) {
+  const auto places = [](const table::Header& header) {
+    std::vector<std::ptrdiff_t> found;
+    found.reserve(header.targets.size());
+    for (const std::string& target : header.targets) {
+      found.push_back(std::ranges::find(header.names, target) - header.names.begin());
+    }
+    return found;
+  };
+  return ours.has_names && theirs.has_names ? ours.targets == theirs.targets
+                                            : places(ours) == places(theirs);
+}
+
+std::string targets_text(const table::Header& header) {
+  std::string text = header.targets.size() == 1 ? "column" : "columns";
+  for (const std::string& target : header.targets) {
+    text += ' ' + formats::in_quotes(target);
+  }
+  return text;
+}
+
+/// `newer` is the model of `ours`.
 wire::Remeasurement measure_both(const wire::ModelDetails& ours,
-                                 const wire::ModelDetails& theirs,
+                                 const engine::LocalModel& newer,
+                                 const engine::LocalModel& older,
                                  const std::string& file,
                                  CoordinatorClient& link) {
-  const engine::LocalModel newer(fetch_model(link, file_of(ours)),
-                                 version_reference(ours.model, ours.version));
-  const engine::LocalModel older(fetch_model(link, file_of(theirs)),
-                                 version_reference(theirs.model, theirs.version));
   table::Table table = file.empty() ? validation_rows_of(ours, newer.signature(), link)
                                     : read_rows_for(newer.signature(), {file});
   if (file.empty()) {
@@ -94,7 +114,6 @@ wire::Remeasurement measure_both(const wire::ModelDetails& ours,
     return metrics.at(ours.metric);
   };
   wire::Remeasurement measured;
-  measured.against = theirs.version;
   measured.ours = value(newer);
   if (older.signature().encoder.header() != newer.signature().encoder.header()) {
     older.signature().adopt(table, "the table of its rows");
@@ -105,10 +124,10 @@ wire::Remeasurement measure_both(const wire::ModelDetails& ours,
 
 }  // namespace
 
-std::optional<wire::Remeasurement> remeasure(const PromoteModelRequest& request,
+std::optional<wire::Remeasurement> remeasure(const wire::ModelDetails& ours,
+                                             const PromoteModelRequest& request,
                                              CoordinatorClient& link,
                                              const Console& console) {
-  const wire::ModelDetails ours = find_model(link, request.model);
   wire::ModelDetails theirs;
   try {
     theirs = find_model(link, ours.model + '@' + request.alias);
@@ -126,8 +145,18 @@ std::optional<wire::Remeasurement> remeasure(const PromoteModelRequest& request,
   }
   const std::string newer = version_reference(ours.model, ours.version);
   const std::string older = version_reference(theirs.model, theirs.version);
+  const engine::LocalModel our_model(fetch_model(link, file_of(ours)), newer);
+  const engine::LocalModel their_model(fetch_model(link, file_of(theirs)), older);
+  const table::Header& our_header = our_model.signature().encoder.header();
+  const table::Header& their_header = their_model.signature().encoder.header();
+  if (!have_same_targets(our_header, their_header)) {
+    throw invalid_input(newer + " tells " + targets_text(our_header) + ", and " + older + " " +
+                        targets_text(their_header) + "; --force promotes it all the same");
+  }
   try {
-    wire::Remeasurement measured = measure_both(ours, theirs, request.validation, link);
+    wire::Remeasurement measured =
+        measure_both(ours, our_model, their_model, request.validation, link);
+    measured.against = theirs.version;
     console.err << "measured again on "
                 << (request.validation.empty() ? "the validation rows of " + newer
                                                : request.validation)
