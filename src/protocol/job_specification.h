@@ -27,7 +27,7 @@ struct PredictionPlan {
 struct TableOrigin {
   std::string encoder;  ///< As table::Encoder::text(); empty: the rows are numbers as they were.
   std::vector<std::string> labels;  ///< Of the classes; empty: their numbers.
-  Digest validation_rows;  ///< Equal for the same rows, however they are encoded; zero: unknown.
+  Digest validation_rows;  ///< Equal for the same rows and targets, however encoded; zero: unknown.
 };
 
 /// What a training job is. That of an ensemble, whose rule has members, has as many rounds and

@@ -464,7 +464,7 @@ class TextReader {
     tile_row_ = 0;
   }
 
-  /// The next field has so many ends of lines, and goes on behind the quote that would close it.
+  /// A field of this row has ends of lines, and goes on behind the quote that would close it.
   [[nodiscard]] Error stray_quote() const {
     return invalid_input(file_.name + ": line " + std::to_string(stray_.opens) +
                          " opens a quote that ends amid a field of line " +
