@@ -67,7 +67,8 @@ ClientChannel::ClientChannel(Address address, ConnectionOptions options)
       interrupt_(options.interrupt == nullptr ? std::make_shared<Interrupt>()
                                               : std::move(options.interrupt)),
       budget_(std::move(options.budget)),
-      spin_(std::move(options.spin)) {
+      spin_(std::move(options.spin)),
+      resolver_(std::move(options.resolver)) {
   ignore_sigpipe();
   redirect_thrift_output();
 }
@@ -97,9 +98,10 @@ bool ClientChannel::reuse() {
 std::shared_ptr<apache::thrift::protocol::TProtocol> ClientChannel::connect() {
   drop();
   reused_ = false;
+  const std::vector<std::string> ips = resolver_->ips_of(address_, time_left(), *interrupt_);
   const auto timeout = std::min(connect_timeout_, time_left());
   const auto connected_by = Socket::Clock::now() + timeout;
-  Descriptor fd = connect_to(address_, timeout, interrupt_.get());
+  Descriptor fd = connect_to(address_, ips, timeout, interrupt_.get());
   std::unique_ptr<Stream> stream = tls_.context == nullptr
                                        ? std::make_unique<PlainStream>(std::move(fd))
                                        : tls_.context->connect(std::move(fd), address_.host);

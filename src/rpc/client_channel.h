@@ -14,6 +14,7 @@
 #include "rpc/framed_transport.h"
 #include "rpc/interrupt.h"
 #include "rpc/limits.h"
+#include "rpc/resolver.h"
 #include "rpc/socket.h"
 #include "rpc/spin.h"
 #include "rpc/tls.h"
@@ -23,8 +24,8 @@ namespace gradmill::rpc {
 
 /// How a Connection connects.
 struct ConnectionOptions {
-  /// For all addresses of the host and the TLS handshake together. Looking up a name is not
-  /// bounded, numbers need none.
+  /// For all addresses of the host and the TLS handshake together. Looking up a name comes
+  /// before, and is bounded by the deadline of the call.
   std::chrono::milliseconds connect_timeout = kConnectTimeout;
   /// Ends calls of all connections that share it; null: the connection has one of its own. Each is
   /// a file descriptor.
@@ -35,6 +36,8 @@ struct ConnectionOptions {
   /// For peers that answer within microseconds: how waits for their answers begin, of all
   /// connections that share it; null: by sleeping.
   std::shared_ptr<Spin> spin = nullptr;
+  /// Looks up the name of the host; not null.
+  std::shared_ptr<Resolver> resolver = Resolver::of_system();
 };
 
 /// A kUnreachable since the server speaks another protocol; the message says whose it is.
@@ -85,6 +88,7 @@ class ClientChannel {
   const std::shared_ptr<Interrupt> interrupt_;
   const std::shared_ptr<ByteBudget> budget_;
   const std::shared_ptr<Spin> spin_;
+  const std::shared_ptr<Resolver> resolver_;
   const std::shared_ptr<Traffic> traffic_ = std::make_shared<Traffic>();
   std::shared_ptr<Socket> socket_;
   std::chrono::milliseconds deadline_{};     // Of the current call.

@@ -76,30 +76,38 @@ int try_connecting(int fd,
 // Whether this machine has no way to call such an address at all, as ::1 where IPv6 is off.
 bool is_beyond_us(int error) { return error == EAFNOSUPPORT || error == EADDRNOTAVAIL; }
 
-// Whether this machine or process has no more sockets, which says nothing of the peer.
-bool is_want_of_sockets(int error) {
-  return error == EMFILE || error == ENFILE || error == ENOBUFS || error == ENOMEM;
-}
-
 }  // namespace
 
-AddressList resolve(const Address& address, bool passive) {
+AddressList resolve(const Address& address) {
   addrinfo hints{};
   hints.ai_family = AF_UNSPEC;
   hints.ai_socktype = SOCK_STREAM;
-  hints.ai_flags = AI_NUMERICSERV | (passive ? AI_PASSIVE : 0);
+  hints.ai_flags = AI_NUMERICSERV;
   addrinfo* found = nullptr;
   const std::string port = std::to_string(address.port);
   const int error = ::getaddrinfo(address.host.c_str(), port.c_str(), &hints, &found);
   AddressList list(found, &::freeaddrinfo);
   if (error != 0 || found == nullptr) {
-    throw Error(ErrorCode::kUnreachable,
-                error == EAI_SYSTEM ? error_text(errno) : lower_first(::gai_strerror(error)));
+    throw Error(ErrorCode::kUnreachable, lookup_error_text(error));
   }
   return list;
 }
 
 std::string error_text(int error) { return lower_first(std::generic_category().message(error)); }
+
+std::string lookup_error_text(int error) {
+  return error == EAI_SYSTEM ? error_text(errno) : lower_first(::gai_strerror(error));
+}
+
+bool is_want_of_sockets(int error) {
+  return error == EMFILE || error == ENFILE || error == ENOBUFS || error == ENOMEM;
+}
+
+std::string ip_text(const sockaddr* address, socklen_t bytes) {
+  std::array<char, NI_MAXHOST> host{};
+  ::getnameinfo(address, bytes, host.data(), host.size(), nullptr, 0, NI_NUMERICHOST);
+  return host.data();
+}
 
 std::string address_text(const sockaddr* address, socklen_t bytes) {
   std::array<char, NI_MAXHOST> host{};
@@ -118,23 +126,18 @@ std::string address_text(const sockaddr* address, socklen_t bytes) {
 }
 
 Descriptor connect_to(const Address& address,
+                      const std::vector<std::string>& ips,
                       std::chrono::milliseconds timeout,
                       const Interrupt* interrupt) {
   const auto fail = [&address](ErrorCode code, const std::string& why) {
     return Error(code, address.text() + ": " + why);
   };
-  AddressList list(nullptr, &::freeaddrinfo);
-  try {
-    list = resolve(address, /*passive=*/false);
-  } catch (const Error& error) {
-    throw fail(ErrorCode::kUnreachable, error.what());
-  }
   const auto deadline = Clock::now() + timeout;
   int error = 0;
   bool refused = false;
   bool silent = false;
-  for (const addrinfo* candidate = list.get(); candidate != nullptr;
-       candidate = candidate->ai_next) {
+  for (const std::string& ip : ips) {
+    const AddressList candidate = resolve({ip, address.port});
     Descriptor fd(::socket(candidate->ai_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
     error = fd.get() < 0 ? errno : try_connecting(fd.get(), *candidate, deadline, interrupt);
     if (error == 0) {

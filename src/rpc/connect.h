@@ -6,6 +6,7 @@
 #include <chrono>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include <sys/socket.h>
 
@@ -19,20 +20,31 @@ namespace gradmill::rpc {
 using AddressList = std::unique_ptr<addrinfo, decltype(&::freeaddrinfo)>;
 
 /// The TCP addresses of `address`, at least one. Throws Error(kUnreachable) with a bare reason. A
-/// name (not a number) is looked up for as long as the system's resolver likes.
-[[nodiscard]] AddressList resolve(const Address& address, bool passive);
+/// name (not a number) is looked up for as long as the system likes, so calls ask a Resolver.
+[[nodiscard]] AddressList resolve(const Address& address);
 
 /// The text of an errno in the middle of a sentence.
 [[nodiscard]] std::string error_text(int error);
 
+/// The same of what getaddrinfo() has just returned.
+[[nodiscard]] std::string lookup_error_text(int error);
+
+/// Whether an errno tells that this machine or process has no more sockets, which says nothing of
+/// the peer.
+[[nodiscard]] bool is_want_of_sockets(int error);
+
+/// The IP address of a socket address, with its zone if it has one.
+[[nodiscard]] std::string ip_text(const sockaddr* address, socklen_t bytes);
+
 /// "IP:port" of a socket address, "[IP]:port" of IPv6.
 [[nodiscard]] std::string address_text(const sockaddr* address, socklen_t bytes);
 
-/// A non-blocking socket, connected to `address`. Tries each of the host's addresses until one
-/// accepts or `timeout` is over. Throws Error naming `address`: kUnavailable if `interrupt` (may be
-/// null) was triggered, else kUnreachable, as ConnectionRefused if all of the addresses that this
-/// machine can call refused. Thread-safe.
+/// A non-blocking socket, connected to `address`. Tries each of `ips`, which are its host's, until
+/// one accepts or `timeout` is over. Throws Error naming `address`: kUnavailable if `interrupt`
+/// (may be null) was triggered, else kUnreachable, as ConnectionRefused if all of the addresses
+/// that this machine can call refused. Thread-safe.
 [[nodiscard]] Descriptor connect_to(const Address& address,
+                                    const std::vector<std::string>& ips,
                                     std::chrono::milliseconds timeout,
                                     const Interrupt* interrupt);
 

@@ -63,7 +63,7 @@ Listener::Listener(const Address& address) {
   const std::string intent = "cannot listen on " + address.text() + ": ";
   int error = 0;
   try {
-    const AddressList list = resolve(address, /*passive=*/true);
+    const AddressList list = resolve(address);
     fd_ = listen_on(*preferred(list.get()));
     error = errno;
   } catch (const Error& failure) {

@@ -53,7 +53,7 @@ class FullListener {
   FullListener() {
     try {
       for (;;) {
-        waiting_.emplace_back(connect_to(listener_.address(), kShort, nullptr));
+        waiting_.emplace_back(connect_to(address(), {address().host}, kShort, nullptr));
       }
     } catch (const Error&) {  // Full.
     }

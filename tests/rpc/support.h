@@ -76,7 +76,8 @@ std::string hello(const Server& server, const std::string& behaviour);
 class RawPeer {
  public:
   explicit RawPeer(Descriptor fd) : fd_(std::move(fd)) {}
-  explicit RawPeer(const Address& address) : fd_(connect_to(address, kAmple, nullptr)) {}
+  explicit RawPeer(const Address& address)
+      : fd_(connect_to(address, {address.host}, kAmple, nullptr)) {}
 
   /// Sends what the peer takes; false if it closed the connection.
   bool send(std::string_view bytes);

@@ -313,7 +313,7 @@ class TlsPeer {
 
   TlsPeer(const Address& address, const Setup& setup)
       : context_(SSL_CTX_new(TLS_client_method()), &SSL_CTX_free),
-        fd_(connect_to(address, kAmple, nullptr)) {
+        fd_(connect_to(address, {address.host}, kAmple, nullptr)) {
     SSL_CTX_set_security_level(context_.get(), 0);  // Else OpenSSL itself refuses old versions.
     setup(context_.get());
     ssl_.reset(SSL_new(context_.get()));
