@@ -3,6 +3,31 @@
 #include <algorithm>
 
 namespace gradmill::table {
+namespace {
+
+struct Lines {
+  std::uint64_t all = 0;  // but the empty ones
+  std::uint64_t like_rows = 0;
+};
+
+Lines lines_of(std::string_view text, std::size_t columns, char delimiter) {
+  Lines lines;
+  while (!text.empty()) {
+    const std::string_view one = text.substr(0, text.find_first_of("\r\n"));
+    text.remove_prefix(std::min(text.size(), one.size() + 1));
+    lines.all += one.empty() ? 0 : 1;
+    lines.like_rows += fields_in(one, delimiter) == columns ? 1 : 0;
+  }
+  return lines;
+}
+
+bool has_ditto_mark(std::string_view line, char delimiter) {
+  const std::string fields =
+      delimiter + std::string(line.substr(0, line.find_first_of("\r\n"))) + delimiter;
+  return fields.find(std::string{delimiter, '"', delimiter}) != std::string::npos;
+}
+
+}  // namespace
 
 std::string_view first_line_of(std::string_view text) {
   const std::size_t end = std::min(text.find_first_of("\r\n"), text.size());
@@ -23,6 +48,12 @@ std::size_t fields_in(std::string_view line, char delimiter) {
   return words;
 }
 
+bool goes_on_with_rows(std::string_view row, std::size_t columns, char delimiter) {
+  row.remove_prefix(std::min(row.size(), first_line_of(row).size()));
+  const Lines below = lines_of(row, columns, delimiter);
+  return below.all > 1 && below.like_rows == below.all;
+}
+
 void QuotedLines::add(std::string_view row,
                       std::uint64_t line,
                       std::size_t columns,
@@ -30,16 +61,10 @@ void QuotedLines::add(std::string_view row,
   if (columns < 2) {
     return;  // Any line is like a row.
   }
-  std::uint64_t lines = 0;
-  std::uint64_t like_rows = 0;
-  while (!row.empty()) {
-    const std::string_view one = row.substr(0, row.find_first_of("\r\n"));
-    row.remove_prefix(std::min(row.size(), one.size() + 1));
-    lines += one.empty() ? 0 : 1;
-    like_rows += fields_in(one, delimiter) == columns ? 1 : 0;
-  }
+  const auto [lines, like_rows] = lines_of(row, columns, delimiter);
   ++rows_;
-  if (lines > 1 && 4 * like_rows > 3 * lines) {
+  if (4 * like_rows > 3 * lines &&
+      (lines > 2 || (lines == 2 && has_ditto_mark(first_line_of(row), delimiter)))) {
     Suspects& suspects = lines == 2 ? pairs_ : longer_;
     suspects.like_rows += like_rows;
     suspects.first_line = suspects.first_line == 0 ? line : suspects.first_line;

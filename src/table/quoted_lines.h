@@ -15,6 +15,10 @@ namespace gradmill::table {
 /// How many fields a line has if quotes mean nothing. A run of blanks is one delimiter.
 [[nodiscard]] std::size_t fields_in(std::string_view line, char delimiter);
 
+/// Whether two lines or more follow the first one of `row`, and each would be a row of `columns`
+/// fields by itself.
+[[nodiscard]] bool goes_on_with_rows(std::string_view row, std::size_t columns, char delimiter);
+
 /// Looks at the rows of a file that have ends of lines in quotes. Texts have those, but so do two
 /// stray quotes, which make one cell of all rows between them. A single-threaded value.
 class QuotedLines {
@@ -22,7 +26,8 @@ class QuotedLines {
   /// `row` is as written, and begins in `line` of a table of `columns` columns.
   void add(std::string_view row, std::uint64_t line, std::size_t columns, char delimiter);
   /// A line for the user if one of them has three lines or more, most of which would be rows of the
-  /// table by themselves, or if nearly all of them, and not just a few, are two such lines.
+  /// table by themselves, or if nearly all of them, and not just a few, are two such lines of
+  /// which the first has a quote for a field, as a ditto mark is.
   [[nodiscard]] std::optional<std::string> doubt() const;
 
  private:

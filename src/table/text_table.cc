@@ -106,6 +106,11 @@ class TextReader {
     if (const std::optional<std::string> doubt = long_rows_.doubt()) {
       file_.table.notes.push_back(file_.name + ": " + *doubt);
     }
+    if (long_comment_ > 0) {
+      file_.table.notes.push_back(file_.name + ": line " + std::to_string(long_comment_) +
+                                  " looks like a comment, and its quote takes in what follows; if "
+                                  "that is a row of its own, remove the quote");
+    }
     flush_tile();
     if (is_guessing_ && !settle_decimal()) {
       return std::nullopt;
@@ -289,23 +294,40 @@ class TextReader {
       }
       line_ += 1 + quoted_lines_;
     }
-    text_.erase(0, static_cast<std::size_t>(at - text_.data()));
+    const auto done = static_cast<std::size_t>(at - text_.data());
+    bytes_done_ += done;
+    text_.erase(0, done);
   }
 
   /// Of a row of several lines: the length of the first one if that is a comment, whose quotes mean
   /// nothing; else 0. Throws if a stray quote has made the row.
   std::size_t judge_long_row(std::string_view row, std::size_t fields) {
     const std::string_view first = first_line_of(row);
-    const bool is_sound = stray_.opens == 0 && fields == width_ && !is_no_row(row, fields);
-    if (!is_sound && first.front() == '#' &&
-        is_no_row(first, fields_in(first, dialect_.delimiter))) {
-      return first.size();
+    const char delimiter = dialect_.delimiter;
+    if (first.front() == '#' && is_no_row(first, fields_in(first, delimiter))) {
+      if (stray_.opens > 0 || fields != width_ || goes_on_with_rows(row, width_, delimiter)) {
+        allow_reading_again(row);
+        return first.size();
+      }
+      // It may be a row of several lines that was commented out; nobody can tell.
+      long_comment_ = long_comment_ == 0 ? line_ : long_comment_;
     }
     if (stray_.opens > 0) {
       throw stray_quote();
     }
     long_rows_.add(row, line_, width_, dialect_.delimiter);
     return 0;
+  }
+
+  /// Throws if so many comments leave quotes open over so many lines that the time for reading
+  /// would grow with the square of the file's size. `row` is a part of the text.
+  void allow_reading_again(std::string_view row) {
+    const auto read_once = bytes_done_ + static_cast<std::uint64_t>(row.data() - text_.data());
+    bytes_read_again_ += row.size();
+    if (bytes_read_again_ > 4 * (kRowBytesMax + read_once)) {
+      throw invalid_input(file_.name + ": line " + std::to_string(line_) +
+                          " is one of many comments that leave a quote open; remove their quotes");
+    }
   }
 
   /// Whether a line is a comment, blank, or the Ctrl-Z with which DOS ends a file.
@@ -504,6 +526,9 @@ class TextReader {
   std::size_t tile_row_ = 0;  // the next one
   RaggedRows ragged_;
   QuotedLines long_rows_;
+  std::uint64_t long_comment_ = 0;  // The first line that may be a comment and took further lines.
+  std::uint64_t bytes_done_ = 0;    // Of the rows before the text.
+  std::uint64_t bytes_read_again_ = 0;
   std::string unquoted_;
 };
 
