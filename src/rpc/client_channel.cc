@@ -98,7 +98,9 @@ bool ClientChannel::reuse() {
 std::shared_ptr<apache::thrift::protocol::TProtocol> ClientChannel::connect() {
   drop();
   reused_ = false;
-  const std::vector<std::string> ips = resolver_->ips_of(address_, time_left(), *interrupt_);
+  const auto asked = Socket::Clock::now();
+  const std::vector<std::string> ips = resolver_->ips_of(address_, *interrupt_);
+  deadline_time_ += Socket::Clock::now() - asked;  // The name server's time is not the peer's.
   const auto timeout = std::min(connect_timeout_, time_left());
   const auto connected_by = Socket::Clock::now() + timeout;
   Descriptor fd = connect_to(address_, ips, timeout, interrupt_.get());

@@ -25,7 +25,7 @@ namespace gradmill::rpc {
 /// How a Connection connects.
 struct ConnectionOptions {
   /// For all addresses of the host and the TLS handshake together. Looking up a name comes
-  /// before, and is bounded by the deadline of the call.
+  /// before, and counts neither here nor for the deadline of the call.
   std::chrono::milliseconds connect_timeout = kConnectTimeout;
   /// Ends calls of all connections that share it; null: the connection has one of its own. Each is
   /// a file descriptor.

@@ -17,7 +17,7 @@ namespace gradmill::rpc {
 struct Resolver::Lookup {
   Socket::Clock::time_point start = Socket::Clock::now();
   Interrupt done;
-  std::string failure;  // Written under the name's mutex, before `done`.
+  Answer answer;  // Written under the name's mutex, before `done`.
 };
 
 struct Resolver::Name {
@@ -35,10 +35,15 @@ Resolver::Answer ask_the_system(const std::string& name) {
   errno = 0;
   const int error = ::getaddrinfo(name.c_str(), nullptr, &hints, &found);
   const AddressList list(found, &::freeaddrinfo);
+  // Without a descriptor for /etc/hosts, glibc calls every name unknown.
+  if (error != 0 && is_want_of_sockets(errno)) {
+    return {{}, error_text(errno), Resolver::Lack::kResources};
+  }
   if (error != 0) {
-    // Without a descriptor for /etc/hosts, glibc calls every name unknown.
-    const int cause = is_want_of_sockets(errno) ? EAI_SYSTEM : error;
-    return {{}, lookup_error_text(cause), cause == EAI_NONAME || cause == EAI_NODATA};
+    const bool is_unknown = error == EAI_NONAME || error == EAI_NODATA;
+    return {{},
+            lookup_error_text(error),
+            is_unknown ? Resolver::Lack::kSuchAName : Resolver::Lack::kWordOfTheServer};
   }
   Resolver::Answer answer;
   for (const addrinfo* entry = found; entry != nullptr; entry = entry->ai_next) {
@@ -63,9 +68,7 @@ std::shared_ptr<Resolver> Resolver::of_system() {
   return *resolver;
 }
 
-std::vector<std::string> Resolver::ips_of(const Address& address,
-                                          std::chrono::milliseconds timeout,
-                                          const Interrupt& interrupt) {
+std::vector<std::string> Resolver::ips_of(const Address& address, const Interrupt& interrupt) {
   if (is_ip_address(address.host)) {
     return {address.host};
   }
@@ -80,23 +83,22 @@ std::vector<std::string> Resolver::ips_of(const Address& address,
     }
     return name->ips;
   }
-  const auto now = Socket::Clock::now();
   const auto until =
-      name->ips.empty() ? now + timeout : std::min(lookup->start + kPatience, now + timeout / 2);
+      name->ips.empty() ? Socket::Clock::time_point::max() : lookup->start + kPatience;
   lock.unlock();
   await_either(lookup->done, interrupt, until);
   lock.lock();
   if (interrupt.triggered()) {
     throw Error(ErrorCode::kUnavailable, address.text() + ": the call was interrupted");
   }
-  if (!name->ips.empty()) {
-    return name->ips;
+  const Answer& answer = lookup->answer;
+  if (!answer.ips.empty() || !name->ips.empty()) {
+    return answer.ips.empty() ? name->ips : answer.ips;
   }
-  throw Error(ErrorCode::kUnreachable,
-              address.text() + ": " +
-                  (lookup->done.triggered()
-                       ? lookup->failure
-                       : "no answer of the name server within " + duration_text(timeout)));
+  if (answer.lack == Lack::kResources) {
+    throw OutOfResources(address.text() + ": " + answer.failure);
+  }
+  throw Error(ErrorCode::kUnreachable, address.text() + ": " + answer.failure);
 }
 
 std::shared_ptr<const Resolver::Lookup> Resolver::lookup_of(
@@ -108,13 +110,13 @@ std::shared_ptr<const Resolver::Lookup> Resolver::lookup_of(
       try {
         answer = look_up(host);
       } catch (const std::exception&) {  // Memory ran out, which says nothing about the name.
-        answer.failure = "out of memory";
+        answer = {{}, "out of memory", Lack::kResources};
       }
       const std::scoped_lock lock(name->mutex);
-      if (!answer.ips.empty() || answer.is_unknown) {
-        name->ips = std::move(answer.ips);
+      if (!answer.ips.empty() || answer.lack == Lack::kSuchAName) {
+        name->ips = answer.ips;
       }
-      lookup->failure = std::move(answer.failure);
+      lookup->answer = std::move(answer);
       name->under_way = nullptr;
       lookup->done.trigger();
     }).detach();

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <chrono>
+#include <cstdint>
 #include <functional>
 #include <map>
 #include <memory>
@@ -20,29 +21,31 @@ namespace gradmill::rpc {
 /// 8767), so a name server that fails takes no known peer with it. Thread-safe.
 class Resolver {
  public:
+  /// Why a lookup gave no address.
+  enum class Lack : std::uint8_t { kWordOfTheServer, kSuchAName, kResources };
   /// What a lookup gave.
   struct Answer {
     std::vector<std::string> ips;  ///< In the order in which to try them.
-    std::string failure{};         ///< Why there are none.
-    bool is_unknown = false;       ///< There is no such name, as opposed to no word about it.
+    std::string failure{};         ///< If there are none, for people.
+    Lack lack = Lack::kWordOfTheServer;
   };
   /// Looks a name up, for as long as it likes. Must be thread-safe.
   using LookUp = std::function<Answer(const std::string& name)>;
 
-  /// How long a lookup is waited for if the name has had an answer before.
-  static constexpr std::chrono::milliseconds kPatience{100};
+  /// How long a lookup is waited for if the name has had an answer before. A name server that
+  /// works answers in less, so that a host which has moved is followed at once.
+  static constexpr std::chrono::milliseconds kPatience{500};
 
   explicit Resolver(LookUp look_up) : look_up_(std::move(look_up)) {}
 
   /// The one that asks getaddrinfo(). A process has one, as it has one resolv.conf.
   [[nodiscard]] static std::shared_ptr<Resolver> of_system();
 
-  /// The IP addresses of the host of `address`, at least one; a number stands for itself. Throws
-  /// Error naming `address`: kUnavailable if `interrupt` was triggered, OutOfResources, else
-  /// kUnreachable, after `timeout` at the latest.
-  [[nodiscard]] std::vector<std::string> ips_of(const Address& address,
-                                                std::chrono::milliseconds timeout,
-                                                const Interrupt& interrupt);
+  /// The IP addresses of the host of `address`, at least one; a number stands for itself. A name
+  /// without an earlier answer takes as long as resolv.conf allows: the second name server is asked
+  /// only after 5 s. Throws Error naming `address`: kUnavailable as soon as `interrupt` is
+  /// triggered, OutOfResources, else kUnreachable.
+  [[nodiscard]] std::vector<std::string> ips_of(const Address& address, const Interrupt& interrupt);
 
  private:
   struct Lookup;

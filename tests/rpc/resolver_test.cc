@@ -58,19 +58,23 @@ class NamedPeer : public testing::Test {
 };
 
 TEST_F(NamedPeer, IsNotWaitedForOnceTheCallIsInterrupted) {
-  auto call = std::async(std::launch::async, [&] { return call_anew(100 * kAmple); });
+  auto call = std::async(std::launch::async, [&] { return call_anew(); });
   EXPECT_TRUE(eventually([&] { return names_->questions == 1; }));
   interrupt_->trigger();
   EXPECT_EQ(call.get(), "the call was interrupted");
 }
 
-TEST_F(NamedPeer, IsGivenUpAtTheDeadlineAndCostsOneLookupHoweverOftenItIsCalled) {
-  for (int i = 0; i < 3; ++i) {
-    EXPECT_THAT(call_anew(kShort), testing::StartsWith("no answer of the name server within "));
-  }
-  EXPECT_TRUE(eventually([&] { return names_->questions == 1; }));
+TEST_F(NamedPeer, IsReachedThoughItsFirstLookupTakesLongerThanTheCallMay) {
+  constexpr milliseconds kDeadline{2'000};
+  auto call = std::async(std::launch::async, [&] { return call_anew(kDeadline); });
+  EXPECT_EQ(call.wait_for(kDeadline + kShort), std::future_status::timeout);
   answer_with(here_);
-  EXPECT_EQ(call_anew(), "echo");
+  EXPECT_EQ(call.get(), "echo");
+}
+
+TEST_F(NamedPeer, IsNotBlamedIfDescriptorsAreWantingForTheLookup) {
+  answer_with(Resolver::Answer{{}, "too many open files", Resolver::Lack::kResources});
+  EXPECT_THROW(static_cast<void>(resolver_->ips_of({"box", 1}, *interrupt_)), OutOfResources);
 }
 
 TEST_F(NamedPeer, IsReachedAtItsLastAddressWhileTheNameServerFails) {
@@ -79,7 +83,10 @@ TEST_F(NamedPeer, IsReachedAtItsLastAddressWhileTheNameServerFails) {
   answer_with(Resolver::Answer{{}, "temporary failure"});
   EXPECT_EQ(call_anew(), "echo");
   answer_with(std::nullopt);
-  EXPECT_EQ(call_anew(), "echo");
+  for (int i = 0; i < 5; ++i) {
+    EXPECT_EQ(call_anew(), "echo");
+  }
+  EXPECT_LE(names_->questions, 3);  // One thread waits for all.
 }
 
 TEST_F(NamedPeer, IsFollowedWhenItMovesAndForgottenWhenItsNameIsGone) {
@@ -87,7 +94,7 @@ TEST_F(NamedPeer, IsFollowedWhenItMovesAndForgottenWhenItsNameIsGone) {
   EXPECT_EQ(call_anew(), "connection refused");
   answer_with(here_);
   EXPECT_TRUE(eventually([&] { return call_anew() == "echo"; }));
-  answer_with(Resolver::Answer{{}, "unknown name", true});
+  answer_with(Resolver::Answer{{}, "unknown name", Resolver::Lack::kSuchAName});
   EXPECT_TRUE(eventually([&] { return call_anew() == "unknown name"; }));
 }
 
