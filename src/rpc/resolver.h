@@ -18,7 +18,9 @@ namespace gradmill::rpc {
 /// Turns names into IP addresses. The system's lookup can be neither bounded nor interrupted, so it
 /// runs on a thread of its own, at most one a name, which may outlive the resolver. Every question
 /// asks the system anew; while that is slow or without an answer, the last answer serves (as in RFC
-/// 8767), so a name server that fails takes no known peer with it. Thread-safe.
+/// 8767), so a name server that fails takes no known peer with it. A name that the system calls
+/// unknown is forgotten; glibc says that of a failing server too if nsswitch.conf has a source
+/// after `dns`. Thread-safe.
 class Resolver {
  public:
   /// Why a lookup gave no address.
