@@ -22,8 +22,10 @@ Lines lines_of(std::string_view text, std::size_t columns, char delimiter) {
 }
 
 bool has_ditto_mark(std::string_view line, char delimiter) {
-  const std::string fields =
+  std::string fields =
       delimiter + std::string(line.substr(0, line.find_first_of("\r\n"))) + delimiter;
+  std::erase_if(fields,
+                [&](char byte) { return byte != delimiter && (byte == ' ' || byte == '\t'); });
   return fields.find(std::string{delimiter, '"', delimiter}) != std::string::npos;
 }
 
@@ -50,8 +52,7 @@ std::size_t fields_in(std::string_view line, char delimiter) {
 
 bool goes_on_with_rows(std::string_view row, std::size_t columns, char delimiter) {
   row.remove_prefix(std::min(row.size(), first_line_of(row).size()));
-  const Lines below = lines_of(row, columns, delimiter);
-  return below.all > 1 && below.like_rows == below.all;
+  return lines_of(row, columns, delimiter).like_rows > 1;
 }
 
 void QuotedLines::add(std::string_view row,

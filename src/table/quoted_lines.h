@@ -15,8 +15,8 @@ namespace gradmill::table {
 /// How many fields a line has if quotes mean nothing. A run of blanks is one delimiter.
 [[nodiscard]] std::size_t fields_in(std::string_view line, char delimiter);
 
-/// Whether two lines or more follow the first one of `row`, and each would be a row of `columns`
-/// fields by itself.
+/// Whether two or more of the lines after the first one of `row` would be rows of `columns` fields
+/// by themselves.
 [[nodiscard]] bool goes_on_with_rows(std::string_view row, std::size_t columns, char delimiter);
 
 /// Looks at the rows of a file that have ends of lines in quotes. Texts have those, but so do two

@@ -274,6 +274,8 @@ TEST(ReadTable, LosesNoRowsBetweenTwoStrayQuotesWithoutAWord) {
               ElementsAre(HasSubstr("since line 6")));
   EXPECT_THAT(table_of("a,t\n1,x\n2,\"\n3,\"\n4,\"\n5,\"\n6,\"\n7,\"\n8,y\n").notes,
               ElementsAre(HasSubstr("6 lines that look like rows")));
+  EXPECT_THAT(table_of("a, t\n1, x\n2, \"\n3, \"\n4, \"\n5, \"\n6, \"\n7, \"\n8, y\n").notes,
+              ElementsAre(HasSubstr("6 lines that look like rows")));
   const std::string address = "3,\"12 Main St, Apt 4\nSpringfield, IL\",1\n";
   EXPECT_THAT(table_of("a,t,x\n" + address + address + address + address).notes,
               testing::IsEmpty());
@@ -288,6 +290,7 @@ TEST(ReadTable, QuotesInCommentsTakeNoRows) {
   EXPECT_THAT(error_of([&] { return table_of(head + "#4,\"Best of,4\n#5,12\" long,5\n"); }),
               HasSubstr(": line 5 opens a quote that ends amid a field of line 6; "));
   EXPECT_EQ(table_of(head + "# sizes, \"inches\n4,d,4\n5,e,5\n6,pipe 12\",6\n").rows(), 6U);
+  EXPECT_EQ(table_of(head + "# sizes, \"inches\n4,d,4\n# more\n5,pipe 12\",5\n").rows(), 5U);
   const Table commented_out = table_of("# of 1999\n" + head + "# 4,\"a text\nof, a row\",4\n");
   EXPECT_EQ(commented_out.rows(), 3U);
   EXPECT_THAT(commented_out.notes, testing::Contains(HasSubstr("line 6 looks like a comment")));
