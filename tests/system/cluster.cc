@@ -30,7 +30,8 @@ void require_start(Process& server) {
   }
 }
 
-// A command that runs in a shell after `limits`, if there are any.
+}  // namespace
+
 std::vector<std::string> limited(const std::string& limits, const std::vector<std::string>& words) {
   if (limits.empty()) {
     return words;
@@ -39,8 +40,6 @@ std::vector<std::string> limited(const std::string& limits, const std::vector<st
   all.insert(all.end(), words.begin(), words.end());
   return all;
 }
-
-}  // namespace
 
 Folder::Folder() {
   std::string name = (std::filesystem::temp_directory_path() / "gradmill-test-XXXXXX").string();

@@ -37,6 +37,10 @@ inline constexpr const char* kTakenUp = "goes on after round ";
 /// The content of a file; empty if there is none.
 [[nodiscard]] std::string bytes_in(const std::string& path);
 
+/// A command that runs in a shell after `limits`, if there are any: `ulimit -n 64`, say.
+[[nodiscard]] std::vector<std::string> limited(const std::string& limits,
+                                               const std::vector<std::string>& words);
+
 /// The port that a server announced, 0 if it did not.
 [[nodiscard]] std::uint16_t announced_port(Process& server);
 

@@ -263,6 +263,39 @@ TEST(Limits, AddressSpaceComesBack) {
   EXPECT_EQ(hash_of(cluster.train(short_job())), right);
 }
 
+TEST(Limits, PredictionsThatDoNotFitInMemoryLeaveTheirFileAsItWas) {
+  const Folder data;
+  std::string train = "x,label\n";
+  for (int row = 0; row < 100; ++row) {
+    train += std::to_string(row % 10) + ',' + std::string(200, row % 10 < 5 ? 'a' : 'b') + '\n';
+  }
+  std::string rows = "x\n";
+  for (int row = 0; row < 500'000; ++row) {  // Their labels make 100 MB.
+    rows += "7\n";
+  }
+  data.write("wordy.csv", train);
+  data.write("rows.csv", rows);
+  const Cluster cluster;
+  const std::string file = data.path("rows.csv");
+  ASSERT_EQ(cluster.client({"train", data.path("wordy.csv"), "--preset", "fast"}).code, 0);
+  ASSERT_EQ(
+      cluster.client({"job", "submit", "predict", "--model", "wordy", "--data", file, "--id", "j"})
+          .code,
+      0);
+  const std::vector<std::string> to = {"--output",
+                                       data.path("out.csv"),
+                                       "--coordinator",
+                                       "127.0.0.1:" + std::to_string(cluster.port())};
+  for (const auto& words :
+       {with({"predict", "wordy", file}, to), with({"job", "output", "j"}, to)}) {
+    data.write("out.csv", "old");
+    Process client(limited("ulimit -v 200000", command("client", words)));
+    EXPECT_EQ(client.wait(seconds(60)), 1) << words.front();
+    EXPECT_THAT(client.err(), testing::HasSubstr("out of memory"));
+    EXPECT_EQ(bytes_in(data.path("out.csv")).substr(0, 10), "old");
+  }
+}
+
 #endif
 
 TEST(Limits, JobsThatDoNotFitAreRefusedInOneLine) {

@@ -228,7 +228,7 @@ int run(const PredictRequest& request, CoordinatorClient& link, const Console& c
     comparison.emplace(answers, table, console);
   }
 
-  std::ostringstream csv;
+  std::ostringstream csv = text_of_file();
   PredictionOutput output =
       request.output.empty() ? PredictionOutput(console.out, model, request.format)
                              : PredictionOutput(csv, model, answers.signature().encoder.header());

@@ -164,7 +164,7 @@ int write_predictions(const JobOutputRequest& request,
   const std::string& id = job.status.job_id;
   const ServedModel model = wire::plan_from(job.specification.prediction).model;
   check_prediction_output(request.output);
-  std::ostringstream file;
+  std::ostringstream file = text_of_file();
   const std::optional<Fetched> fetched = fetch(job.status,
                                                model,
                                                request.format,

@@ -49,6 +49,12 @@ void check_writable(const std::string& option, const std::string& path) {
   }
 }
 
+std::ostringstream text_of_file() {
+  std::ostringstream text;
+  text.exceptions(std::ios::badbit);
+  return text;
+}
+
 bool is_same_file(const std::string& one, const std::string& other) {
   if (one.empty() || other.empty()) {
     return false;

@@ -1,6 +1,7 @@
 // Files that the user asked for.
 #pragma once
 
+#include <sstream>
 #include <string>
 
 namespace gradmill::client {
@@ -8,6 +9,10 @@ namespace gradmill::client {
 /// Refuses a file that could not be written later, before any work is done for it; an empty path is
 /// fine. Throws Error(kInvalidInput) naming option and path.
 void check_writable(const std::string& option, const std::string& path);
+
+/// A stream that gathers the text of a file. It throws std::bad_alloc when memory runs out, where a
+/// plain one would drop the rest of the text without a word.
+[[nodiscard]] std::ostringstream text_of_file();
 
 /// Whether both paths lead to one file, by whatever name. Empty paths lead nowhere.
 [[nodiscard]] bool is_same_file(const std::string& one, const std::string& other);
