@@ -38,6 +38,17 @@ class Submissions(Case):
         self.ok(f"POST data/{self.upload()}:describe", {})
         self.assertLess(len(select.select(peers, [], [], 0)[0]), 5)
 
+    def test_a_large_table_does_not_wait_for_far_larger_ones(self):
+        self.start(nodes=0)
+        head, rows = fruit(1000).split(b"\n", 1)
+        large, larger = (self.upload(head + b"\n" + rows * (size // len(rows))) for size in (4_300_000, 17_000_000))
+        body = json.dumps({"data_id": larger}).encode()
+        peers = [self.connect(b"POST /api/v1/jobs HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\n"
+                              b"Content-Length: %d\r\n\r\n" % len(body) + body) for _ in range(3)]
+        select.select(peers, [], [])  # All stand in line once the first has its answer.
+        self.ok(f"POST data/{large}:describe", {})
+        self.assertLess(len(select.select(peers, [], [], 0)[0]), 3)
+
     def test_an_urgent_one_waits_for_the_room_that_is_made_for_it(self):
         self.start("--cache-bytes", "8000000")
         self.ok("POST jobs", {"data_id": self.upload(fruit(22000)), "job_id": "low", "search": 200})

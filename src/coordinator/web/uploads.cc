@@ -1,5 +1,7 @@
 #include "coordinator/web/uploads.h"
 
+#include <algorithm>
+
 #include "base/error.h"
 #include "base/freed_memory.h"
 #include "base/plain_text.h"
@@ -9,7 +11,13 @@ namespace gradmill::coordinator::web {
 
 namespace {
 
-constexpr unsigned kSmallTableBytes = 4U << 20U;
+/// The least bytes of a table in each line of large ones.
+constexpr std::array<std::uint64_t, 4> kLargeFrom = {4 << 20, 16 << 20, 64 << 20, 256 << 20};
+
+/// Half a minute, and a second more for each 2 MiB: those ahead are larger too.
+std::chrono::seconds patience_for(std::uint64_t table_bytes) {
+  return std::chrono::seconds(30 + std::min(table_bytes, kLargeFrom.back()) / (2 << 20));
+}
 
 /// The file stays open, so that it can be read again though the table is deleted meanwhile.
 Descriptor from_its_start(const OpenTable& file) {
@@ -23,10 +31,12 @@ Uploads::Turn::Turn(Uploads& uploads,
                     const std::string& caller,
                     Purpose purpose,
                     std::uint64_t table_bytes)
-    : is_small_(purpose == Purpose::kAnswer || table_bytes < kSmallTableBytes) {
-  FairLine& small = uploads.small_.at(static_cast<std::size_t>(purpose));
-  turn_ = (is_small_ ? small : uploads.large_)
-              .await_turn(caller, FairLine::Clock::now() + std::chrono::seconds(30));
+    : is_small_(purpose == Purpose::kAnswer || table_bytes < kLargeFrom.front()) {
+  const auto sizes_reached = static_cast<std::size_t>(
+      std::ranges::upper_bound(kLargeFrom, table_bytes) - kLargeFrom.begin());
+  FairLine& line = is_small_ ? uploads.small_.at(static_cast<std::size_t>(purpose))
+                             : uploads.large_.at(sizes_reached - 1);
+  turn_ = line.await_turn(caller, FairLine::Clock::now() + patience_for(table_bytes));
   if (turn_ == nullptr) {
     throw Error(ErrorCode::kUnavailable, "the coordinator is busy with other tables; try again");
   }
@@ -83,7 +93,7 @@ std::uint64_t bytes_for_turn(const OpenTable& file) {
   }
   table::ByteInput input(from_its_start(file), file.about.name, UINT64_MAX);
   std::uint64_t bytes = 0;
-  for (std::string piece; bytes < kSmallTableBytes && input.read(piece); piece.clear()) {
+  for (std::string piece; bytes < kLargeFrom.back() && input.read(piece); piece.clear()) {
     bytes += piece.size();
   }
   return bytes;

@@ -23,9 +23,9 @@ class Uploads {
   /// request, and counts as small.
   enum class Purpose { kLook, kJob, kAnswer };
 
-  /// A table is whole in memory while it is understood, and so is what a job makes of it. Large
-  /// ones take turns: this waits for that, or throws Error(kUnavailable), and gives the memory back
-  /// at its end.
+  /// A table is whole in memory while it is understood, and so is what a job makes of it. Those
+  /// of like size take turns: this waits for that, or throws Error(kUnavailable), and gives the
+  /// memory back at its end.
   class Turn {
    public:
     Turn(Uploads& uploads, const std::string& caller, Purpose purpose, std::uint64_t table_bytes);
@@ -65,12 +65,14 @@ class Uploads {
   const std::uint64_t bytes_max_;
   // Small tables have lines of their own, so that nobody's gigabyte holds up a class.
   std::array<FairLine, 3> small_;  // by Purpose
-  FairLine large_;
+  // From 4 MiB on, each line is for tables four times as large as the one before, so that a wait
+  // is in proportion to the table, and the memory of all lines less than twice that of the last.
+  std::array<FairLine, 4> large_;
 };
 
 [[nodiscard]] wire::DataFile report_table(const StoredTable& table);
 
-/// For a turn: the bytes of a table, unpacked, as far as it takes to know that it is large.
+/// For a turn: the bytes of a table, unpacked, as far as it takes to know its line.
 [[nodiscard]] std::uint64_t bytes_for_turn(const OpenTable& file);
 
 }  // namespace gradmill::coordinator::web
