@@ -47,7 +47,9 @@ class Submissions(Case):
                               b"Content-Length: %d\r\n\r\n" % len(body) + body) for _ in range(3)]
         select.select(peers, [], [])  # All stand in line once the first has its answer.
         self.ok(f"POST data/{large}:describe", {})
-        self.assertLess(len(select.select(peers, [], [], 0)[0]), 3)
+        answered = select.select(peers, [], [], 0)[0]
+        self.assertIn(b" 200 ", answered[0].recv(20))
+        self.assertLess(len(answered), 3)
 
     def test_an_urgent_one_waits_for_the_room_that_is_made_for_it(self):
         self.start("--cache-bytes", "8000000")

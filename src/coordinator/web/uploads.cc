@@ -87,11 +87,11 @@ wire::DataFile report_table(const StoredTable& table) {
   return report;
 }
 
-std::uint64_t bytes_for_turn(const OpenTable& file) {
+std::uint64_t Uploads::bytes_for_turn(const OpenTable& file) const {
   if (file.content.get() < 0) {
     return 0;
   }
-  table::ByteInput input(from_its_start(file), file.about.name, UINT64_MAX);
+  table::ByteInput input(from_its_start(file), file.about.name, bytes_max_);
   std::uint64_t bytes = 0;
   for (std::string piece; bytes < kLargeFrom.back() && input.read(piece); piece.clear()) {
     bytes += piece.size();

@@ -54,6 +54,9 @@ class Uploads {
                      const std::function<void()>& has_come);
   [[nodiscard]] std::vector<wire::DataFile> list() const;
   [[nodiscard]] OpenTable open(const std::string& id) const { return store_->open(id); }
+  /// For a turn: the bytes of a table, unpacked, as far as it takes to know its line or that it has
+  /// too many.
+  [[nodiscard]] std::uint64_t bytes_for_turn(const OpenTable& file) const;
   /// In a turn, any number of times. `wanted` and `sign` are as in table::read_table().
   [[nodiscard]] table::Table read(const OpenTable& file,
                                   std::span<const std::string> wanted = {},
@@ -66,13 +69,10 @@ class Uploads {
   // Small tables have lines of their own, so that nobody's gigabyte holds up a class.
   std::array<FairLine, 3> small_;  // by Purpose
   // From 4 MiB on, each line is for tables four times as large as the one before, so that a wait
-  // is in proportion to the table, and the memory of all lines less than twice that of the last.
+  // is in proportion to the table. The tables of all lines but the last have 336 MiB at most.
   std::array<FairLine, 4> large_;
 };
 
 [[nodiscard]] wire::DataFile report_table(const StoredTable& table);
-
-/// For a turn: the bytes of a table, unpacked, as far as it takes to know its line.
-[[nodiscard]] std::uint64_t bytes_for_turn(const OpenTable& file);
 
 }  // namespace gradmill::coordinator::web

@@ -4,6 +4,7 @@
 #include <filesystem>
 #include <utility>
 
+#include "base/error.h"
 #include "coordinator/store/support.h"
 #include "coordinator/store/table_files.h"
 
@@ -21,9 +22,18 @@ TEST_F(StoreUploads, WhoHasOpenedATableReadsItAgainThoughItIsDeleted) {
   const OpenTable file = uploads.open(stored.id);
   uploads.remove(stored.id);
   for (int time = 0; time < 2; ++time) {
-    EXPECT_EQ(web::bytes_for_turn(file), stored.bytes);
+    EXPECT_EQ(uploads.bytes_for_turn(file), stored.bytes);
     EXPECT_EQ(uploads.read(file).rows(), 2U);
   }
+}
+
+TEST_F(StoreUploads, ATableBeyondTheLimitIsRefusedBeforeItWaitsForATurn) {
+  std::filesystem::create_directories(path());
+  auto tables = open_table_files(path());
+  const StoredTable stored = tables->add(
+      "t.csv", [](const auto& write) { write(std::string(2000, '1')); }, [](const OpenTable&) {});
+  const web::Uploads uploads(std::move(tables), 1000);
+  EXPECT_THROW(static_cast<void>(uploads.bytes_for_turn(uploads.open(stored.id))), Error);
 }
 
 }  // namespace

@@ -43,8 +43,10 @@ std::vector<std::string> names_in(const table::Table& table) {
 
 wire::DataDescription describe_data(Call& call, const wire::DescribeDataRequest& request) {
   const OpenTable file = call.backend.uploads.open(request.data_id);
-  const Uploads::Turn turn(
-      call.backend.uploads, call.caller(), Uploads::Purpose::kLook, bytes_for_turn(file));
+  const Uploads::Turn turn(call.backend.uploads,
+                           call.caller(),
+                           Uploads::Purpose::kLook,
+                           call.backend.uploads.bytes_for_turn(file));
   wire::DataDescription description;
   description.file = report_table(file.about);
   const table::Table table = call.backend.uploads.read(file);
@@ -154,7 +156,7 @@ wire::JobAccepted train_data(Call& call, const wire::TrainDataRequest& request) 
   Uploads::Turn turn(uploads,
                      call.caller(),
                      Uploads::Purpose::kJob,
-                     bytes_for_turn(file) + bytes_for_turn(validation));
+                     uploads.bytes_for_turn(file) + uploads.bytes_for_turn(validation));
   engine::DataSet data;
   data.files.training = {file.about.name};
   data.training = uploads.read(file);
@@ -190,8 +192,10 @@ wire::JobAccepted predict_data(Call& call, const wire::PredictDataRequest& reque
   const std::string reference = reference_for(call, request);
   const std::shared_ptr<const TableModel> model =
       call.backend.models.find(reference, call.caller());
-  Uploads::Turn turn(
-      call.backend.uploads, call.caller(), Uploads::Purpose::kJob, bytes_for_turn(file));
+  Uploads::Turn turn(call.backend.uploads,
+                     call.caller(),
+                     Uploads::Purpose::kJob,
+                     call.backend.uploads.bytes_for_turn(file));
   const std::string name = file.about.name;
   const table::Encoder& encoder = model->signature.encoder;
   table::Table table = engine::read_as_in_training(encoder, [&](table::DecimalSign sign) {
