@@ -100,6 +100,7 @@ void SharedScheduler::tick(Lock& lock,
     enact_(scheduler_.tick(woken));
     after();
     changes_.check();
+    static_cast<void>(time_now());  // It may have been held in here, by a log that nobody reads.
   }
   awake_at_ = TimePoint::max();
 }

@@ -134,6 +134,11 @@ class Cluster {
   void pulse() { absorb(scheduler_.tick(now_)); }
   /// Lets time pass without a tick, as when an event comes before the clock does.
   void jump(Duration duration) { now_ += duration; }
+  /// The coordinator does not run for so long, and finds that out afterwards.
+  void stop_for(Duration time) {
+    jump(time);
+    scheduler_.excuse_silence(time, now());
+  }
   /// Ticks at the next wake-up, if there is one within `limit`.
   bool pass_to_wakeup(Duration limit = std::chrono::hours(1));
 

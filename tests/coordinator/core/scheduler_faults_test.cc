@@ -165,6 +165,16 @@ TEST(SchedulerFaults, WithoutNodesTheJobFailsAfterTheTimeout) {
   EXPECT_EQ(cluster.ticks(), 1U);
 }
 
+TEST(SchedulerFaults, TheTimeInWhichTheCoordinatorWasStoppedIsNoLackOfCapacity) {
+  Cluster cluster("load-balancing", 60s);
+  cluster.submit("job", 2);
+  cluster.pass(20s);
+  cluster.stop_for(1h);
+  EXPECT_EQ(cluster.scheduler().wakeup(cluster.now()), cluster.now() + 40s);
+  cluster.add_dead_node();
+  EXPECT_EQ(cluster.state("job"), JobState::kRunning);
+}
+
 TEST(SchedulerFaults, WithDeadNodesTheJobFailsAndSaysWhyEachIsDead) {
   Cluster cluster("random", 1500ms);
   cluster.add_dead_node();

@@ -168,6 +168,15 @@ void Scheduler::dispatch(TimePoint now, Actions& actions) {
   placement_.place_tasks(now, actions);
 }
 
+void Scheduler::excuse_silence(Duration gap, TimePoint now) {
+  nodes_.excuse_silence(gap, now);
+  for (const auto& [number, job] : jobs_.running()) {
+    if (job->round) {
+      job->round->excuse_idleness(std::min(now, job->round->idle_since() + gap));
+    }
+  }
+}
+
 bool Scheduler::out_of_capacity(const Job& job, TimePoint now) const {
   return job.round && !job.round->complete() && !job.round->has_takers() &&
          now - job.round->idle_since() >= options_.capacity_timeout;

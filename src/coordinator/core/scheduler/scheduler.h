@@ -105,8 +105,9 @@ class Scheduler {
                                       Duration took,
                                       TimePoint now);
 
-  /// The coordinator itself did not run for the last `gap`, so that no node was silent in it.
-  void excuse_silence(Duration gap, TimePoint now) { nodes_.excuse_silence(gap, now); }
+  /// The coordinator itself did not run for the last `gap`, so that no node was silent in it,
+  /// and no job lacked capacity.
+  void excuse_silence(Duration gap, TimePoint now);
 
   /// The node asked for what it needs for the task; it has begun. It still has to be answered.
   [[nodiscard]] Actions task_taken(const TaskId& task, TimePoint now);
