@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cmath>
 #include <functional>
+#include <map>
 #include <set>
 
 #include "base/error.h"
@@ -115,6 +116,25 @@ HeaderEvidence evidence_of_series(const std::vector<double>& numbers,
              : HeaderEvidence::kNone;
 }
 
+/// Whether `row` is two or more of `names` and nothing else, as where the label is left out.
+/// Numbers count only in their order, since they may be values.
+bool is_some_of(const Fields& row, std::span<const std::string> names) {
+  std::map<std::string_view, std::size_t> unused;
+  for (std::size_t place = 0; place < names.size(); ++place) {
+    unused.emplace(names[place], place);
+  }
+  std::vector<std::size_t> places;
+  for (const std::string& field : row) {
+    const auto name = unused.extract(in_utf8(field));
+    if (name.empty()) {
+      return false;
+    }
+    places.push_back(name.mapped());
+  }
+  return row.size() > 1 &&
+         (std::ranges::is_sorted(places) || !std::all_of(row.begin(), row.end(), spells_number));
+}
+
 }  // namespace
 
 std::string columns_text(std::size_t columns) {
@@ -190,7 +210,7 @@ bool begins_with_names(const Table& table,
   const auto found = std::count_if(
       wanted.begin(), wanted.end(), [&](const std::string& name) { return fields.contains(name); });
   const bool wants_words = !std::all_of(wanted.begin(), wanted.end(), spells_number);
-  if (wants_words && found == std::ssize(wanted)) {
+  if (wants_words && (found == std::ssize(wanted) || is_some_of(first_row, wanted))) {
     return true;
   }
   const HeaderEvidence evidence = header_evidence(table);

@@ -167,6 +167,12 @@ TEST(ReadTable, KnowsNamesThatItIsToldOfFew) {
   };
   EXPECT_THAT(names("2020,2021\n1,2\n", {"2021", "x"}), ElementsAre("1", "2"));
   EXPECT_THAT(names("kind,2021\nelm,2\n", {"2021", "kind"}), ElementsAre("kind", "2021"));
+  EXPECT_THAT(names("443,490,560\n1,2,3\n", {"443", "490", "560", "fat"}),
+              ElementsAre("443", "490", "560"))
+      << "rows to predict lack the label";
+  EXPECT_THAT(names("smoker,sex\nsmoker,m\nno,f\n", {"sex", "smoker", "cost"}),
+              ElementsAre("smoker", "sex"));
+  EXPECT_THAT(names("1,0\n0,0\n", {"0", "1", "y"}), ElementsAre("1", "2"));
   EXPECT_THAT(names("0,1,2,3\n", {"1", "2", "3"}), ElementsAre("1", "2", "3", "4"))
       << "a row for a model that knows no names";
   EXPECT_THAT(names("a,b\n1,2\n", {"1", "2"}), ElementsAre("a", "b"));
