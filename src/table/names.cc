@@ -116,23 +116,32 @@ HeaderEvidence evidence_of_series(const std::vector<double>& numbers,
              : HeaderEvidence::kNone;
 }
 
-/// Whether `row` is two or more of `names` and nothing else, as where the label is left out.
-/// Numbers count only in their order, since they may be values.
+/// Whether `row` is two or more of `names` and else only gaps, as where the label is left out.
+/// Numbers may be values, so they count from three on, in their order, and not as 0, 1, 2 and so
+/// on.
 bool is_some_of(const Fields& row, std::span<const std::string> names) {
   std::map<std::string_view, std::size_t> unused;
   for (std::size_t place = 0; place < names.size(); ++place) {
     unused.emplace(names[place], place);
   }
   std::vector<std::size_t> places;
+  bool has_word = false;
+  bool counts = true;
   for (const std::string& field : row) {
+    if (field.empty()) {
+      continue;
+    }
     const auto name = unused.extract(in_utf8(field));
     if (name.empty()) {
       return false;
     }
+    has_word = has_word || !spells_number(field);
+    counts = counts &&
+             (field == std::to_string(places.size()) || field == std::to_string(places.size() + 1));
     places.push_back(name.mapped());
   }
-  return row.size() > 1 &&
-         (std::ranges::is_sorted(places) || !std::all_of(row.begin(), row.end(), spells_number));
+  return has_word ? places.size() > 1
+                  : places.size() > 2 && std::ranges::is_sorted(places) && !counts;
 }
 
 }  // namespace

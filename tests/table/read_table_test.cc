@@ -172,7 +172,11 @@ TEST(ReadTable, KnowsNamesThatItIsToldOfFew) {
       << "rows to predict lack the label";
   EXPECT_THAT(names("smoker,sex\nsmoker,m\nno,f\n", {"sex", "smoker", "cost"}),
               ElementsAre("smoker", "sex"));
-  EXPECT_THAT(names("1,0\n0,0\n", {"0", "1", "y"}), ElementsAre("1", "2"));
+  EXPECT_THAT(names(",443,490,560\n0,1,2,3\n", {"row", "443", "490", "560", "fat"}),
+              ElementsAre("row", "443", "490", "560"));
+  EXPECT_THAT(names("0,1\n1,1\n", {"0", "1", "y"}), ElementsAre("1", "2"));
+  EXPECT_THAT(names("1,2,3\n1,2,2\n", {"1", "2", "3", "y"}), ElementsAre("1", "2", "3"));
+  EXPECT_THAT(names("0,1,2\n0,1,1\n", {"0", "1", "2", "y"}), ElementsAre("1", "2", "3"));
   EXPECT_THAT(names("0,1,2,3\n", {"1", "2", "3"}), ElementsAre("1", "2", "3", "4"))
       << "a row for a model that knows no names";
   EXPECT_THAT(names("a,b\n1,2\n", {"1", "2"}), ElementsAre("a", "b"));
