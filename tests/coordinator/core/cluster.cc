@@ -207,6 +207,11 @@ void Cluster::find_too_large(const TaskId& task) {
   absorb(scheduler_.task_failed(offer.node, task, LossReason::kTooLarge, "its limit", now_));
 }
 
+void Cluster::lack_memory(const TaskId& task) {
+  const Offer offer = take(task);
+  absorb(scheduler_.task_failed(offer.node, task, LossReason::kNodeError, "out of memory", now_));
+}
+
 void Cluster::diverge(const TaskId& task) {
   const Offer offer = take(task);
   absorb(scheduler_.task_diverged(offer.node, offer.task.id, now_));

@@ -90,6 +90,7 @@ class Cluster {
   void finish(const TaskId& task, const std::string& delta);
   void fail(const TaskId& task, const std::string& why = "sent garbage");
   void find_too_large(const TaskId& task);
+  void lack_memory(const TaskId& task);
   void diverge(const TaskId& task);
   void lose(const TaskId& task, const std::optional<std::string>& fault);
   /// The node works for another coordinator.

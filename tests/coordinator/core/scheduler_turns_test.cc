@@ -339,6 +339,36 @@ TEST(SmallNode, WorksForOthersWhileTheJobThatIsTooLargeFails) {
   EXPECT_THAT(cluster.job("large").end.message, testing::EndsWith("is too small: its limit"));
 }
 
+TEST(SmallNode, IsSoonBackFromEachJobForWhichItHasNoMemory) {
+  Cluster cluster("load-balancing");
+  cluster.add_node();
+  for (const char* job : {"first", "second", "third"}) {
+    cluster.submit(job, 1);
+    for (const Duration aside : {100ms, 200ms, 400ms, 800ms}) {
+      ASSERT_EQ(cluster.wanted().size(), 1U) << job;
+      cluster.lack_memory(cluster.only());
+      cluster.pass(aside - 1ns);
+      EXPECT_EQ(cluster.wanted().size(), 0U) << job;
+      cluster.pass(1ns);
+    }
+    EXPECT_EQ(cluster.state(job), JobState::kFailed);
+  }
+}
+
+TEST(SmallNode, IsLeftAsideForLongerAndLongerIfOthersCanDoTheJob) {
+  Cluster cluster("round-robin");
+  const NodeId small = cluster.add_node();
+  const NodeId large = cluster.add_node();
+  cluster.submit("job", 2, 2);
+  cluster.complete(cluster.only(large));
+  cluster.lack_memory(cluster.only(small));
+  cluster.complete(cluster.only(large));
+  cluster.pass(100ms);
+  cluster.close_round();
+  cluster.lack_memory(cluster.only(small));
+  EXPECT_EQ(cluster.scheduler().nodes().at(small).aside_until, cluster.now() + 200ms);
+}
+
 TEST(SmallNode, IsAskedAgainAsANewProcess) {
   Cluster cluster("load-balancing", side_by_side(2));
   const NodeId node = cluster.add_node();

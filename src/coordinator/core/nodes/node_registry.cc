@@ -224,14 +224,21 @@ void NodeRegistry::readmit(NodeId id, NodeSource source, TimePoint now) {
 }
 
 void NodeRegistry::fault(NodeId id, const std::string& why, TimePoint now) {
+  doubt(id, why, nodes_.at(id).faults_in_a_row, now);
+}
+
+void NodeRegistry::doubt(NodeId id,
+                         const std::string& why,
+                         std::uint32_t failed_before,
+                         TimePoint now) {
   Node& node = nodes_.at(id);
   node.last_fault = why;
   if (node.aside_until > now) {
     return;
   }
-  const auto doublings = std::min(node.faults_in_a_row, 10U);
+  const auto doublings = std::min({node.faults_in_a_row, failed_before, 10U});
   const Duration pause = std::min<Duration>(kAsideMax, kAsideFirst * (1U << doublings));
-  node.faults_in_a_row = doublings + 1;
+  ++node.faults_in_a_row;
   node.aside_until = now + pause;
   all_usable_from_ = std::max(all_usable_from_, node.aside_until);
 }

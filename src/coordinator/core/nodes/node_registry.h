@@ -203,6 +203,9 @@ class NodeRegistry {
   /// A task on the node failed by the node's fault: set it aside, 100 ms doubling up to 5 s. Faults
   /// of a node that is aside already are one incident with the fault that set it aside.
   void fault(NodeId id, const std::string& why, TimePoint now);
+  /// As fault(), where the task may be to blame instead: the time is doubled only as often as this
+  /// very task has `failed_before` on the node, for other jobs wait for the node.
+  void doubt(NodeId id, const std::string& why, std::uint32_t failed_before, TimePoint now);
   /// The node has no room: nothing goes to it before `until`.
   void busy(NodeId id, TimePoint until);
   void refused(NodeId id);

@@ -25,6 +25,13 @@ Note task_note(const TaskId& task,
   return note;
 }
 
+/// Until some node has done one, the job's tasks may be more than any node has memory for.
+bool has_a_task_done(const Job& job) {
+  return std::any_of(job.tallies.begin(), job.tallies.end(), [](const auto& of_node) {
+    return of_node.second.tasks > 0;
+  });
+}
+
 }  // namespace
 
 Actions Scheduler::task_taken(const TaskId& task, TimePoint now) {
@@ -116,7 +123,11 @@ Actions Scheduler::task_done(NodeId node, const TaskId& task, TaskResult result,
 Actions Scheduler::task_failed(
     NodeId node, const TaskId& task, LossReason reason, const std::string& why, TimePoint now) {
   slots_.end_offer(node, task, SlotShares::SlotTime::kUsed, now);
-  if (reason != LossReason::kTooLarge) {
+  const Job* const holder = holder_of(task);
+  if (reason == LossReason::kNodeError && holder != nullptr && !has_a_task_done(*holder)) {
+    const auto before = std::ranges::count(holder->round->task(task.shard).failed_on, node);
+    nodes_.doubt(node, why, static_cast<std::uint32_t>(before), now);
+  } else if (reason != LossReason::kTooLarge) {
     nodes_.fault(node, why, now);
   }
   nodes_.failed(node);
