@@ -23,7 +23,7 @@ namespace {
 
 class AccountFile final : public AccountStore {
  public:
-  explicit AccountFile(std::string folder) : folder_(std::move(folder)) {}
+  AccountFile(std::string folder, FileSystem& files) : folder_(std::move(folder)), files_(files) {}
 
   std::string load() override {
     // What merely cannot be seen must not open the page to all.
@@ -46,10 +46,16 @@ class AccountFile final : public AccountStore {
     // On a full disk somebody must sign in to make room, and whoever filled it may have to go.
     const std::string reserve = folder_ + "/reserve";
     RoomReserve(reserve).shrink(0);
-    FileBatch batch(real_file_system());
-    batch.make_folder(folder_);
-    batch.add(path_, seal(FileKind::kAccounts, 0, {&text, 1}));
-    batch.apply();
+    const std::optional<std::string> before = read_if_there(path_, kTextBytesMax);
+    try {
+      write(seal(FileKind::kAccounts, 0, {&text, 1}));
+    } catch (const std::system_error&) {
+      // The new file may have its name by now, and would count from the next start on.
+      if (before && read_if_there(path_, kTextBytesMax) != before) {
+        write({.owned = {}, .parts = {*before}});
+      }
+      throw;
+    }
     RoomReserve(reserve).grow();
   } catch (const std::system_error& error) {
     throw Error(ErrorCode::kFailed,
@@ -57,7 +63,15 @@ class AccountFile final : public AccountStore {
   }
 
  private:
+  void write(FileContent content) {
+    FileBatch batch(files_);
+    batch.make_folder(folder_);
+    batch.add(path_, std::move(content));
+    batch.apply();
+  }
+
   const std::string folder_;
+  FileSystem& files_;
   const std::string path_ = folder_ + "/accounts";
 };
 
@@ -131,8 +145,9 @@ class AuditFiles final : public AuditStore {
 
 }  // namespace
 
-std::unique_ptr<AccountStore> open_account_file(const std::string& state_folder) {
-  return std::make_unique<AccountFile>(state_folder + "/users");
+std::unique_ptr<AccountStore> open_account_file(const std::string& state_folder,
+                                                FileSystem& files) {
+  return std::make_unique<AccountFile>(state_folder + "/users", files);
 }
 
 std::unique_ptr<AuditStore> open_audit_files(const std::string& state_folder) {

@@ -6,11 +6,13 @@
 #include <string>
 
 #include "coordinator/ports/account_store.h"
+#include "coordinator/store/files/file_system.h"
 
 namespace gradmill::coordinator {
 
 // The process must hold the state folder.
-[[nodiscard]] std::unique_ptr<AccountStore> open_account_file(const std::string& state_folder);
+[[nodiscard]] std::unique_ptr<AccountStore> open_account_file(
+    const std::string& state_folder, FileSystem& files = real_file_system());
 [[nodiscard]] std::unique_ptr<AuditStore> open_audit_files(const std::string& state_folder);
 
 }  // namespace gradmill::coordinator

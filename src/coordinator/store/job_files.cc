@@ -3,8 +3,6 @@
 #include <algorithm>
 #include <array>
 #include <cstring>
-#include <filesystem>
-#include <system_error>
 #include <utility>
 
 #include "base/durable_file.h"
@@ -18,14 +16,11 @@ namespace gradmill::coordinator {
 namespace {
 
 void find_files(FoundJob& job) {
-  std::error_code ignored;
-  for (const auto& entry : std::filesystem::directory_iterator(job.path, ignored)) {
-    const std::string name = entry.path().filename();
+  for (const std::string& name : names_below(job.path)) {
     if (const auto round = round_in(name)) {
       job.generations.insert(*round);
     } else if (const auto first_row = first_row_in(name)) {
-      const std::uintmax_t bytes = entry.file_size(ignored);
-      job.predicted[*first_row] = ignored ? 0 : bytes;
+      job.predicted[*first_row] = bytes_of_real_file(job.path + "/" + name).value_or(0);
     }
   }
 }
@@ -170,8 +165,7 @@ std::optional<std::uint64_t> first_row_in(std::string_view name) {
 }
 
 std::optional<std::string> read_if_there(const std::string& path, std::uint64_t bytes_max) {
-  std::error_code failure;
-  if (!is_real_file(path) || std::filesystem::file_size(path, failure) > bytes_max) {
+  if (const auto bytes = bytes_of_real_file(path); !bytes || *bytes > bytes_max) {
     return std::nullopt;
   }
   try {

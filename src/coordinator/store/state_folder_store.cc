@@ -255,7 +255,7 @@ class StateFolderStore final : public JobStore {
 
   [[nodiscard]] bool has_model(const ModelVersion& version) override {
     const std::optional<std::uint64_t> number = find(version);
-    return number && has_model_file(paths_, *number);
+    return number && errors_.translated([&] { return has_model_file(paths_, *number); });
   }
 
   [[nodiscard]] std::vector<RoundReport> rounds(const std::string& job,
@@ -350,9 +350,9 @@ class StateFolderStore final : public JobStore {
 
   /// Throws if what people see under the names of the folder is no longer what is open here.
   void require_in_place() const {
-    const bool has_folders = is_real_folder(paths_.jobs()) && is_real_folder(paths_.shards()) &&
-                             is_real_folder(paths_.models());
-    if (!lock_.is_in_place() || identify_places() != places_ || !has_folders) {
+    const std::array folders = {paths_.jobs(), paths_.shards(), paths_.models()};
+    if (!lock_.is_in_place() || identify_places() != places_ ||
+        !errors_.translated([&] { return std::ranges::all_of(folders, is_real_folder); })) {
       throw errors_.failed(" is gone, or was replaced: restart the coordinator");
     }
   }
@@ -477,11 +477,19 @@ class StateFolderStore final : public JobStore {
       const std::lock_guard reading(reading_);
       plan.update(index_);
     }
-    drop_needless(paths_, files_, plan, index_);
-    drop_attempts(paths_, files_, records, index_);
+    drop_after(plan, records);
+  }
+
+  /// The commit has happened, so that no error of this may be told as its own.
+  void drop_after(const CommitPlan& plan, std::span<const Record> records) {
     index_.left_models.insert(plan.models().removed().begin(), plan.models().removed().end());
-    drop_some_models(paths_, files_, index_);
-    index_.forget_gone();
+    try {
+      drop_needless(paths_, files_, plan, index_);
+      drop_attempts(paths_, files_, records, index_);
+      drop_some_models(paths_, files_, index_);
+      index_.forget_gone();
+    } catch (const std::system_error&) {  // The folder is sound, and client gc finds what is left.
+    }
   }
 
   void change_rows(const std::function<void(Database&)>& change) {
@@ -598,9 +606,14 @@ class StateFolderStore final : public JobStore {
 std::unique_ptr<JobStore> open_state_folder(const std::string& path,
                                             const std::string& holder,
                                             FileSystem& files) {
-  enter_folder(path);
-  require_own_folder(StatePaths(path));
-  return std::make_unique<StateFolderStore>(path, holder, files);
+  const StatePaths paths(path);
+  try {
+    enter_folder(path);
+    require_own_folder(paths);
+    return std::make_unique<StateFolderStore>(path, holder, files);
+  } catch (const std::system_error& error) {
+    throw StoreErrors(paths, files).refusal(error.code().message());
+  }
 }
 
 }  // namespace gradmill::coordinator

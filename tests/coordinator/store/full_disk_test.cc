@@ -163,6 +163,26 @@ TEST_F(StoreInPlace, AFileLimitThatTheDatabaseMeetsIsToldAsOne) {
   EXPECT_EQ(store->events("a", 0, 10).size(), 1U);
 }
 
+TEST_F(StoreInPlace, ADeletionHoldsAndAStartSucceedsThoughTheLogCannotBeFolded) {
+  auto store = open_state_folder(path());
+  static_cast<void>(store->load());
+  store->commit(std::vector<Record>{added("a"), ended("a"), added("b"), added("c"), ended("c")});
+  std::uint64_t sequence = 0;
+  const auto log_events = [&](int count) {
+    std::vector<Record> events;
+    std::generate_n(std::back_inserter(events), count, [&] { return logged("b", ++sequence); });
+    store->commit(events);
+  };
+  log_events(5000);
+  store->commit(std::vector<Record>{JobRemoved{"c"}});
+  const FileLimit limit(std::filesystem::file_size(at("gradmill.db")));
+  log_events(200);  // They fit in the log, and not in the database.
+  EXPECT_FALSE(error_of([&] { store->commit(std::vector<Record>{JobRemoved{"a"}}); }));
+  EXPECT_GT(std::filesystem::file_size(at("gradmill.db-wal")), 0U);
+  store.reset();
+  EXPECT_EQ(open_state_folder(path())->load().jobs.size(), 1U);
+}
+
 TEST_F(StoreInPlace, ItsLogStaysSmall) {
   const auto store = open_state_folder(path());
   static_cast<void>(store->load());

@@ -2,12 +2,30 @@
 
 #include <fcntl.h>
 
+#include <cerrno>
 #include <filesystem>
 #include <system_error>
+#include <utility>
 
 #include <sys/stat.h>
 
 namespace gradmill::coordinator {
+namespace {
+
+/// Of the name itself, be it a link; nothing if it leads nowhere.
+std::optional<struct stat> status_at(const std::string& path) {
+  struct stat status {};
+  if (::lstat(path.c_str(), &status) == 0) {
+    return status;
+  }
+  const int why = errno;
+  if (why == ENOENT || why == ENOTDIR || why == ELOOP || why == ENAMETOOLONG || why == EACCES) {
+    return std::nullopt;
+  }
+  throw std::system_error(why, std::generic_category());
+}
+
+}  // namespace
 
 std::optional<FileIdentity> identity_of(const std::string& path) {
   struct stat status {};
@@ -35,25 +53,36 @@ std::string birth_of(const std::string& path) {
   return birth;
 }
 
-bool is_there(const std::string& path) {
-  std::error_code ignored;
-  return std::filesystem::exists(std::filesystem::symlink_status(path, ignored));
-}
+bool is_there(const std::string& path) { return status_at(path).has_value(); }
 
 bool is_real_folder(const std::string& path) {
-  struct stat status {};
-  return ::lstat(path.c_str(), &status) == 0 && S_ISDIR(status.st_mode);
+  const auto status = status_at(path);
+  return status && S_ISDIR(status->st_mode);
 }
 
-bool is_real_file(const std::string& path) {
-  struct stat status {};
-  return ::lstat(path.c_str(), &status) == 0 && S_ISREG(status.st_mode);
+std::optional<std::uint64_t> bytes_of_real_file(const std::string& path) {
+  const auto status = status_at(path);
+  return status && S_ISREG(status->st_mode)
+             ? std::optional(static_cast<std::uint64_t>(status->st_size))
+             : std::nullopt;
 }
+
+bool is_real_file(const std::string& path) { return bytes_of_real_file(path).has_value(); }
 
 bool is_file_of(const std::string& path, std::uint64_t bytes) {
-  struct stat status {};
-  return ::lstat(path.c_str(), &status) == 0 && S_ISREG(status.st_mode) &&
-         static_cast<std::uint64_t>(status.st_size) == bytes;
+  return bytes_of_real_file(path) == bytes;
+}
+
+std::optional<std::ifstream> open_real_file(const std::string& path) {
+  if (!is_real_file(path)) {
+    return std::nullopt;
+  }
+  std::ifstream file(path, std::ios::binary);
+  if (!file && errno != ENOENT) {  // Else it has just gone.
+    throw std::system_error(errno, std::generic_category());
+  }
+  file.exceptions(std::ios::badbit);
+  return file ? std::optional(std::move(file)) : std::nullopt;
 }
 
 std::vector<std::string> names_below(const std::string& folder) {

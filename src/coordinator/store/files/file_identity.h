@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <fstream>
 #include <optional>
 #include <string>
 #include <vector>
@@ -23,6 +24,9 @@ struct FileIdentity {
 /// if there is no such file.
 [[nodiscard]] std::string birth_of(const std::string& path);
 
+// The following throw std::system_error if the disk does not tell: what is taken for missing or
+// damaged is given up.
+
 /// Whether something, be it a broken link, has this name.
 [[nodiscard]] bool is_there(const std::string& path);
 /// Whether that is a folder, a regular file, or one of so many bytes, and no link to it.
@@ -30,8 +34,11 @@ struct FileIdentity {
 [[nodiscard]] bool is_real_file(const std::string& path);
 [[nodiscard]] bool is_file_of(const std::string& path, std::uint64_t bytes);
 [[nodiscard]] inline bool is_empty_file(const std::string& path) { return is_file_of(path, 0); }
-/// Names of all that is in a folder; nothing if there is none, or of what a link leads to. Throws
-/// std::system_error if it cannot be read.
+/// Nothing if that is no regular file.
+[[nodiscard]] std::optional<std::uint64_t> bytes_of_real_file(const std::string& path);
+/// Nothing if that is no regular file. Reading throws, too, but at the end.
+[[nodiscard]] std::optional<std::ifstream> open_real_file(const std::string& path);
+/// Names of all that is in a folder; nothing if there is none, or of what a link leads to.
 [[nodiscard]] std::vector<std::string> names_below(const std::string& folder);
 /// `path` with the lowest number behind it that is free.
 [[nodiscard]] std::string free_name(const std::string& path);

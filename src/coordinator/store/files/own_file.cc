@@ -1,15 +1,12 @@
 #include "coordinator/store/files/own_file.h"
 
 #include <algorithm>
-#include <cerrno>
 #include <charconv>
 #include <cstddef>
 #include <cstdint>
 #include <filesystem>
 #include <fstream>
 #include <optional>
-#include <system_error>
-#include <utility>
 
 #include "coordinator/store/files/file_identity.h"
 #include "coordinator/store/files/sealed_file.h"
@@ -81,18 +78,6 @@ std::string read_some(std::ifstream& file, std::size_t bytes) {
   file.read(some.data(), static_cast<std::streamsize>(bytes));
   some.resize(static_cast<std::size_t>(file.gcount()));
   return some;
-}
-
-/// Nothing if there is no such file.
-std::optional<std::ifstream> open_real_file(const std::string& path) {
-  if (!is_real_file(path)) {
-    return std::nullopt;
-  }
-  std::ifstream file(path, std::ios::binary);
-  if (!file && errno != ENOENT) {  // Else it has just gone.
-    throw std::system_error(errno, std::generic_category());
-  }
-  return file ? std::optional(std::move(file)) : std::nullopt;
 }
 
 }  // namespace

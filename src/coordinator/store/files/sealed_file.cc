@@ -124,26 +124,20 @@ std::optional<SealedFront> read_front(const std::string& path,
                                       FileKind kind,
                                       std::size_t sections,
                                       std::uint64_t text_bytes_max) {
-  if (!is_real_file(path)) {
-    return std::nullopt;
-  }
-  std::ifstream file(path, std::ios::binary);
-  const std::optional<Head> head = read_head(file, kind, sections);
-  if (!head || head->sections[0].bytes > text_bytes_max) {
+  std::optional<std::ifstream> file = open_real_file(path);
+  const std::optional<Head> head = file ? read_head(*file, kind, sections) : std::nullopt;
+  if (!file || !head || head->sections[0].bytes > text_bytes_max) {
     return std::nullopt;
   }
   SealedFront front{head->commit, std::string(head->sections[0].bytes, '\0')};
-  file.read(front.text.data(), std::ssize(front.text));
-  return file && checksum(front.text) == head->sections[0].sum ? std::optional(std::move(front))
-                                                               : std::nullopt;
+  file->read(front.text.data(), std::ssize(front.text));
+  return *file && checksum(front.text) == head->sections[0].sum ? std::optional(std::move(front))
+                                                                : std::nullopt;
 }
 
 bool has_whole_length(const std::string& path, FileKind kind, std::size_t sections) {
-  if (!is_real_file(path)) {
-    return false;
-  }
-  std::ifstream file(path, std::ios::binary);
-  const std::optional<Head> head = read_head(file, kind, sections);
+  std::optional<std::ifstream> file = open_real_file(path);
+  const std::optional<Head> head = file ? read_head(*file, kind, sections) : std::nullopt;
   if (!head) {
     return false;
   }

@@ -265,9 +265,9 @@ void Database::transact(const std::function<void()>& changes) {
 
 void Database::fold_log() {
   try {
-    translated([&] { coordinator::fold_log(session_); });
-  } catch (const std::system_error&) {
-    // All of it is durable where it is.
+    coordinator::fold_log(session_);
+  } catch (const soci::soci_error&) {
+    // All of it is durable where it is, and what is wrong shows when more is to be written.
     static_cast<void>(0);
   }
 }

@@ -61,7 +61,7 @@ class Database {
 
   /// Runs `changes` in one transaction, durable on return; on a throw nothing of it is there.
   void transact(const std::function<void()>& changes);
-  /// Gives the room of the write-ahead log back, if the disk has enough for that.
+  /// Gives the room of the write-ahead log back, if the disk allows; never fails for the disk.
   void fold_log();
 
   // Within a transaction. Rows that are there are replaced.

@@ -75,10 +75,13 @@ void open_sqlite(soci::session& session, const std::string& path) {
 
 void require_no_file_limit(soci::session& session) {
   sqlite_api::sqlite3* const connection = connection_of(session);
-  if ((sqlite_api::sqlite3_errcode(connection) & 0xff) == SQLITE_IOERR &&
-      (sqlite_api::sqlite3_system_errno(connection) == EFBIG ||
-       errno_of_log(connection) == EFBIG)) {
-    throw std::system_error(EFBIG, std::generic_category());
+  if ((sqlite_api::sqlite3_errcode(connection) & 0xff) != SQLITE_IOERR) {
+    return;
+  }
+  for (const int why : {sqlite_api::sqlite3_system_errno(connection), errno_of_log(connection)}) {
+    if (why == EFBIG || why == EDQUOT) {
+      throw std::system_error(why, std::generic_category());
+    }
   }
 }
 

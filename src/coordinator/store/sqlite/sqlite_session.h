@@ -25,8 +25,8 @@ void check_sqlite(soci::session& session, const std::string& table);
 /// Brings the write-ahead log into the database and gives its room back.
 void fold_log(soci::session& session);
 
-/// Throws std::system_error if the last call of `session` failed at a limit on the size of files,
-/// of which its exception does not tell.
+/// Throws std::system_error if the last call of `session` failed at a limit on the size of files
+/// or at a quota, of which its exception does not tell.
 void require_no_file_limit(soci::session& session);
 
 /// Throws the exception that is being handled as std::system_error if the disk is full, else as
