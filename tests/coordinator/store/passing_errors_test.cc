@@ -3,6 +3,7 @@
 #include <dirent.h>
 #include <dlfcn.h>
 #include <fcntl.h>
+#include <unistd.h>
 
 #include <cerrno>
 #include <cstdio>
@@ -19,6 +20,8 @@ namespace {
 
 /// The look of this thread at a file or folder that brings it to 0 fails.
 thread_local std::size_t looks_left = 0;
+
+thread_local bool can_sync_data = true;
 
 bool look_fails() {
   const bool fails = looks_left > 0 && --looks_left == 0;
@@ -46,6 +49,10 @@ extern "C" DIR* fdopendir(int fd) {
 }
 extern "C" FILE* fopen64(const char* path, const char* mode) {
   return look_fails() ? nullptr : of_the_system(fopen64, "fopen64")(path, mode);
+}
+extern "C" int fdatasync(int fd) {
+  errno = can_sync_data ? errno : EIO;
+  return can_sync_data ? of_the_system(fdatasync, "fdatasync")(fd) : -1;
 }
 // NOLINTEND(readability-inconsistent-declaration-parameter-name)
 
@@ -94,6 +101,21 @@ TEST_F(PassingError, InADeletionIsToldOnlyIfNothingWasDeleted) {
     store.reset();
     EXPECT_EQ(describe(path()) == whole, error.has_value()) << "look " << look;
   }
+}
+
+TEST_F(PassingError, OfASyncOfTheLogDoesNotLeaveTheCommitInIt) {
+  commit({added("a"), ended("a")});
+  auto store = open_state_folder(path());
+  static_cast<void>(store->load());
+  store->commit(std::vector<Record>{registered("m", 1), registered("m", 2), aliased("m", 1)});
+  copy_folder(path(), beside("before"));
+  can_sync_data = false;
+  EXPECT_TRUE(error_of([&] {
+    store->commit(std::vector<Record>{aliased("m", 2), JobRemoved{"a"}});
+  }));
+  can_sync_data = true;
+  store.reset();
+  EXPECT_EQ(describe(path()), describe(beside("before")));
 }
 
 TEST_F(PassingError, LeavesTheUsersAsTheyWere) {

@@ -252,11 +252,15 @@ void Database::transact(const std::function<void()>& changes) {
     try {
       commit(changes);
     } catch (...) {
+      const bool may_be_in_log = has_failed_to_sync(session_);
       try {
         session_.rollback();
       } catch (const soci::soci_error&) {
         // SQLite has done it itself; the first error is the one that tells why.
         static_cast<void>(0);
+      }
+      if (may_be_in_log) {
+        overwrite_failed_commit(session_);
       }
       throw;
     }

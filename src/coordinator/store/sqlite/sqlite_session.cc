@@ -97,6 +97,17 @@ void check_sqlite(soci::session& session, const std::string& table) {
   require_ok(verdict);
 }
 
+bool has_failed_to_sync(soci::session& session) {
+  return sqlite_api::sqlite3_extended_errcode(connection_of(session)) == SQLITE_IOERR_FSYNC;
+}
+
+void overwrite_failed_commit(soci::session& session) noexcept {
+  // It changes nothing, but is written where the other stands, whose checksums then no longer hold.
+  // That is so even if its own sync fails, too.
+  sqlite_api::sqlite3_exec(
+      connection_of(session), "PRAGMA user_version = 0", nullptr, nullptr, nullptr);
+}
+
 void fold_log(soci::session& session) { session << "PRAGMA wal_checkpoint(TRUNCATE)"; }
 
 void rethrow_sqlite() {

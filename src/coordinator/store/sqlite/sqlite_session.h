@@ -25,6 +25,12 @@ void check_sqlite(soci::session& session, const std::string& table);
 /// Brings the write-ahead log into the database and gives its room back.
 void fold_log(soci::session& session);
 
+/// Whether the last call of `session` failed since the disk did not sync.
+[[nodiscard]] bool has_failed_to_sync(soci::session& session);
+/// A commit whose sync has failed is whole in the write-ahead log all the same, and would come
+/// about when the database is opened next. Outside of a transaction.
+void overwrite_failed_commit(soci::session& session) noexcept;
+
 /// Throws std::system_error if the last call of `session` failed at a limit on the size of files
 /// or at a quota, of which its exception does not tell.
 void require_no_file_limit(soci::session& session);
