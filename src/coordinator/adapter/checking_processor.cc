@@ -1,11 +1,27 @@
 #include "coordinator/adapter/checking_processor.h"
 
+#include <algorithm>
+#include <array>
 #include <cstdint>
+#include <string_view>
 
 namespace gradmill::coordinator {
 namespace {
 
 using apache::thrift::protocol::TProtocol;
+
+/// The IDL gives Unavailable another number in these calls than in all others.
+constexpr std::array<std::string_view, 6> kNumberedAsSubmitJob = {
+    "submitJob", "setScheduling", "collectGarbage", "join", "addNode", "putBlob"};
+
+template <class Result>
+void write_no_place(TProtocol* out) {
+  Result result;
+  result.unavailable.message =
+      "too many calls of yours are under way (the coordinator's --max-clients); try again";
+  result.__isset.unavailable = true;
+  result.write(out);
+}
 
 class CheckingProcessor final : public wire::CoordinatorServiceProcessor {
  public:
@@ -23,19 +39,23 @@ class CheckingProcessor final : public wire::CoordinatorServiceProcessor {
       return CoordinatorServiceProcessor::dispatchCall(in, out, "", sequence, context);
     }
     wire::CoordinatorService_hello_result refusal;
-    if (may_call(*rule, refusal)) {
+    const bool is_allowed = may_call(*rule, refusal);
+    if (is_allowed) {
       if (const std::shared_ptr<void> place = calls_.take(handler_.party_of(method))) {
         return CoordinatorServiceProcessor::dispatchCall(in, out, method, sequence, context);
       }
-      refusal.unavailable.message =
-          "too many calls of yours are under way (the coordinator's --max-clients); try again";
-      refusal.__isset.unavailable = true;
     }
     in->skip(apache::thrift::protocol::T_STRUCT);
     in->readMessageEnd();
     in->getTransport()->readEnd();
     out->writeMessageBegin(method, apache::thrift::protocol::T_REPLY, sequence);
-    refusal.write(out);
+    if (!is_allowed) {
+      refusal.write(out);
+    } else if (std::ranges::count(kNumberedAsSubmitJob, method) > 0) {
+      write_no_place<wire::CoordinatorService_submitJob_result>(out);
+    } else {
+      write_no_place<wire::CoordinatorService_hello_result>(out);
+    }
     out->writeMessageEnd();
     out->getTransport()->writeEnd();
     out->getTransport()->flush();

@@ -13,7 +13,7 @@
 namespace gradmill::coordinator {
 
 /// The handler of one connection, which knows who calls.
-class CheckedHandler : public wire::CoordinatorServiceIf {
+class CheckedHandler : public virtual wire::CoordinatorServiceIf {
  public:
   /// Throws InvalidRequest or NotAllowed unless the peer may make the call now.
   virtual void check(const CallRule& rule) const = 0;
