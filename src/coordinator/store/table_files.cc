@@ -4,6 +4,7 @@
 
 #include <array>
 #include <filesystem>
+#include <mutex>
 
 #include <sys/stat.h>
 
@@ -40,7 +41,7 @@ std::optional<OpenTable> open_own_table(const std::string& path) {
 
 class TableFiles final : public TableStore {
  public:
-  explicit TableFiles(std::string folder) : folder_(std::move(folder)) {
+  TableFiles(std::string folder, FileSystem& files) : folder_(std::move(folder)), files_(files) {
     for (const std::string& name : names_below(folder_)) {
       if (name.ends_with(kTemporarySuffix) && is_own_file(path_of(name))) {
         try_remove(files_, path_of(name));
@@ -67,8 +68,7 @@ class TableFiles final : public TableStore {
                         " that gradmill did not write; move it away");
       }
       files_.sync({&temporary, 1});
-      files_.rename(temporary, path_of(id));  // What has this name has this content.
-      files_.sync(std::array{folder_, path_of("..")});
+      give_name(temporary, path_of(id));
       return at(id).about;
     } catch (const std::system_error& error) {
       try_remove(files_, temporary);
@@ -102,13 +102,31 @@ class TableFiles final : public TableStore {
 
   void remove(const std::string& id) override try {
     files_.remove(path_of(at(id).about.id));
-    files_.sync({&folder_, 1});
+    try {
+      files_.sync({&folder_, 1});
+    } catch (const std::system_error&) {  // It is gone; at worst a power cut brings it back.
+    }
   } catch (const std::system_error& error) {
     throw Error(ErrorCode::kFailed, "the table cannot be deleted: " + error.code().message());
   }
 
  private:
   [[nodiscard]] std::string path_of(const std::string& name) const { return folder_ + '/' + name; }
+
+  /// Durably; a name that is new is gone again if that fails.
+  void give_name(const std::string& temporary, const std::string& path) {
+    const std::lock_guard lock(naming_);
+    const bool is_new = !is_there(path);
+    files_.rename(temporary, path);  // What has this name has this content.
+    try {
+      files_.sync(std::array{folder_, path_of("..")});
+    } catch (const std::system_error&) {
+      if (is_new) {
+        try_remove(files_, path);
+      }
+      throw;
+    }
+  }
 
   [[nodiscard]] std::optional<OpenTable> find(const std::string& id) const {
     return digest_in(id) && is_real_folder(folder_) ? open_own_table(path_of(id)) : std::nullopt;
@@ -144,13 +162,14 @@ class TableFiles final : public TableStore {
   }
 
   const std::string folder_;
-  FileSystem& files_ = real_file_system();
+  FileSystem& files_;
+  std::mutex naming_;  // Two may upload the same table at once.
 };
 
 }  // namespace
 
-std::unique_ptr<TableStore> open_table_files(const std::string& state_folder) {
-  return std::make_unique<TableFiles>(state_folder + "/tables");
+std::unique_ptr<TableStore> open_table_files(const std::string& state_folder, FileSystem& files) {
+  return std::make_unique<TableFiles>(state_folder + "/tables", files);
 }
 
 }  // namespace gradmill::coordinator

@@ -15,6 +15,7 @@
 #include "coordinator/store/account_files.h"
 #include "coordinator/store/state_folder_store.h"
 #include "coordinator/store/support.h"
+#include "coordinator/store/table_files.h"
 
 namespace {
 
@@ -116,6 +117,30 @@ TEST_F(PassingError, OfASyncOfTheLogDoesNotLeaveTheCommitInIt) {
   can_sync_data = true;
   store.reset();
   EXPECT_EQ(describe(path()), describe(beside("before")));
+}
+
+TEST_F(PassingError, LeavesTheTablesAsTheyWere) {
+  commit({});
+  FaultyFileSystem files;
+  const auto tables = open_table_files(path(), files);
+  const auto until_done = [&](const std::function<void()>& change) {
+    const std::size_t before = tables->list().size();
+    unsigned step = 1;
+    for (files.fail(FaultyFileSystem::Fault::kThrow, step); error_of(change);
+         files.fail(FaultyFileSystem::Fault::kThrow, ++step)) {
+      ASSERT_EQ(tables->list().size(), before) << "step " << step;
+      ASSERT_TRUE(files.failed());
+    }
+    EXPECT_NE(tables->list().size(), before);
+  };
+  std::string id;
+  until_done([&] {
+    id = tables
+             ->add(
+                 "t.csv", [](const auto& write) { write("1,2\n"); }, [](const OpenTable&) {})
+             .id;
+  });
+  until_done([&] { tables->remove(id); });
 }
 
 TEST_F(PassingError, LeavesTheUsersAsTheyWere) {
