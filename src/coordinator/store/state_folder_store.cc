@@ -107,9 +107,7 @@ class StateFolderStore final : public JobStore {
       loaded_ = true;
       return std::move(loaded.state);
     } catch (const std::system_error& error) {
-      throw errors_.refusal(is_no_room(error.code())
-                                ? "there is no room (" + error.code().message() + ")"
-                                : error.code().message());
+      throw errors_.refusal(error);
     } catch (const DatabaseUnavailable& error) {
       throw errors_.refusal(error.what());
     } catch (const Damage& damage) {
@@ -612,7 +610,7 @@ std::unique_ptr<JobStore> open_state_folder(const std::string& path,
     require_own_folder(paths);
     return std::make_unique<StateFolderStore>(path, holder, files);
   } catch (const std::system_error& error) {
-    throw StoreErrors(paths, files).refusal(error.code().message());
+    throw StoreErrors(paths, files).refusal(error);
   }
 }
 

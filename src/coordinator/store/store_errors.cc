@@ -12,6 +12,16 @@ Error StoreErrors::refusal(const std::string& why) const {
                        "; put that right, or give --state-dir another one");
 }
 
+Error StoreErrors::refusal(const std::system_error& error) const {
+  const std::string why = error.code().message();
+  if (is_no_room(error.code())) {
+    return refusal("there is no room (" + why + ")");
+  }
+  const auto* const of_file = dynamic_cast<const std::filesystem::filesystem_error*>(&error);
+  const bool has_name = of_file != nullptr && !of_file->path1().empty();
+  return refusal(has_name ? of_file->path1().string() + ": " + why : why);
+}
+
 Error StoreErrors::failed(const std::string& rest) const {
   return {
       ErrorCode::kFailed, "the state folder" + rest, "the state folder " + paths_.root() + rest};

@@ -18,6 +18,8 @@ class StoreErrors {
 
   /// Of a start: kInvalidInput.
   [[nodiscard]] Error refusal(const std::string& why) const;
+  /// The same, naming the file if the error knows it.
+  [[nodiscard]] Error refusal(const std::system_error& error) const;
   /// These are kFailed. `rest` continues the sentence "the state folder".
   [[nodiscard]] Error failed(const std::string& rest) const;
   [[nodiscard]] Error no_room(const std::string& why) const;

@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include <cerrno>
+#include <cstdint>
 #include <cstdio>
 #include <string>
 #include <utility>
@@ -22,7 +23,8 @@ namespace {
 /// The look of this thread at a file or folder that brings it to 0 fails.
 thread_local std::size_t looks_left = 0;
 
-thread_local bool can_sync_data = true;
+/// Once it is 0, all syncs of data in this thread fail.
+thread_local std::size_t syncs_left = SIZE_MAX;
 
 bool look_fails() {
   const bool fails = looks_left > 0 && --looks_left == 0;
@@ -52,8 +54,12 @@ extern "C" FILE* fopen64(const char* path, const char* mode) {
   return look_fails() ? nullptr : of_the_system(fopen64, "fopen64")(path, mode);
 }
 extern "C" int fdatasync(int fd) {
-  errno = can_sync_data ? errno : EIO;
-  return can_sync_data ? of_the_system(fdatasync, "fdatasync")(fd) : -1;
+  if (syncs_left == 0) {
+    errno = EIO;
+    return -1;
+  }
+  --syncs_left;
+  return of_the_system(fdatasync, "fdatasync")(fd);
 }
 // NOLINTEND(readability-inconsistent-declaration-parameter-name)
 
@@ -105,18 +111,24 @@ TEST_F(PassingError, InADeletionIsToldOnlyIfNothingWasDeleted) {
 }
 
 TEST_F(PassingError, OfASyncOfTheLogDoesNotLeaveTheCommitInIt) {
-  commit({added("a"), ended("a")});
-  auto store = open_state_folder(path());
-  static_cast<void>(store->load());
-  store->commit(std::vector<Record>{registered("m", 1), registered("m", 2), aliased("m", 1)});
-  copy_folder(path(), beside("before"));
-  can_sync_data = false;
-  EXPECT_TRUE(error_of([&] {
-    store->commit(std::vector<Record>{aliased("m", 2), JobRemoved{"a"}});
-  }));
-  can_sync_data = true;
-  store.reset();
-  EXPECT_EQ(describe(path()), describe(beside("before")));
+  commit({added("a"), ended("a"), registered("m", 1), registered("m", 2), aliased("m", 1)});
+  for (const bool is_first_in_log : {false, true}) {
+    SCOPED_TRACE(is_first_in_log);
+    const auto store = open_state_folder(path());
+    static_cast<void>(store->load());
+    static_cast<void>(store->events("a", 0, 1));  // A reader keeps the log from being removed.
+    if (!is_first_in_log) {
+      store->commit(std::vector<Record>{registered("other", 1)});
+    }
+    copy_folder(path(), beside("before"));
+    syncs_left = is_first_in_log ? 1 : 0;  // That of the log's header succeeds.
+    EXPECT_TRUE(error_of([&] {
+      store->commit(std::vector<Record>{aliased("m", 2), JobRemoved{"a"}});
+    }));
+    syncs_left = SIZE_MAX;
+    copy_folder(path(), beside("killed"));
+    EXPECT_TRUE(describe(beside("killed")) == describe(beside("before")));
+  }
 }
 
 TEST_F(PassingError, LeavesTheTablesAsTheyWere) {
@@ -157,6 +169,16 @@ TEST_F(PassingError, LeavesTheUsersAsTheyWere) {
       ASSERT_EQ(accounts->load(), before) << "step " << step;
     }
     EXPECT_EQ(accounts->load(), next);
+  }
+  files.fail(FaultyFileSystem::Fault::kNone, 0);
+  for (std::size_t look = 1;; ++look) {
+    const std::string next = std::to_string(look);
+    looks_left = look;
+    const auto error = error_of([&] { accounts->save(next); });
+    if (std::exchange(looks_left, 0) > 0) {
+      break;
+    }
+    EXPECT_EQ(accounts->load() != next, error.has_value()) << "look " << look;
   }
 }
 

@@ -22,7 +22,7 @@ std::optional<struct stat> status_at(const std::string& path) {
   if (why == ENOENT || why == ENOTDIR || why == ELOOP || why == ENAMETOOLONG || why == EACCES) {
     return std::nullopt;
   }
-  throw std::system_error(why, std::generic_category());
+  throw unreadable(path, why);
 }
 
 }  // namespace
@@ -53,6 +53,10 @@ std::string birth_of(const std::string& path) {
   return birth;
 }
 
+std::filesystem::filesystem_error unreadable(const std::string& path, int why) {
+  return {"cannot be read", path, std::error_code(why, std::generic_category())};
+}
+
 bool is_there(const std::string& path) { return status_at(path).has_value(); }
 
 bool is_real_folder(const std::string& path) {
@@ -79,9 +83,8 @@ std::optional<std::ifstream> open_real_file(const std::string& path) {
   }
   std::ifstream file(path, std::ios::binary);
   if (!file && errno != ENOENT) {  // Else it has just gone.
-    throw std::system_error(errno, std::generic_category());
+    throw unreadable(path, errno);
   }
-  file.exceptions(std::ios::badbit);
   return file ? std::optional(std::move(file)) : std::nullopt;
 }
 
@@ -93,7 +96,7 @@ std::vector<std::string> names_below(const std::string& folder) {
       names.push_back(entry.path().filename());
     }
     if (failure && failure != std::errc::no_such_file_or_directory) {  // Else it has just gone.
-      throw std::system_error(failure);
+      throw unreadable(folder, failure.value());
     }
   }
   return names;

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <filesystem>
 #include <fstream>
 #include <optional>
 #include <string>
@@ -24,8 +25,11 @@ struct FileIdentity {
 /// if there is no such file.
 [[nodiscard]] std::string birth_of(const std::string& path);
 
-// The following throw std::system_error if the disk does not tell: what is taken for missing or
-// damaged is given up.
+/// A std::system_error of the errno `why` that knows its file.
+[[nodiscard]] std::filesystem::filesystem_error unreadable(const std::string& path, int why);
+
+// The following throw unreadable() if the disk does not tell: what is taken for missing or damaged
+// is given up.
 
 /// Whether something, be it a broken link, has this name.
 [[nodiscard]] bool is_there(const std::string& path);
@@ -36,7 +40,7 @@ struct FileIdentity {
 [[nodiscard]] inline bool is_empty_file(const std::string& path) { return is_file_of(path, 0); }
 /// Nothing if that is no regular file.
 [[nodiscard]] std::optional<std::uint64_t> bytes_of_real_file(const std::string& path);
-/// Nothing if that is no regular file. Reading throws, too, but at the end.
+/// Nothing if that is no regular file.
 [[nodiscard]] std::optional<std::ifstream> open_real_file(const std::string& path);
 /// Names of all that is in a folder; nothing if there is none, or of what a link leads to.
 [[nodiscard]] std::vector<std::string> names_below(const std::string& folder);

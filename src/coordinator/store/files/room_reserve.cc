@@ -56,8 +56,11 @@ bool is_reserve_file(const std::string& path) {
 }
 
 RoomReserve::RoomReserve(const std::string& path) {
-  if (!is_there(path) || is_reserve_file(path)) {
-    fd_ = ::open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
+  try {
+    if (!is_there(path) || is_reserve_file(path)) {
+      fd_ = ::open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
+    }
+  } catch (const std::system_error&) {  // All goes on without a reserve.
   }
   struct stat status {};
   if (fd_ >= 0 && ::fstat(fd_, &status) == 0) {

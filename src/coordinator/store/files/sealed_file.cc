@@ -125,19 +125,29 @@ std::optional<SealedFront> read_front(const std::string& path,
                                       std::size_t sections,
                                       std::uint64_t text_bytes_max) {
   std::optional<std::ifstream> file = open_real_file(path);
-  const std::optional<Head> head = file ? read_head(*file, kind, sections) : std::nullopt;
-  if (!file || !head || head->sections[0].bytes > text_bytes_max) {
+  if (!file) {
     return std::nullopt;
   }
-  SealedFront front{head->commit, std::string(head->sections[0].bytes, '\0')};
-  file->read(front.text.data(), std::ssize(front.text));
-  return *file && checksum(front.text) == head->sections[0].sum ? std::optional(std::move(front))
-                                                                : std::nullopt;
+  std::optional<SealedFront> front;
+  const std::optional<Head> head = read_head(*file, kind, sections);
+  if (head && head->sections[0].bytes <= text_bytes_max) {
+    std::string text(head->sections[0].bytes, '\0');
+    if (file->read(text.data(), std::ssize(text)) && checksum(text) == head->sections[0].sum) {
+      front = SealedFront{head->commit, std::move(text)};
+    }
+  }
+  if (file->bad()) {
+    throw unreadable(path, EIO);
+  }
+  return front;
 }
 
 bool has_whole_length(const std::string& path, FileKind kind, std::size_t sections) {
-  std::optional<std::ifstream> file = open_real_file(path);
-  const std::optional<Head> head = file ? read_head(*file, kind, sections) : std::nullopt;
+  if (!is_real_file(path)) {
+    return false;
+  }
+  std::ifstream file(path, std::ios::binary);
+  const std::optional<Head> head = read_head(file, kind, sections);
   if (!head) {
     return false;
   }

@@ -102,10 +102,12 @@ bool has_failed_to_sync(soci::session& session) {
 }
 
 void overwrite_failed_commit(soci::session& session) noexcept {
-  // It changes nothing, but is written where the other stands, whose checksums then no longer hold.
-  // That is so even if its own sync fails, too.
-  sqlite_api::sqlite3_exec(
-      connection_of(session), "PRAGMA user_version = 0", nullptr, nullptr, nullptr);
+  // The first changes nothing, but is written where the commit stands, whose checksums then no
+  // longer hold, even if the sync fails again. At the very start of the log nothing is written
+  // without a sync; there the second needs none to empty it.
+  for (const char* sql : {"PRAGMA user_version = 0", "PRAGMA wal_checkpoint(TRUNCATE)"}) {
+    sqlite_api::sqlite3_exec(connection_of(session), sql, nullptr, nullptr, nullptr);
+  }
 }
 
 void fold_log(soci::session& session) { session << "PRAGMA wal_checkpoint(TRUNCATE)"; }
