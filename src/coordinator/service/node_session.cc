@@ -97,6 +97,9 @@ void NodeSession::watch() {
     if (stopping_) {
       return;
     }
+    if (!answered) {
+      distrust_idle_links();
+    }
     watched_.wait_for(lock, answered ? interval_ : std::min(interval_, kConnectRetry), [this] {
       return stopping_ || check_now_;
     });
@@ -163,6 +166,13 @@ void NodeSession::renew(Slot& slot) {
     slot.link = std::move(link);
     slot.cut = false;
   }
+  slot.is_calling = true;
+}
+
+void NodeSession::distrust_idle_links() {
+  for (Slot& slot : slots_) {
+    slot.cut = slot.cut || !slot.is_calling;
+  }
 }
 
 void NodeSession::clear(Slot& slot, const TaskId& next) {
@@ -193,6 +203,8 @@ TaskOutcome NodeSession::run(Slot& slot, const TaskOffer& offer) {
   try {
     renew(slot);
     if (!hooks.wanted()) {
+      const std::lock_guard lock(mutex_);
+      slot.is_calling = false;
       return outcome;
     }
     clear(slot, task);
@@ -209,7 +221,11 @@ TaskOutcome NodeSession::run(Slot& slot, const TaskOffer& offer) {
     if (!slot.astray && (slot.cut || is_left_there)) {
       slot.astray = task;
     }
+    if (lost->reason == LossReason::kConnectionLost) {
+      distrust_idle_links();
+    }
   }
+  slot.is_calling = false;
   return outcome;
 }
 

@@ -70,7 +70,8 @@ class NodeSession {
   /// One training slot: a thread and its connection, which it alone replaces, with the lock.
   struct Slot {
     std::unique_ptr<NodeLink> link;
-    bool cut = false;              // The link is interrupted, which it is for good.
+    bool cut = false;  // The link is interrupted or distrusted, which it is for good.
+    bool is_calling = false;
     std::optional<TaskId> astray;  // What the node may still be at, for all that we know.
     std::thread thread;
   };
@@ -82,6 +83,9 @@ class NodeSession {
   [[nodiscard]] std::optional<TaskOffer> next_offer();
   /// Gives the slot a new connection if its last one was cut.
   void renew(Slot& slot);
+  /// What broke one connection may have left the others silent, and each would take its deadline to
+  /// show it. With the lock.
+  void distrust_idle_links();
   /// Ends what the slot left on the node, unless that is what it is to do next.
   static void clear(Slot& slot, const TaskId& next);
   [[nodiscard]] TaskOutcome run(Slot& slot, const TaskOffer& offer);

@@ -1,6 +1,7 @@
 // What a node's session does when calls to the node are in vain.
 #include "coordinator/service/node_session.h"
 
+#include <atomic>
 #include <chrono>
 #include <condition_variable>
 #include <deque>
@@ -64,6 +65,9 @@ class Scene final : public NodeEvents {
     const std::lock_guard lock(mutex_);
     return cancelled_;
   }
+  std::atomic<std::uint32_t> slots = 1;
+  std::atomic<int> outages = 0;  ///< Each breaks the connections that there are.
+
   void be_silent(bool silent) { note(silent_, silent); }
 
   [[nodiscard]] bool serves() {
@@ -109,12 +113,16 @@ class SceneLink final : public NodeLink {
  public:
   explicit SceneLink(Scene& scene) : scene_(scene) {}
   Heartbeat heartbeat(std::span<const std::string> /*live*/) override {
-    return {.hello = {.incarnation = "x", .kernel_id = "y", .slots = 1}};
+    return {.hello = {.incarnation = "x", .kernel_id = "y", .slots = scene_.slots}};
   }
   TaskAnswer run_task(const TaskOffer& offer,
                       const Enclosure& /*enclosed*/,
                       milliseconds /*wait*/) override {
     scene_.call(interrupted_);
+    if (outages_ != scene_.outages) {
+      outages_ = scene_.outages;
+      throw Error(ErrorCode::kUnreachable, "no answer in time");
+    }
     TaskAnswer answer;
     answer.task = offer.id;
     answer.state = TaskState::kRefused;
@@ -139,6 +147,7 @@ class SceneLink final : public NodeLink {
 
  private:
   Scene& scene_;
+  int outages_ = scene_.outages;
   bool interrupted_ = false;  // for good; the scene's lock guards it
 };
 
@@ -166,6 +175,22 @@ class NodeSessionTest : public testing::Test {
       [this](const Address& /*address*/) { return std::make_unique<SceneLink>(scene_); },
       scene_};
 };
+
+class NodeSessionOfSlots : public NodeSessionTest {
+ protected:
+  NodeSessionOfSlots() { scene_.slots = 8; }
+};
+
+TEST_F(NodeSessionOfSlots, ConnectionsFromBeforeAnOutageAreNotTriedOneByOne) {
+  ++scene_.outages;
+  int lost = 0;
+  for (std::uint32_t shard = 0; shard < 32; ++shard) {
+    const std::optional<TaskOutcome> outcome = scene_.outcome_of(offer(1, shard));
+    ASSERT_TRUE(outcome);
+    lost += std::holds_alternative<TaskLost>(*outcome) ? 1 : 0;
+  }
+  EXPECT_EQ(lost, 1);
+}
 
 TEST_F(NodeSessionTest, ACallToANodeThatFailedEndsAtOnceAndTheNodeGetsWorkAgain) {
   scene_.be_silent(true);
