@@ -120,6 +120,32 @@ ModelPredictions RemotePredictor::predict(const std::string& reference,
 ModelPredictions RemotePredictor::predict(std::shared_ptr<const ServedModel> served,
                                           const RawRows& rows,
                                           PredictionCaller caller) {
+  const std::uint32_t at_once = rows_at_once(*served);
+  if (rows.rows <= at_once) {
+    return predict_part(std::move(served), rows, std::move(caller));
+  }
+  check_call(rows, served->layout);
+  const std::size_t row_bytes = rows.values.size() / rows.rows;
+  const auto predict_from = [&](std::uint32_t first) {
+    RawRows part = rows;
+    part.rows = std::min(at_once, rows.rows - first);
+    part.values = rows.values.substr(first * row_bytes, part.rows * row_bytes);
+    return predict_part(served, part, caller);
+  };
+  ModelPredictions all = predict_from(0);
+  for (std::uint32_t first = at_once; first < rows.rows; first += at_once) {
+    const ModelPredictions more = predict_from(first);
+    all.rows.classes += more.rows.classes;
+    all.rows.values += more.rows.values;
+    all.rows.compute_ns += more.rows.compute_ns;
+    all.queue_ns += more.queue_ns;
+  }
+  return all;
+}
+
+ModelPredictions RemotePredictor::predict_part(std::shared_ptr<const ServedModel> served,
+                                               const RawRows& rows,
+                                               PredictionCaller caller) {
   const auto self = std::make_shared<Request>();
   self->model = std::move(served);
   self->rows = rows;

@@ -139,6 +139,10 @@ class RemotePredictor final : public NodeListener {
 
   /// Waits for the caller's turn. The rows count as under way until the result goes.
   [[nodiscard]] std::shared_ptr<void> admit(const Request& request);
+  /// Of no more rows than a node is asked about at a time.
+  [[nodiscard]] ModelPredictions predict_part(std::shared_ptr<const ServedModel> served,
+                                              const RawRows& rows,
+                                              PredictionCaller caller);
   /// Returns once the request has its answer; throws as predict().
   void await_answer(const std::shared_ptr<Request>& self);
   void record(const Request& request) const;

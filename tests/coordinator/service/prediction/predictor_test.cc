@@ -647,6 +647,14 @@ TEST_F(PredictorTest, ASlowNodeHasTheTimeThatManyRowsOfALargeModelTake) {
   EXPECT_EQ(failure({1}).first, ErrorCode::kUnavailable) << "one row of a small one has not";
 }
 
+TEST_F(PredictorTest, ALongRequestGoesInPartsBetweenWhichOthersHaveTheirTurn) {
+  serve(0);
+  std::vector<int> rows(250);
+  std::generate(rows.begin(), rows.end(), [next = 0]() mutable { return next++ % 97; });
+  EXPECT_EQ(ask(rows, "large"), rows);
+  EXPECT_EQ(nodes_[0].batches, (std::vector{100U, 100U, 50U}));
+}
+
 TEST(CallerRows, KeepOnlyHimWaitingWhoHasManyUnderWayToAnyModels) {
   CallerRows rows;
   const auto admit = [&](const std::string& caller, std::uint64_t count = 60) {
