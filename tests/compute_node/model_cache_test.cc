@@ -157,6 +157,20 @@ TEST(ModelCache, RefusesAModelThatWouldPushOutAllOthers) {
   }
 }
 
+TEST(ModelCache, KeepsTheWorkspacesOfFewModels) {
+  ModelCache models(64 << 20);
+  std::vector<std::shared_ptr<LoadedModel>> all;
+  for (std::uint64_t seed = 0; seed < 40; ++seed) {
+    all.push_back(models.put(model_file(seed)));
+    static_cast<void>(all.back()->predict(rows()));
+  }
+  static_cast<void>(all[1]->predict(rows()));  // A call that began long ago.
+  static_cast<void>(models.find(all[0]->digest())->predict(rows()));
+  for (std::size_t n = 0; n < all.size(); ++n) {
+    EXPECT_EQ(all[n]->idle_workspaces(), n == 0 || n >= 25 ? 1U : 0U) << n;
+  }
+}
+
 TEST(ModelCache, RefusesWhatIsNoModel) {
   EXPECT_NE(refusal_of("nonsense"), "taken");
   EXPECT_NE(refusal_of(*model_file(1, "").bytes).find("which activation"), std::string::npos);

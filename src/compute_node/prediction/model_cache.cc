@@ -48,8 +48,23 @@ Predictions LoadedModel::predict(const RawRows& rows) {
   check_call(rows, layout_);
   Predictions result = gradmill::predict(*predictor, rows, layout_);
   const std::lock_guard lock(mutex_);
-  idle_.push_back(std::move(predictor));
+  if (keeps_idle_) {
+    idle_.push_back(std::move(predictor));
+  }
   return result;
+}
+
+void LoadedModel::keep_workspaces(bool keep) {
+  const std::lock_guard lock(mutex_);
+  keeps_idle_ = keep;
+  if (!keep) {
+    idle_.clear();
+  }
+}
+
+std::size_t LoadedModel::idle_workspaces() {
+  const std::lock_guard lock(mutex_);
+  return idle_.size();
 }
 
 void ModelCache::check_size(std::uint64_t bytes) const {
@@ -92,8 +107,17 @@ std::shared_ptr<LoadedModel> ModelCache::put(const Blob& file) {
   if (is_kept) {
     bytes_ += model->bytes();
     models_.push_front({model, sent_ + price});
+    pass_on_workspaces();
   }
   return model;
+}
+
+void ModelCache::pass_on_workspaces() {
+  constexpr std::ptrdiff_t kWithWorkspaces = 16;
+  models_.front().model->keep_workspaces(true);
+  if (std::ssize(models_) > kWithWorkspaces) {
+    std::next(models_.begin(), kWithWorkspaces)->model->keep_workspaces(false);
+  }
 }
 
 bool ModelCache::make_room(std::uint64_t bytes, std::uint64_t worth_until) {
@@ -130,6 +154,7 @@ std::shared_ptr<LoadedModel> ModelCache::find(const Digest& model) {
     return nullptr;
   }
   models_.splice(models_.begin(), models_, found);
+  pass_on_workspaces();
   found->worth_until = sent_ + price_of(*found->model);
   return found->model;
 }

@@ -38,6 +38,9 @@ class LoadedModel {
   /// What the model says of `rows`, which check_rows() has seen. Throws Error(kInvalidInput) if
   /// they are of another width.
   [[nodiscard]] Predictions predict(const RawRows& rows);
+  /// Whether what a call has computed in stays for the next: it may be many times the model's size.
+  void keep_workspaces(bool keep);
+  [[nodiscard]] std::size_t idle_workspaces();
 
  private:
   const Digest digest_;
@@ -45,6 +48,7 @@ class LoadedModel {
   const std::shared_ptr<const ml::PreparedNetwork> network_;
   std::mutex mutex_;
   std::vector<std::unique_ptr<ml::Predictor>> idle_;  // guarded by mutex_
+  bool keeps_idle_ = true;                            // guarded by mutex_
 };
 
 /// Keeps models up to a bound in bytes, by what it would cost to send them again: a model is worth
@@ -79,6 +83,8 @@ class ModelCache final : public ByteRoom {
   };
   using Models = std::list<Kept>;  // most recently used first
   [[nodiscard]] Models::iterator locate(const Digest& model);
+  /// After a model has come to the front: only the first few keep their workspaces.
+  void pass_on_workspaces();
   /// Drops what is worth least until there is room; drops nothing, and returns false, if that would
   /// take something worth more than a model that is worth its place until `worth_until`.
   [[nodiscard]] bool make_room(std::uint64_t bytes, std::uint64_t worth_until);
