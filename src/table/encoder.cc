@@ -5,6 +5,7 @@
 #include <limits>
 #include <map>
 #include <optional>
+#include <set>
 #include <utility>
 
 #include "base/error.h"
@@ -212,9 +213,8 @@ void Encoder::name_columns(Table& table) const {
       names.push_back(column.name);
     }
   } else if (width != names.size()) {
-    for (const std::string& target : header_.targets) {
-      std::erase(names, target);
-    }
+    const std::set<std::string_view> targets(header_.targets.begin(), header_.targets.end());
+    std::erase_if(names, [&](const std::string& name) { return targets.contains(name); });
   }
   if (width != names.size()) {
     throw invalid_input("has " + columns_text(width) + "; the model takes " +

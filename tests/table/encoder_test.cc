@@ -1,6 +1,7 @@
 #include "table/encoder.h"
 
 #include <cmath>
+#include <ctime>
 #include <numeric>
 #include <string>
 #include <vector>
@@ -129,6 +130,15 @@ TEST(Encoder, KeepsSeveralFrequentWordsAmongDatesApart) {
     text += "open,a\ncancelled,b\n" + std::to_string(1950 + n % 50) + "-01-13,c\n";
   }
   EXPECT_EQ(schema_of(table_of(text), {}).columns[0].type, ColumnType::kCategory);
+}
+
+TEST(EncoderOfManyTargets, NamesColumnsInLinearTime) {
+  const Encoder encoder = Encoder::plain(2, 200'000);
+  Table table;
+  table.columns.resize(3);
+  const std::clock_t start = std::clock();
+  EXPECT_THROW(encoder.name_columns(table), Error);
+  EXPECT_LT(std::clock() - start, 10 * CLOCKS_PER_SEC);
 }
 
 }  // namespace
