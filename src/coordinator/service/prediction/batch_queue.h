@@ -22,6 +22,7 @@ namespace gradmill::coordinator {
 struct QueuedRows {
   std::shared_ptr<const ServedModel> model;
   RawRows rows;
+  std::chrono::steady_clock::time_point asked{};  ///< The call of which this is a part.
   std::chrono::steady_clock::time_point arrived{};
   std::string caller{};  ///< Those without a name are one.
 };

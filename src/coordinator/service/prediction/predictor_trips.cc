@@ -137,7 +137,7 @@ bool RemotePredictor::may_send_model(const Trip& trip) {
 // Whoever gives up tries again, and would wait behind what he himself has left in the queue.
 bool RemotePredictor::drops_abandoned(const Trip& trip) {
   const auto is_abandoned = [&](const std::shared_ptr<Request>& request) {
-    return request->sent - request->arrived >= options_.long_wait && request->has_left &&
+    return request->sent - request->asked >= options_.long_wait && request->has_left &&
            request->has_left();
   };
   if (std::ranges::none_of(trip.batch, is_abandoned)) {

@@ -121,16 +121,18 @@ ModelPredictions RemotePredictor::predict(std::shared_ptr<const ServedModel> ser
                                           const RawRows& rows,
                                           PredictionCaller caller) {
   const std::uint32_t at_once = rows_at_once(*served);
-  if (rows.rows <= at_once) {
-    return predict_part(std::move(served), rows, std::move(caller));
+  const auto asked = Clock::now();
+  // What is wrong is refused, and counted, as a whole.
+  if (rows.rows <= at_once || rows.features != served->features ||
+      call_bytes(rows, served->layout) > kCallBytesMax) {
+    return predict_part(std::move(served), rows, std::move(caller), asked);
   }
-  check_call(rows, served->layout);
   const std::size_t row_bytes = rows.values.size() / rows.rows;
   const auto predict_from = [&](std::uint32_t first) {
     RawRows part = rows;
     part.rows = std::min(at_once, rows.rows - first);
     part.values = rows.values.substr(first * row_bytes, part.rows * row_bytes);
-    return predict_part(served, part, caller);
+    return predict_part(served, part, caller, asked);
   };
   ModelPredictions all = predict_from(0);
   for (std::uint32_t first = at_once; first < rows.rows; first += at_once) {
@@ -145,8 +147,10 @@ ModelPredictions RemotePredictor::predict(std::shared_ptr<const ServedModel> ser
 
 ModelPredictions RemotePredictor::predict_part(std::shared_ptr<const ServedModel> served,
                                                const RawRows& rows,
-                                               PredictionCaller caller) {
+                                               PredictionCaller caller,
+                                               Clock::time_point asked) {
   const auto self = std::make_shared<Request>();
+  self->asked = asked;
   self->model = std::move(served);
   self->rows = rows;
   self->caller = std::move(caller.name);

@@ -142,7 +142,8 @@ class RemotePredictor final : public NodeListener {
   /// Of no more rows than a node is asked about at a time.
   [[nodiscard]] ModelPredictions predict_part(std::shared_ptr<const ServedModel> served,
                                               const RawRows& rows,
-                                              PredictionCaller caller);
+                                              PredictionCaller caller,
+                                              std::chrono::steady_clock::time_point asked);
   /// Returns once the request has its answer; throws as predict().
   void await_answer(const std::shared_ptr<Request>& self);
   void record(const Request& request) const;
