@@ -16,6 +16,7 @@
 #include <gtest/gtest.h>
 
 #include "base/error.h"
+#include "wire/wire_convert.h"
 
 namespace gradmill::coordinator {
 namespace {
@@ -43,7 +44,9 @@ class Scene final : public NodeEvents {
     changed_.notify_all();
   }
   [[nodiscard]] std::vector<std::string> live_jobs() override { return {}; }
-  [[nodiscard]] std::optional<Blob> blob(const Digest& /*digest*/) override { return {}; }
+  [[nodiscard]] std::optional<Blob> blob(const Digest& /*digest*/) override {
+    return make_blob("shard");
+  }
 
   /// A call about a task: answers at once, or not before the connection is interrupted.
   void call(const bool& interrupted) {
@@ -66,7 +69,8 @@ class Scene final : public NodeEvents {
     return cancelled_;
   }
   std::atomic<std::uint32_t> slots = 1;
-  std::atomic<int> outages = 0;  ///< Each breaks the connections that there are.
+  std::atomic<bool> lacks_memory = false;  ///< For the shard that it asks for.
+  std::atomic<int> outages = 0;            ///< Each breaks the connections that there are.
 
   void be_silent(bool silent) { note(silent_, silent); }
 
@@ -126,11 +130,17 @@ class SceneLink final : public NodeLink {
     TaskAnswer answer;
     answer.task = offer.id;
     answer.state = TaskState::kRefused;
+    if (scene_.lacks_memory) {
+      answer.state = TaskState::kMissing;
+      answer.missing = {sha256("shard")};
+    }
     return answer;
   }
   TaskAnswer poll_task(const TaskId& /*task*/, milliseconds /*wait*/) override { return {}; }
   void cancel_task(const TaskId& task) override { scene_.cancel(task); }
-  void put_blob(const Blob& /*blob*/) override {}
+  void put_blob(const Blob& /*blob*/) override {
+    wire::untranslate("", [] { wire::translate([] { throw std::bad_alloc(); }); });
+  }
   Blob get_blob(const BlobRef& /*blob*/) override { return {}; }
   std::optional<Predictions> predict(const Digest& /*model*/,
                                      std::span<const RawRows> /*parts*/,
@@ -190,6 +200,15 @@ TEST_F(NodeSessionOfSlots, ConnectionsFromBeforeAnOutageAreNotTriedOneByOne) {
     lost += std::holds_alternative<TaskLost>(*outcome) ? 1 : 0;
   }
   EXPECT_EQ(lost, 1);
+}
+
+TEST_F(NodeSessionTest, ATaskFailsWhoseBlobsTheNodeHasNoMemoryToReceive) {
+  scene_.lacks_memory = true;
+  const TaskId task = offer(1);
+  const std::optional<TaskOutcome> outcome = scene_.outcome_of(task);
+  ASSERT_TRUE(outcome && std::holds_alternative<TaskFailed>(*outcome)) << "lost ones never end";
+  EXPECT_EQ(std::get<TaskFailed>(*outcome).reason, LossReason::kNodeError);
+  EXPECT_EQ(scene_.cancelled(), std::vector{task});
 }
 
 TEST_F(NodeSessionTest, ACallToANodeThatFailedEndsAtOnceAndTheNodeGetsWorkAgain) {
