@@ -31,11 +31,13 @@ class Submissions(Case):
         self.start(nodes=0)
         draw = random.Random(1)
         rows = [[f"c{n}" for n in range(200)]] + [[f"w{draw.randrange(20)}" for _ in range(200)] for _ in range(1500)]
-        body = json.dumps({"data_id": self.upload("\n".join(map(",".join, rows)).encode())}).encode()
+        table = "\n".join(map(",".join, rows)).encode()
+        as_large = self.upload(b"a,b\n" + (b"1," + b"x" * 997 + b"\n") * (len(table) // 1000))
+        body = json.dumps({"data_id": self.upload(table)}).encode()
         peers = [self.connect(b"POST /api/v1/jobs HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\n"
                               b"Content-Length: %d\r\n\r\n" % len(body) + body) for _ in range(7)]
         select.select(peers, [], [])  # All stand in line once the first has its answer.
-        self.ok(f"POST data/{self.upload()}:describe", {})
+        self.ok(f"POST data/{as_large}:describe", {})
         self.assertLess(len(select.select(peers, [], [], 0)[0]), 5)
 
     def test_a_large_table_does_not_wait_for_far_larger_ones(self):
@@ -72,8 +74,19 @@ class Submissions(Case):
         peers = [self.connect(b"POST /api/v1/predictions?model=fruit HTTP/1.1\r\nHost: localhost\r\nContent-Type: text/csv\r\n"
                               b"Content-Length: %d\r\n\r\n" % len(commas) + commas) for _ in range(24)]
         select.select(peers, [], [])  # All stand in line once the first has its answer.
-        self.ok("POST predictions?model=fruit", fruit(100), {"Content-Type": "text/csv"}, source="127.0.0.2")
+        as_large = fruit(100).replace(b"plum", b"plum" * 500)
+        self.ok("POST predictions?model=fruit", as_large, {"Content-Type": "text/csv"}, source="127.0.0.2")
         self.assertLess(len(select.select(peers, [], [], 0)[0]), 12)
+
+    def test_a_small_table_to_predict_does_not_wait_for_far_larger_ones(self):
+        self.start()
+        self.train()
+        wide = (b"1," * 99990 + b"1\n") * 3
+        peers = [self.connect(b"POST /api/v1/predictions?model=fruit HTTP/1.1\r\nHost: localhost\r\nContent-Type: text/csv\r\n"
+                              b"Content-Length: %d\r\n\r\n" % len(wide) + wide) for _ in range(4)]
+        select.select(peers, [], [])  # All stand in line once the first has its answer.
+        self.ok("POST predictions?model=fruit", fruit(100), {"Content-Type": "text/csv"})
+        self.assertLess(len(select.select(peers, [], [], 0)[0]), 4)
 
     def test_a_crowd_of_questions_of_one_caller_holds_up_no_other_one(self):
         self.start(nodes=0)

@@ -11,12 +11,15 @@ namespace gradmill::coordinator::web {
 
 namespace {
 
-/// The least bytes of a table in each line of large ones.
-constexpr std::array<std::uint64_t, 4> kLargeFrom = {4 << 20, 16 << 20, 64 << 20, 256 << 20};
+/// The least bytes of a table in each line but the first. Each is for tables four times as large as
+/// the one before, so that a wait is in proportion to the table.
+constexpr std::array<std::uint64_t, 7> kLineFrom = {
+    64 << 10, 256 << 10, 1 << 20, 4 << 20, 16 << 20, 64 << 20, 256 << 20};
+constexpr std::uint64_t kLargeFrom = 4 << 20;
 
 /// Half a minute, and a second more for each 2 MiB: those ahead are larger too.
 std::chrono::seconds patience_for(std::uint64_t table_bytes) {
-  return std::chrono::seconds(30 + std::min(table_bytes, kLargeFrom.back()) / (2 << 20));
+  return std::chrono::seconds(30 + std::min(table_bytes, kLineFrom.back()) / (2 << 20));
 }
 
 /// The file stays open, so that it can be read again though the table is deleted meanwhile.
@@ -31,11 +34,11 @@ Uploads::Turn::Turn(Uploads& uploads,
                     const std::string& caller,
                     Purpose purpose,
                     std::uint64_t table_bytes)
-    : is_small_(purpose == Purpose::kAnswer || table_bytes < kLargeFrom.front()) {
-  const auto sizes_reached = static_cast<std::size_t>(
-      std::ranges::upper_bound(kLargeFrom, table_bytes) - kLargeFrom.begin());
-  FairLine& line = is_small_ ? uploads.small_.at(static_cast<std::size_t>(purpose))
-                             : uploads.large_.at(sizes_reached - 1);
+    : is_small_(purpose == Purpose::kAnswer || table_bytes < kLargeFrom) {
+  const auto size = static_cast<std::size_t>(std::ranges::upper_bound(kLineFrom, table_bytes) -
+                                             kLineFrom.begin());
+  FairLine& line =
+      uploads.lines_.at(static_cast<std::size_t>(is_small_ ? purpose : Purpose::kJob)).at(size);
   turn_ = line.await_turn(caller, FairLine::Clock::now() + patience_for(table_bytes));
   if (turn_ == nullptr) {
     throw Error(ErrorCode::kUnavailable, "the coordinator is busy with other tables; try again");
@@ -93,7 +96,7 @@ std::uint64_t Uploads::bytes_for_turn(const OpenTable& file) const {
   }
   table::ByteInput input(from_its_start(file), file.about.name, bytes_max_);
   std::uint64_t bytes = 0;
-  for (std::string piece; bytes < kLargeFrom.back() && input.read(piece); piece.clear()) {
+  for (std::string piece; bytes < kLineFrom.back() && input.read(piece); piece.clear()) {
     bytes += piece.size();
   }
   return bytes;

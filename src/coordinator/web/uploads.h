@@ -18,7 +18,7 @@ namespace gradmill::coordinator::web {
 /// Thread-safe. Throws as TableStore, and Error(kInvalidInput) for what is no table.
 class Uploads {
  public:
-  /// What a table is read for. Of small tables, each purpose has a line of its own: to look at one
+  /// What a table is read for. Of small tables, each purpose has lines of its own: to look at one
   /// takes a moment, and to make a job of it may take seconds. One that wants an answer came in one
   /// request, and counts as small.
   enum class Purpose { kLook, kJob, kAnswer };
@@ -66,11 +66,9 @@ class Uploads {
  private:
   const std::unique_ptr<TableStore> store_;
   const std::uint64_t bytes_max_;
-  // Small tables have lines of their own, so that nobody's gigabyte holds up a class.
-  std::array<FairLine, 3> small_;  // by Purpose
-  // From 4 MiB on, each line is for tables four times as large as the one before, so that a wait
-  // is in proportion to the table. The tables of all lines but the last have 336 MiB at most.
-  std::array<FairLine, 4> large_;
+  // By Purpose and by size, so that nobody's gigabyte holds up a class. Large tables share the
+  // lines of kJob, and those in all of them but the last have 336 MiB at most.
+  std::array<std::array<FairLine, 8>, 3> lines_;
 };
 
 [[nodiscard]] wire::DataFile report_table(const StoredTable& table);
