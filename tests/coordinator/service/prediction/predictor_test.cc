@@ -655,6 +655,39 @@ TEST_F(PredictorTest, ALongRequestGoesInPartsBetweenWhichOthersHaveTheirTurn) {
   EXPECT_EQ(nodes_[0].batches, (std::vector{100U, 100U, 50U}));
 }
 
+TEST_F(PredictorTest, ALongRequestOfACallerWhoHasLeftEndsOnceAnotherWaits) {
+  constexpr milliseconds kLongWait{50};
+  make({.queued_requests_max = 1, .calls_per_node = 1, .long_wait = kLongWait});
+  serve(0);
+  nodes_[0].held = true;
+  const std::jthread slow_node([&] {
+    await(nodes_[0].begun, 1);
+    std::this_thread::sleep_for(kLongWait);  // The first part alone takes that long.
+    nodes_[0].release();
+  });
+  const std::string values(500, '\1');
+  std::atomic<int> turned_away = 0;
+  std::vector<std::jthread> others;
+  const auto has_left = [&] {
+    while (nodes_[0].calls > 0 && others.size() < 2) {
+      others.emplace_back([&] {
+        try {
+          static_cast<void>(ask({1}));
+        } catch (const Error&) {
+          ++turned_away;
+          turned_away.notify_all();
+        }
+      });
+    }
+    await(turned_away, others.empty() ? 0 : 1);  // So the other one waits.
+    return !others.empty();
+  };
+  const RawRows rows = {ElementType::kByte, 250, 2, values};
+  EXPECT_THROW(static_cast<void>(predictor_->predict("large", rows, {"", has_left})), Error);
+  others.clear();
+  EXPECT_EQ(nodes_[0].batches, (std::vector{100U, 1U}));
+}
+
 TEST(CallerRows, KeepOnlyHimWaitingWhoHasManyUnderWayToAnyModels) {
   CallerRows rows;
   const auto admit = [&](const std::string& caller, std::uint64_t count = 60) {
