@@ -41,8 +41,9 @@ exception InvalidRequest {
 
 /** Not now; the same request may succeed later. */
 exception Unavailable {
-  1: string message,      // one line for people
-  2: bool accepted = false  // the change is made, and not durable yet: the same call waits on
+  1: string message,           // one line for people
+  2: bool accepted = false,    // the change is made, and not durable yet: the same call waits on
+  3: bool lacks_memory = false // the server had no memory for this call, and may never have
 }
 
 /** There is no such job, node or blob. */

@@ -67,6 +67,13 @@ class OutOfResources final : public Error {
   explicit OutOfResources(const std::string& message) : Error(ErrorCode::kUnavailable, message) {}
 };
 
+/// A kUnavailable of a peer that had no memory for a call. Unlike a want of room in a cache or a
+/// queue, this need not pass.
+class PeerOutOfMemory final : public Error {
+ public:
+  explicit PeerOutOfMemory(const std::string& message) : Error(ErrorCode::kUnavailable, message) {}
+};
+
 /// Shorthand for the most common error.
 [[nodiscard]] inline Error invalid_input(const std::string& message) {
   return {ErrorCode::kInvalidInput, message};

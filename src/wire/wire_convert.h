@@ -120,6 +120,13 @@ template <class Exception>
   return exception;
 }
 
+/// The answer to a call for which this process has no memory.
+[[nodiscard]] inline Unavailable out_of_memory() {
+  auto exception = with_message<Unavailable>("out of memory; try again later");
+  exception.lacks_memory = true;
+  return exception;
+}
+
 /// Runs a handler's work and turns Error and want of memory into the exceptions of the IDL.
 template <class Work>
 auto translate(const Work& work) {
@@ -142,7 +149,7 @@ auto translate(const Work& work) {
         throw with_message<InvalidRequest>(error.what());
     }
   } catch (const std::bad_alloc&) {
-    throw with_message<Unavailable>("out of memory; try again later");
+    throw out_of_memory();
   }
 }
 
@@ -160,6 +167,9 @@ auto untranslate(const std::string& peer, const Call& call) {
   } catch (const Unavailable& unavailable) {
     if (unavailable.accepted) {
       throw NotDurableYet(peer + message_from(unavailable.message));
+    }
+    if (unavailable.lacks_memory) {
+      throw PeerOutOfMemory(peer + message_from(unavailable.message));
     }
     throw Error(ErrorCode::kUnavailable, peer + message_from(unavailable.message));
   } catch (const NotFound& missing) {

@@ -242,11 +242,12 @@ class ThriftNodeLink final : public NodeLink {
       throw ConnectionRefused(without_address(error.what()));
     } catch (const OutOfResources& error) {
       throw OutOfResources(without_address(error.what()));
-    } catch (const NoNode&) {
-      throw;
     } catch (const rpc::OtherServer& other) {
       throw NoNode(without_address(other.what()));
     } catch (const Error& error) {
+      if (without_address(error.what()) == error.what()) {
+        throw;  // What the node itself said keeps its type.
+      }
       throw Error(error.code(), without_address(error.what()));
     }
   }

@@ -12,12 +12,6 @@
 namespace gradmill::coordinator {
 namespace {
 
-/// Nothing but its words tells this answer of a node from a want of room, which passes.
-bool is_lack_of_memory_there(const Error& error) {
-  return error.code() == ErrorCode::kUnavailable &&
-         std::string_view(error.what()).ends_with("out of memory; try again later");
-}
-
 constexpr std::chrono::milliseconds kWait{1000};
 // A node that still lacks blobs after so many deliveries is at fault.
 constexpr int kDeliveriesMax = 3;
@@ -53,10 +47,7 @@ class TaskRun {
           } catch (const BlobTooLarge& error) {
             link_.cancel_task(offer_.id);  // Else the node keeps its room for what never comes.
             return TaskFailed{LossReason::kTooLarge, error.what()};
-          } catch (const Error& error) {
-            if (!is_lack_of_memory_there(error)) {
-              throw;
-            }
+          } catch (const PeerOutOfMemory&) {
             // A failure, as when it has none to compute: a lost call would be tried for ever.
             link_.cancel_task(offer_.id);
             return TaskFailed{LossReason::kNodeError, "out of memory"};

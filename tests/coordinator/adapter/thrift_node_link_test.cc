@@ -15,6 +15,7 @@
 
 #include "base/error.h"
 #include "rpc/server.h"
+#include "wire/wire_convert.h"
 
 namespace gradmill::coordinator {
 namespace {
@@ -44,6 +45,10 @@ class Handler final : public wire::NodeServiceNull {
     response.uptime_ms = script_.uptime_ms;
     std::unique_lock lock(script_.mutex);
     script_.ended.wait(lock, [this] { return !script_.silent || script_.over; });
+  }
+  void putBlob(wire::PutBlobResponse& /*response*/,
+               const wire::PutBlobRequest& /*request*/) override {
+    wire::translate([] { throw std::bad_alloc(); });
   }
 
  private:
@@ -115,6 +120,11 @@ TEST_F(ThriftNodeLinkTest, RefusesAnUptimeThatNoClientWouldRead) {
     script_.uptime_ms = wrong;
     EXPECT_EQ(trouble(), "its uptime cannot be");
   }
+}
+
+TEST_F(ThriftNodeLinkTest, TellsWantOfMemoryFromWhatPasses) {
+  const std::unique_ptr<NodeLink> link = make_thrift_node_links({}).for_tasks(address_);
+  EXPECT_THROW(link->put_blob(make_blob("weights")), PeerOutOfMemory);
 }
 
 TEST_F(ThriftNodeLinkTest, TellsNobodyAndOthersFromANode) {

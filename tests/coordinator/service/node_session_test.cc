@@ -16,7 +16,6 @@
 #include <gtest/gtest.h>
 
 #include "base/error.h"
-#include "wire/wire_convert.h"
 
 namespace gradmill::coordinator {
 namespace {
@@ -138,9 +137,7 @@ class SceneLink final : public NodeLink {
   }
   TaskAnswer poll_task(const TaskId& /*task*/, milliseconds /*wait*/) override { return {}; }
   void cancel_task(const TaskId& task) override { scene_.cancel(task); }
-  void put_blob(const Blob& /*blob*/) override {
-    wire::untranslate("", [] { wire::translate([] { throw std::bad_alloc(); }); });
-  }
+  void put_blob(const Blob& /*blob*/) override { throw PeerOutOfMemory("out of memory"); }
   Blob get_blob(const BlobRef& /*blob*/) override { return {}; }
   std::optional<Predictions> predict(const Digest& /*model*/,
                                      std::span<const RawRows> /*parts*/,
