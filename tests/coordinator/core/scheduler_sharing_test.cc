@@ -230,6 +230,60 @@ TEST(SchedulerSharing, ShortRoundsFindTheSlotThatIsKeptForThemInEveryModeAndPoli
   }
 }
 
+TEST(SchedulerSharing, ShortTasksDoNotWaitBehindAnUrgentLongOneWhileANodeIsIdle) {
+  for (const char* policy : kPolicies) {
+    SCOPED_TRACE(policy);
+    Cluster cluster(policy, side_by_side());
+    cluster.add_node();
+    cluster.add_node();
+    JobSpecification like;
+    like.training().rounds = 100;
+    like.training().rule.epochs = 1'000'000;  // Its node seems to be the far faster one.
+    cluster.set_priority({.level = 1});
+    cluster.submit("long", 1, like);
+    LongAndShort jobs(cluster);
+    jobs.run(3s, 0ms);
+    cluster.set_priority({});
+    cluster.submit("short", 3, 100'000);
+    jobs.run(20s, 0ms);
+    EXPECT_GE(jobs.tasks["long"], 11);
+    EXPECT_GT(jobs.tasks["short"], 4500) << "of 5000";
+  }
+}
+
+TEST(SchedulerSharing, ANodeThatWasMeasuredByTinyTasksIsNotTooSlowForLargeOnes) {
+  Cluster cluster("load-balancing", side_by_side());
+  cluster.add_node(2);
+  cluster.add_node(2);
+  cluster.submit("short", 1, 100'000);
+  LongAndShort jobs(cluster);
+  jobs.run(1s, 0ms);
+  JobSpecification like;
+  like.training().rounds = 100;
+  like.training().rule.epochs = 1'000'000;
+  cluster.submit("long", 3, like);
+  jobs.run(21s, 0ms);
+  EXPECT_EQ(jobs.tasks["long"], 30) << "three slots are its own";
+  EXPECT_GT(jobs.tasks["short"], 5000) << "of 5500";
+}
+
+TEST(SchedulerSharing, TheFirstTaskOfAJobTakesAFreeSlotBesideLongTasks) {
+  Cluster cluster("load-balancing", side_by_side());
+  cluster.add_node(2);
+  cluster.add_node(2);
+  JobSpecification like;
+  like.training().rounds = 100;
+  like.training().rule.epochs = 1'000'000;
+  cluster.submit("long", 3, like);
+  LongAndShort jobs(cluster);
+  jobs.run(2100ms, 0ms);
+  cluster.submit("short", 1, 100);
+  jobs.run(1s, 0ms);
+  EXPECT_EQ(jobs.tasks["short"], 100);
+  cluster.submit("new", 1);
+  EXPECT_EQ(offers_of(cluster)["new"], 1);
+}
+
 TEST(SchedulerSharing, TasksOfManyStepsAreKnownToBeLongBeforeTheFirstOne) {
   Cluster cluster("load-balancing", side_by_side());
   cluster.add_node();

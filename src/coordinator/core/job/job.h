@@ -56,7 +56,8 @@ struct Job {
   std::string model;  ///< As in JobAdded.
   std::vector<std::uint64_t> shard_rows;
   std::unique_ptr<Workload> work;  ///< What it does, and how far that is.
-  double seconds_per_row = 0;  ///< Measured of a slot: moving average over its tasks; 0: unknown.
+  double seconds_per_row = 0;   ///< Measured of a slot: moving average over its tasks; 0: unknown.
+  double seconds_per_task = 0;  ///< Likewise.
   Anticipation anticipation;
   JobState state = JobState::kPending;
   std::uint64_t version = 1;  ///< Rises with every change that a follower may see.

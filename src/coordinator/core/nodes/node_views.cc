@@ -60,7 +60,8 @@ NodeView view_of(NodeId id, const Node& node, TimePoint now, double least) {
           .in_flight = node.in_flight,
           .slots = node.open_slots(),
           .seconds_per_row = shown_seconds_per_row(node, now, least),
-          .refusal_share = node.refusal_share};
+          .refusal_share = node.refusal_share,
+          .rows_per_task = node.rows_per_task};
 }
 
 /// Of the fastest node that is reachable; 0 while none was measured.

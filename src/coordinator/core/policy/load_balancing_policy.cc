@@ -9,6 +9,9 @@
 namespace gradmill::coordinator {
 namespace {
 
+// Small tasks are mostly overhead: they say nothing of one with so many times their rows.
+constexpr double kTimesOfUnlikeTask = 4;
+
 /// Expected time until `node` would be done, in units of one task a row: with one task if it can
 /// begin it, else with all that wait.
 [[gnu::always_inline]] inline double expected_finish(const NodeView& node,
@@ -36,15 +39,19 @@ double fastest_of(std::span<const NodeView> nodes) {
 /// Of the nodes that it is shown, those that would be done first.
 class Earliest {
  public:
-  Earliest(std::span<const NodeView> nodes, std::size_t waiting)
-      : nodes_(nodes), waiting_(waiting) {}
+  Earliest(const Candidates& candidates, std::size_t waiting)
+      : nodes_(candidates.all),
+        rows_of_like_task_(candidates.rows_of_task / kTimesOfUnlikeTask),
+        waiting_(waiting) {}
 
   [[gnu::always_inline]] void consider(const NodeView& node) {
-    if (node.seconds_per_row == 0 && fastest_ == 0) {
+    const bool is_known = node.seconds_per_row > 0 && (node.in_flight >= node.slots ||
+                                                       node.rows_per_task >= rows_of_like_task_);
+    if (!is_known && fastest_ == 0) {
       fastest_ = fastest_of(nodes_);
     }
     const double finish =
-        expected_finish(node, node.seconds_per_row > 0 ? node.seconds_per_row : fastest_, waiting_);
+        expected_finish(node, is_known ? node.seconds_per_row : fastest_, waiting_);
     if (finish < finish_) {
       ties_.clear();
       finish_ = finish;
@@ -58,6 +65,7 @@ class Earliest {
 
  private:
   std::span<const NodeView> nodes_;
+  double rows_of_like_task_;  // at least
   std::size_t waiting_;
   double fastest_ = 0;  // until it is needed
   double finish_ = std::numeric_limits<double>::infinity();
@@ -70,7 +78,7 @@ std::optional<NodeId> LoadBalancingPolicy::pick(const Candidates& candidates, st
   if (candidates.free.empty()) {
     return std::nullopt;
   }
-  Earliest earliest(candidates.all, waiting);
+  Earliest earliest(candidates, waiting);
   for (const NodeView& node : candidates.free) {
     if (node.in_flight < node.slots) {
       earliest.consider(node);

@@ -24,6 +24,7 @@ struct NodeView {
   std::uint32_t slots = 1;      ///< Tasks it trains at a time, >= 1.
   double seconds_per_row = 0;   ///< Moving average over its tasks; 0 while unknown.
   double refusal_share = 0;     ///< Moving average over its offers, in [0, 1].
+  double rows_per_task = 0;     ///< Of the tasks that its speed was measured by.
 };
 
 /// The nodes that may get a task, and what spares a policy the look at each of thousands.
@@ -35,6 +36,7 @@ struct Candidates {
   std::span<const NodeView> all;
   std::span<const NodeView> free;  ///< From the first to the last of them with a free slot.
   double least_per_slot = 0;       ///< Seconds per row over slots: none that is full has less.
+  double rows_of_task = 0;         ///< Of the task that seeks a node; 0 if that is not to matter.
 };
 
 /// A rule that picks nodes. Decides from the views and its own memory alone: no clock, lock, log or

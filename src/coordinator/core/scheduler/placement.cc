@@ -28,6 +28,9 @@ void Placement::place_tasks(TimePoint now, Actions& actions) {
   }
   undrain_needless(now);
   assign_pending(now, actions);
+  if (take_back_behind_long_tasks(now)) {
+    assign_pending(now, actions);
+  }
   if (drain_for_suspects(now)) {
     assign_pending(now, actions);
   }
@@ -127,18 +130,84 @@ bool Placement::assign(Job& job, std::uint32_t shard, TimePoint now) {
   }
   if (!node && !slots_.stands_back(job, now)) {
     // Left to itself, a policy may let the task wait for a long one, away from its kept slot.
-    node = task.is_suspect() || slots_.is_awaited(job, now)
-               ? pick_idle(job, shard, {}, now)
-               : policy_->pick(nodes_.candidates(job.round->closed_to(shard),
-                                                 task.failed_on,
-                                                 now,
-                                                 slots_.job_nodes().open_to(job, shard)),
-                               job.round->pending().size());
+    node = task.is_suspect() || slots_.is_awaited(job, now) ? pick_idle(job, shard, {}, now)
+                                                            : pick(job, shard, now);
   }
   if (node) {
     queue_at(job, shard, *node);
   }
   return node.has_value();
+}
+
+std::optional<NodeId> Placement::pick(const Job& job, std::uint32_t shard, TimePoint now) {
+  const Round::Task& task = job.round->task(shard);
+  // For a task that has failed it matters more to be tried at another node than soon.
+  std::set<NodeId> closed =
+      task.failed_on.empty() ? held_for_long(job, to_step_aside_for(), now) : std::set<NodeId>();
+  closed.merge(job.round->closed_to(shard));
+  Candidates candidates =
+      nodes_.candidates(closed, task.failed_on, now, slots_.job_nodes().open_to(job, shard));
+  candidates.rows_of_task =
+      static_cast<double>(job.work->rows_of(job, shard)) * job.work->work_per_row(job);
+  return policy_->pick(candidates, job.round->pending().size());
+}
+
+std::vector<const Job*> Placement::to_step_aside_for() const {
+  std::vector<const Job*> jobs;
+  for (const auto& [number, job] : jobs_.running()) {
+    if (job->round && !job->round->complete() &&
+        (policy_->waits_for_slots() ||
+         (job->round->pending().empty() && job->round->queued() == 0))) {
+      jobs.push_back(job);
+    }
+  }
+  return jobs;
+}
+
+std::set<NodeId> Placement::held_for_long(const Job& job,
+                                          std::span<const Job* const> others,
+                                          TimePoint now) const {
+  std::set<std::string_view> holders;
+  for (const Job* other : others) {
+    if (slots_.has_far_longer_tasks(*other, job) &&
+        (policy_->waits_for_slots() || slots_.shares().precedes(other->number, job.number))) {
+      holders.insert(other->id);
+    }
+  }
+  if (holders.empty()) {
+    return {};
+  }
+  const auto is_long = [&](const TaskId& task) { return holders.contains(task.job); };
+  std::set<NodeId> held;
+  bool has_other = false;
+  for (const NodeView& view : nodes_.views({}, {}, now)) {
+    const std::set<TaskId>& offers = nodes_.at(view.id).offers;
+    if (offers.size() >= view.slots && std::ranges::any_of(offers, is_long)) {
+      held.insert(held.end(), view.id);
+    } else {
+      has_other = has_other || slots_.job_nodes().serves(view.id, job);
+    }
+  }
+  return has_other ? held : std::set<NodeId>();
+}
+
+bool Placement::take_back_behind_long_tasks(TimePoint now) {
+  if (policy_->waits_for_slots() || !nodes_.has_free_slot()) {
+    return false;
+  }
+  const std::vector<const Job*> others = to_step_aside_for();
+  bool is_pending_again = false;
+  for (const auto& [number, job] : jobs_.running()) {
+    const auto has_queue = [&, own = number](NodeId node) {
+      return nodes_.at(node).queues.contains(own);
+    };
+    if (job->round && job->round->queued() > 0 &&
+        std::ranges::any_of(held_for_long(*job, others, now), has_queue)) {
+      take_back_queued(*job);
+      is_pending_again = true;
+    }
+  }
+  return is_pending_again;
 }
 
 void Placement::queue_at(Job& job, std::uint32_t shard, NodeId node) {

@@ -6,6 +6,7 @@
 #include <optional>
 #include <random>
 #include <set>
+#include <span>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -61,6 +62,20 @@ class Placement {
   bool assign_next(Waiting& waiting, TimePoint now);
   /// Queues the task at the node that the policy picks, if it picks one.
   bool assign(Job& job, std::uint32_t shard, TimePoint now);
+  /// The node that the policy picks for the shard, which may be a busy one.
+  std::optional<NodeId> pick(const Job& job, std::uint32_t shard, TimePoint now);
+  /// The jobs whose nodes a shorter task may avoid. Where tasks are queued ahead, those with
+  /// nothing that waits: against others a job gets its share of a node only in its queue.
+  [[nodiscard]] std::vector<const Job*> to_step_aside_for() const;
+  /// The nodes that are full, and have a task of `others` that is far longer than one of the job.
+  /// Policies take all tasks for alike, and would let it wait for them while another node is idle.
+  /// None if the job has no other node.
+  [[nodiscard]] std::set<NodeId> held_for_long(const Job& job,
+                                               std::span<const Job* const> others,
+                                               TimePoint now) const;
+  /// For jobs that are queued at a node which a long task has taken since, while another one is
+  /// idle. Whether some tasks are pending again.
+  bool take_back_behind_long_tasks(TimePoint now);
   void offer_queued(TimePoint now, Actions& actions);
   /// Whose task the node, which has some in its queue, is offered next.
   [[nodiscard]] JobNumber turn_at(NodeId node) const;

@@ -12,6 +12,8 @@ namespace {
 
 // What a task is thought to cost while none was ever measured.
 constexpr double kSecondsGuessed = 0.1;
+// Tasks that take more than so many times as long as others are far longer.
+constexpr double kTimesOfFarLonger = 4;
 
 double seconds(Duration duration) { return std::chrono::duration<double>(duration).count(); }
 
@@ -103,6 +105,7 @@ void SlotShares::measure(
   const double work = rows * job.work->work_per_row(job);
   nodes_.finished(node, taken, work, now);
   job.seconds_per_row = moved(job.seconds_per_row, seconds(taken) / rows);
+  job.seconds_per_task = moved(job.seconds_per_task, seconds(taken));
   // A slot that was kept for the job counts as its own, or short tasks with long pauses between
   // them would have their turn for ever.
   const std::optional<TimePoint> last_result = job.anticipation.last_result();
@@ -163,6 +166,14 @@ bool SlotShares::is_awaited(const Job& job, TimePoint now) const {
   return std::any_of(jobs_.running().begin(), jobs_.running().end(), [&](const auto& one) {
     return awaits(*one.second, job, now);
   });
+}
+
+bool SlotShares::has_far_longer_tasks(const Job& job, const Job& other) const {
+  const auto seconds_per_task = [&](const Job& one) {
+    const auto last = static_cast<std::uint32_t>(one.round->size() - 1);
+    return one.seconds_per_task > 0 ? one.seconds_per_task : expected_cost(one, last).seconds;
+  };
+  return seconds_per_task(job) > kTimesOfFarLonger * seconds_per_task(other);
 }
 
 bool SlotShares::is_crowded_out(const Job& job, TimePoint now) const {

@@ -56,6 +56,8 @@ class SlotShares {
   }
   /// Whether another job stands back for this one, or will once slots are scarce.
   [[nodiscard]] bool is_awaited(const Job& job, TimePoint now) const;
+  /// As measured, or else as guessed. Both jobs have a round that is not complete.
+  [[nodiscard]] bool has_far_longer_tasks(const Job& job, const Job& other) const;
   /// Whether the job waits for nothing but slots that other jobs hold: no lack of capacity.
   [[nodiscard]] bool is_crowded_out(const Job& job, TimePoint now) const;
 
