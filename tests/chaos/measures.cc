@@ -60,6 +60,26 @@ std::optional<Seconds> next_round(Seconds after, std::span<const LogEntry> log) 
   return std::nullopt;
 }
 
+/// The longest time between `from` and `to` in which neither `node` nor the coordinator was struck.
+Seconds longest_calm(Seconds from,
+                     Seconds to,
+                     const std::string& node,
+                     std::span<const MadeStrike> all) {
+  std::multimap<Seconds, Seconds> ends_by_begin;
+  for (const MadeStrike& strike : all) {
+    if (strike.took_place && strike.began < to &&
+        (has(strike.places, Place::kCoordinator) || std::ranges::count(strike.nodes, node) > 0)) {
+      ends_by_begin.emplace(strike.began, strike.ended);
+    }
+  }
+  Seconds longest = 0;
+  for (const auto& [began, ended] : ends_by_begin) {
+    longest = std::max(longest, began - from);
+    from = std::max(from, ended);
+  }
+  return std::max(longest, to - from);
+}
+
 }  // namespace
 
 std::optional<LogEntry> parse_log_line(const std::string& line, double start) {
@@ -99,20 +119,21 @@ std::optional<Seconds> detection(const MadeStrike& strike, std::span<const LogEn
 
 std::optional<Seconds> recovery(const MadeStrike& strike,
                                 std::span<const LogEntry> log,
-                                std::span<const ResultCount> results) {
-  std::optional<Seconds> latest;
+                                std::span<const ResultCount> results,
+                                std::span<const MadeStrike> all) {
   if (has(strike.places, Place::kCoordinator)) {
-    latest = next_round(strike.ended, log);
-    return latest ? std::optional(*latest - strike.ended) : std::nullopt;
+    const std::optional<Seconds> next = next_round(strike.ended, log);
+    return next ? std::optional(longest_calm(strike.ended, *next, "", all)) : std::nullopt;
   }
+  std::optional<Seconds> longest;
   for (const std::string& node : strike.nodes) {
     const std::optional<Seconds> next = next_result(node, strike.ended, results);
     if (!next) {
       return std::nullopt;
     }
-    latest = std::max(latest.value_or(0), *next);
+    longest = std::max(longest.value_or(0), longest_calm(strike.ended, *next, node, all));
   }
-  return latest ? std::optional(*latest - strike.ended) : std::nullopt;
+  return longest;
 }
 
 std::optional<double> memory_slope(std::span<const ResourceSample> samples,

@@ -59,9 +59,12 @@ struct MadeStrike {
 
 /// From the end of a strike to the next result of each node that was struck; of the coordinator, to
 /// the next round that finished. Nothing if it was not seen, or only a client's link was struck.
+/// Where others of `all` strike the same node or the coordinator meanwhile, it is the longest part
+/// of that time without any.
 [[nodiscard]] std::optional<Seconds> recovery(const MadeStrike& strike,
                                               std::span<const LogEntry> log,
-                                              std::span<const ResultCount> results);
+                                              std::span<const ResultCount> results,
+                                              std::span<const MadeStrike> all = {});
 
 /// Of a process at a moment.
 struct ResourceSample {

@@ -49,6 +49,22 @@ TEST(ChaosMeasures, ANodeHasRecoveredWithItsNextResult) {
       recovery(strike_on({Place::kDirectNode, Place::kProxiedNode}, {"a:1", "b:1"}), {}, results));
 }
 
+TEST(ChaosMeasures, TheTimeOfOtherStrikesOnTheNodeIsNoRecovery) {
+  const std::vector<ResultCount> results = {{14.5, "a:1", 9}, {24, "a:1", 10}};
+  const auto lasting = [](MadeStrike strike, Seconds began, Seconds ended) {
+    strike.began = began;
+    strike.ended = ended;
+    strike.took_place = true;
+    return strike;
+  };
+  const MadeStrike first = strike_on({Place::kDirectNode}, {"a:1"});
+  const std::vector all = {lasting(strike_on({Place::kCoordinator}, {}), 22, 23),
+                           lasting(first, 15, 19),
+                           lasting(strike_on({Place::kProxiedNode}, {"b:1"}), 19, 22)};
+  EXPECT_EQ(recovery(first, {}, results), 10);
+  EXPECT_EQ(recovery(first, {}, results, all), 3);
+}
+
 TEST(ChaosMeasures, TheCoordinatorHasRecoveredWithItsNextRound) {
   const std::vector<LogEntry> log = {{13, "round_finished", "", "x"},
                                      {14.2, "listening", "", ""},

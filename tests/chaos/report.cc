@@ -40,7 +40,7 @@ FaultRow row_of(Fault fault, const Record& record) {
     if (const auto seen = detection(strike, record.log)) {
       detections.push_back(*seen);
     }
-    if (const auto again = recovery(strike, record.log, record.results)) {
+    if (const auto again = recovery(strike, record.log, record.results, record.strikes)) {
       recoveries.push_back(*again);
     }
   }
