@@ -45,7 +45,9 @@ void Cluster::expect_progress(const Job& first) const {
       });
   if (!stands_back && first.round->pending().size() > first.round->restricted().size()) {
     std::vector<NodeView> views = scheduler_.nodes().views({}, {}, now_);
-    std::erase_if(views, [&](const NodeView& view) { return !first.round->wants(view.id); });
+    std::erase_if(views, [&](const NodeView& view) {
+      return !first.round->wants(view.id) || !scheduler_.job_nodes().serves(view.id, first);
+    });
     EXPECT_TRUE(views.empty() ||
                 std::any_of(views.begin(),
                             views.end(),

@@ -223,6 +223,23 @@ TEST(LoadBalancingPolicy, PrefersAnIdleNodeToABusyOneOfTheSameSpeed) {
             NodeId{1});
 }
 
+TEST(LoadBalancingPolicy, TriesANodeThatOnlySmallTasksShowAsSlowRatherThanWait) {
+  LoadBalancingPolicy policy(26);
+  std::vector<NodeView> nodes = {{.id = 0, .seconds_per_row = 1, .rows_per_task = 100},
+                                 {.id = 1, .seconds_per_row = 20, .rows_per_task = 1}};
+  const auto pick = [&](double rows_of_task) {
+    Candidates candidates = nodes;
+    candidates.rows_of_task = rows_of_task;
+    return policy.pick(candidates, 1);
+  };
+  EXPECT_EQ(pick(100), NodeId{0}) << "it is known to be fast, and free";
+  nodes[0].in_flight = 1;
+  EXPECT_EQ(pick(100), NodeId{1});
+  EXPECT_EQ(pick(1), std::nullopt) << "for such tasks the other one is slow";
+  nodes[0].rows_per_task = 1;
+  EXPECT_EQ(pick(100), std::nullopt) << "both were measured alike";
+}
+
 TEST(LoadBalancingPolicy, WaitsForABusyNodeThatWillFinishFirst) {
   LoadBalancingPolicy policy(25);
   EXPECT_EQ(policy.pick(std::vector<NodeView>{{.id = 0, .in_flight = 1, .seconds_per_row = 1},

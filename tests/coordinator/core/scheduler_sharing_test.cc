@@ -230,6 +230,34 @@ TEST(SchedulerSharing, ShortRoundsFindTheSlotThatIsKeptForThemInEveryModeAndPoli
   }
 }
 
+TEST(SchedulerSharing, ASmallLastBatchDoesNotMakeAJobOneOfShortTasks) {
+  Cluster cluster("load-balancing", side_by_side());
+  cluster.add_node();
+  cluster.submit_prediction("long", 50'001, 10'000);
+  cluster.set_priority({.level = 100});
+  cluster.submit("short", 1, 100'000);
+  LongAndShort jobs(cluster);
+  jobs.run(6s, 2ms);
+  EXPECT_GT(jobs.tasks["short"], 600) << "of 666 after the first long task";
+}
+
+TEST(SchedulerSharing, TheTimeInWhichTheCoordinatorWasStoppedIsChargedToNoJob) {
+  Cluster cluster("load-balancing", side_by_side());
+  cluster.add_node();
+  cluster.submit("a", 4, 1000);
+  cluster.submit("b", 4, 1000);
+  for (int steps = 0; steps < 20; ++steps) {
+    share_step(cluster, 100ms);
+  }
+  cluster.stop_for(40s);
+  std::map<std::string, int> tasks;
+  for (int steps = 0; steps < 40; ++steps) {
+    ++tasks[cluster.only().job];
+    share_step(cluster, 100ms);
+  }
+  EXPECT_NEAR(tasks["a"], tasks["b"], 6);
+}
+
 TEST(SchedulerSharing, ShortTasksDoNotWaitBehindAnUrgentLongOneWhileANodeIsIdle) {
   for (const char* policy : kPolicies) {
     SCOPED_TRACE(policy);
@@ -268,20 +296,24 @@ TEST(SchedulerSharing, ANodeThatWasMeasuredByTinyTasksIsNotTooSlowForLargeOnes) 
 }
 
 TEST(SchedulerSharing, TheFirstTaskOfAJobTakesAFreeSlotBesideLongTasks) {
-  Cluster cluster("load-balancing", side_by_side());
-  cluster.add_node(2);
-  cluster.add_node(2);
-  JobSpecification like;
-  like.training().rounds = 100;
-  like.training().rule.epochs = 1'000'000;
-  cluster.submit("long", 3, like);
-  LongAndShort jobs(cluster);
-  jobs.run(2100ms, 0ms);
-  cluster.submit("short", 1, 100);
-  jobs.run(1s, 0ms);
-  EXPECT_EQ(jobs.tasks["short"], 100);
-  cluster.submit("new", 1);
-  EXPECT_EQ(offers_of(cluster)["new"], 1);
+  for (const char* policy : kPolicies) {
+    SCOPED_TRACE(policy);
+    Cluster cluster(policy, side_by_side());
+    cluster.add_node();
+    cluster.add_node();
+    JobSpecification like;
+    like.training().rounds = 100;
+    like.training().rule.epochs = 1'000'000;
+    cluster.submit("long", 1, like);
+    LongAndShort jobs(cluster);
+    jobs.run(2100ms, 0ms);
+    cluster.set_priority({.level = 100});
+    for (const char* job : {"a", "b", "c", "d", "e", "f"}) {
+      cluster.submit(job, 1, 1);
+      jobs.run(10ms, 0ms);
+      EXPECT_EQ(jobs.tasks[job], 1) << job;
+    }
+  }
 }
 
 TEST(SchedulerSharing, TasksOfManyStepsAreKnownToBeLongBeforeTheFirstOne) {
@@ -376,6 +408,28 @@ TEST(SchedulerSharing, ASuspectTaskRunsAloneThoughOthersKeepTheNodesBusy) {
     EXPECT_EQ(cluster.job("poison").end.reason, "poison_shard");
     EXPECT_EQ(cluster.state("busy"), JobState::kRunning);
   }
+}
+
+TEST(SchedulerSharing, ANodeThatDiesOfEveryTaskFailsNoJobWhileAnotherIsBusy) {
+  Cluster cluster("load-balancing", side_by_side());
+  cluster.add_node();
+  cluster.submit("long", 1, 1);
+  const TaskId long_task = cluster.only();
+  cluster.accept(long_task);
+  cluster.add_node();
+  cluster.submit("short", 1, 1);
+  for (int steps = 0; steps < 40; ++steps) {
+    for (const TaskId& task : cluster.wanted(1)) {
+      cluster.accept(task);
+      cluster.pass(1ms);
+      cluster.restart(1);
+      answer_cancelled(cluster);
+    }
+    cluster.pass(50ms);
+  }
+  cluster.finish(long_task);
+  ASSERT_EQ(cluster.state("short"), JobState::kRunning);
+  EXPECT_EQ(cluster.node_of(cluster.only()), 0U);
 }
 
 TEST(SchedulerSharing, ADivergedJobEndsAloneAndAPausedOneGoesOn) {

@@ -55,6 +55,7 @@ struct Job {
   Digest digest;
   std::string model;  ///< As in JobAdded.
   std::vector<std::uint64_t> shard_rows;
+  std::uint64_t rows_of_largest_shard = 0;
   std::unique_ptr<Workload> work;  ///< What it does, and how far that is.
   double seconds_per_row = 0;   ///< Measured of a slot: moving average over its tasks; 0: unknown.
   double seconds_per_task = 0;  ///< Likewise.

@@ -93,6 +93,10 @@ double PredictionWork::work_per_row(const Job& /*job*/) const {
   return static_cast<double>(plan().model.file.bytes) / sizeof(float);
 }
 
+std::uint64_t PredictionWork::rows_of_largest_task(const Job& job) const {
+  return std::min<std::uint64_t>(job.rows_of_largest_shard, progress_.batch_rows);
+}
+
 void PredictionWork::describe(const Job& /*job*/, std::uint32_t task, TaskOffer& offer) const {
   const Batch& batch = progress_.batch(task);
   offer.shard = specification_->shards[batch.shard];

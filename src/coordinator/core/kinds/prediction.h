@@ -55,6 +55,7 @@ class PredictionWork final : public Workload {
   [[nodiscard]] std::string done_in_words() const override;
   [[nodiscard]] std::string name_of(const Job& job, std::uint32_t task) const override;
   [[nodiscard]] double work_per_row(const Job& job) const override;
+  [[nodiscard]] std::uint64_t rows_of_largest_task(const Job& job) const override;
   [[nodiscard]] double rows_at_a_time(const Job& /*job*/) const override { return 1; }
   [[nodiscard]] std::uint64_t rows_of(const Job& /*job*/, std::uint32_t task) const override {
     return progress_.batch(task).rows.count;

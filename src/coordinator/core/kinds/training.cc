@@ -80,6 +80,10 @@ std::uint64_t TrainingWork::rows_of(const Job& job, std::uint32_t task) const {
   return job.shard_rows[task];
 }
 
+std::uint64_t TrainingWork::rows_of_largest_task(const Job& job) const {
+  return job.rows_of_largest_shard;
+}
+
 void TrainingWork::describe(const Job& /*job*/, std::uint32_t task, TaskOffer& offer) const {
   offer.shard = specification_->shards[task];
   offer.weights = round_weights_;

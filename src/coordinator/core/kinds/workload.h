@@ -127,6 +127,8 @@ class Workload {
   [[nodiscard]] virtual double work_per_row(const Job& job) const = 0;
   [[nodiscard]] virtual double rows_at_a_time(const Job& job) const = 0;
   [[nodiscard]] virtual std::uint64_t rows_of(const Job& job, std::uint32_t task) const = 0;
+  /// What the length of its tasks is judged by, since some may be small remainders.
+  [[nodiscard]] virtual std::uint64_t rows_of_largest_task(const Job& job) const = 0;
   /// Rises as the job goes on; and whether it did enough since it was `before` to let others go on,
   /// if training is to have finished `rounds`.
   [[nodiscard]] virtual std::uint64_t done() const = 0;

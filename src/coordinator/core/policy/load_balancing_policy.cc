@@ -39,19 +39,15 @@ double fastest_of(std::span<const NodeView> nodes) {
 /// Of the nodes that it is shown, those that would be done first.
 class Earliest {
  public:
-  Earliest(const Candidates& candidates, std::size_t waiting)
-      : nodes_(candidates.all),
-        rows_of_like_task_(candidates.rows_of_task / kTimesOfUnlikeTask),
-        waiting_(waiting) {}
+  Earliest(std::span<const NodeView> nodes, std::size_t waiting)
+      : nodes_(nodes), waiting_(waiting) {}
 
   [[gnu::always_inline]] void consider(const NodeView& node) {
-    const bool is_known = node.seconds_per_row > 0 && (node.in_flight >= node.slots ||
-                                                       node.rows_per_task >= rows_of_like_task_);
-    if (!is_known && fastest_ == 0) {
+    if (node.seconds_per_row == 0 && fastest_ == 0) {
       fastest_ = fastest_of(nodes_);
     }
     const double finish =
-        expected_finish(node, is_known ? node.seconds_per_row : fastest_, waiting_);
+        expected_finish(node, node.seconds_per_row > 0 ? node.seconds_per_row : fastest_, waiting_);
     if (finish < finish_) {
       ties_.clear();
       finish_ = finish;
@@ -65,7 +61,6 @@ class Earliest {
 
  private:
   std::span<const NodeView> nodes_;
-  double rows_of_like_task_;  // at least
   std::size_t waiting_;
   double fastest_ = 0;  // until it is needed
   double finish_ = std::numeric_limits<double>::infinity();
@@ -78,7 +73,7 @@ std::optional<NodeId> LoadBalancingPolicy::pick(const Candidates& candidates, st
   if (candidates.free.empty()) {
     return std::nullopt;
   }
-  Earliest earliest(candidates, waiting);
+  Earliest earliest(candidates.all, waiting);
   for (const NodeView& node : candidates.free) {
     if (node.in_flight < node.slots) {
       earliest.consider(node);
@@ -93,7 +88,17 @@ std::optional<NodeId> LoadBalancingPolicy::pick(const Candidates& candidates, st
     }
   }
   const NodeView& best = *earliest.ties()[uniform_index(generator_, earliest.ties().size())];
-  return best.in_flight < best.slots ? std::optional(best.id) : std::nullopt;
+  if (best.in_flight < best.slots) {
+    return best.id;
+  }
+  const double unlike = std::min(candidates.rows_of_task, best.rows_per_task) / kTimesOfUnlikeTask;
+  Earliest untried(candidates.all, waiting);
+  for (const NodeView& node : candidates.free) {
+    if (node.in_flight < node.slots && node.rows_per_task < unlike) {
+      untried.consider(node);
+    }
+  }
+  return untried.ties().empty() ? std::nullopt : std::optional(untried.ties().front()->id);
 }
 
 }  // namespace gradmill::coordinator

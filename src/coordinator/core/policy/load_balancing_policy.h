@@ -11,7 +11,7 @@ namespace gradmill::coordinator {
 /// it has and all that waits, from the moving average of its speed and its refusals; ties go at
 /// random. Waits (picks nothing) when that node has no free slot: the last tasks are better kept
 /// for a fast node than given to a slow one. A node of unknown speed counts as fast as the fastest
-/// known, and so does a free one that was measured by far smaller tasks.
+/// known. No task waits beside a free node that only seems slow, having had far smaller tasks.
 class LoadBalancingPolicy final : public Policy {
  public:
   static constexpr std::string_view kName = "load-balancing";

@@ -135,6 +135,9 @@ class Round {
   [[nodiscard]] const std::map<NodeId, std::string>& too_small() const { return too_small_; }
   /// Nodes that shall get no offer of the shard: those, and who refused it or saw it diverge.
   [[nodiscard]] std::set<NodeId> closed_to(std::uint32_t shard) const;
+  /// The nodes that get the shard only if there is no other: where it failed, and the one that has
+  /// died of it so often that only another node can tell which of the two is to blame.
+  [[nodiscard]] std::vector<NodeId> to_avoid(std::uint32_t shard) const;
   /// Whether the shard's loss is no longer finite: two nodes say so, or all that are alive. All
   /// have the same bits, but a broken one must not end a job alone.
   [[nodiscard]] bool diverged(std::uint32_t shard, const NodeRegistry& nodes) const;

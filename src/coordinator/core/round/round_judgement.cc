@@ -53,6 +53,15 @@ bool Round::diverged(std::uint32_t shard, const NodeRegistry& nodes) const {
   return nodes.count_nodes(said) >= 2 || everywhere;
 }
 
+std::vector<NodeId> Round::to_avoid(std::uint32_t shard) const {
+  const Task& task = this->task(shard);
+  std::vector<NodeId> nodes = task.failed_on;
+  if (task.died_on.size() >= kDeathsMax) {
+    nodes.insert(nodes.end(), task.died_on.begin(), task.died_on.end());
+  }
+  return nodes;
+}
+
 std::optional<EndReason> Round::hopeless(std::uint32_t shard,
                                          const std::string& name,
                                          const NodeRegistry& nodes) const {

@@ -40,6 +40,7 @@ Job job_from(StoredJob stored) {
   job.place = stored.place;
   job.work = work_of(stored);
   job.shard_rows = std::move(stored.shard_rows);
+  job.rows_of_largest_shard = job.shard_rows.empty() ? 0 : std::ranges::max(job.shard_rows);
   return job;
 }
 

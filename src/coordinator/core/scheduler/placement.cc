@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <deque>
+#include <iterator>
 #include <map>
 
 #include "base/check.h"
@@ -28,13 +29,11 @@ void Placement::place_tasks(TimePoint now, Actions& actions) {
   }
   undrain_needless(now);
   assign_pending(now, actions);
-  if (take_back_behind_long_tasks(now)) {
-    assign_pending(now, actions);
-  }
   if (drain_for_suspects(now)) {
     assign_pending(now, actions);
   }
   relieve_late_nodes(now, actions);
+  relieve_held_nodes(now, actions);
   for (const auto& [number, job] : jobs_.running()) {
     if (job->round) {
       copy_stragglers(*job, now, actions);
@@ -129,8 +128,13 @@ bool Placement::assign(Job& job, std::uint32_t shard, TimePoint now) {
     return false;
   }
   if (!node && !slots_.stands_back(job, now)) {
+    // A node that is being drained is not shown, which must not make those to avoid the only ones.
+    std::set<NodeId> but;
+    if (task.is_suspect() && is_draining_for({job.number, shard})) {
+      std::ranges::copy(job.round->to_avoid(shard), std::inserter(but, but.end()));
+    }
     // Left to itself, a policy may let the task wait for a long one, away from its kept slot.
-    node = task.is_suspect() || slots_.is_awaited(job, now) ? pick_idle(job, shard, {}, now)
+    node = task.is_suspect() || slots_.is_awaited(job, now) ? pick_idle(job, shard, but, now)
                                                             : pick(job, shard, now);
   }
   if (node) {
@@ -140,74 +144,28 @@ bool Placement::assign(Job& job, std::uint32_t shard, TimePoint now) {
 }
 
 std::optional<NodeId> Placement::pick(const Job& job, std::uint32_t shard, TimePoint now) {
-  const Round::Task& task = job.round->task(shard);
+  const std::vector<NodeId>& failed_on = job.round->task(shard).failed_on;
+  std::set<NodeId> closed = job.round->closed_to(shard);
+  const auto ask_policy = [&] {
+    Candidates candidates =
+        nodes_.candidates(closed, failed_on, now, slots_.job_nodes().open_to(job, shard));
+    candidates.rows_of_task =
+        static_cast<double>(job.work->rows_of(job, shard)) * job.work->work_per_row(job);
+    return policy_->pick(candidates, job.round->pending().size());
+  };
+  if (const std::optional<NodeId> node = ask_policy(); node || jobs_.running().size() < 2) {
+    return node;
+  }
+  // The policy takes all tasks for alike, and may wait for a node that is not free for long.
+  const std::size_t closed_before = closed.size();
+  for (NodeId node = 0; node < nodes_.size(); ++node) {
+    if (slots_.is_held_for_long(node, job, now)) {
+      closed.insert(node);
+    }
+  }
+  const std::optional<NodeId> node = closed.size() > closed_before ? ask_policy() : std::nullopt;
   // For a task that has failed it matters more to be tried at another node than soon.
-  std::set<NodeId> closed =
-      task.failed_on.empty() ? held_for_long(job, to_step_aside_for(), now) : std::set<NodeId>();
-  closed.merge(job.round->closed_to(shard));
-  Candidates candidates =
-      nodes_.candidates(closed, task.failed_on, now, slots_.job_nodes().open_to(job, shard));
-  candidates.rows_of_task =
-      static_cast<double>(job.work->rows_of(job, shard)) * job.work->work_per_row(job);
-  return policy_->pick(candidates, job.round->pending().size());
-}
-
-std::vector<const Job*> Placement::to_step_aside_for() const {
-  std::vector<const Job*> jobs;
-  for (const auto& [number, job] : jobs_.running()) {
-    if (job->round && !job->round->complete() &&
-        (policy_->waits_for_slots() ||
-         (job->round->pending().empty() && job->round->queued() == 0))) {
-      jobs.push_back(job);
-    }
-  }
-  return jobs;
-}
-
-std::set<NodeId> Placement::held_for_long(const Job& job,
-                                          std::span<const Job* const> others,
-                                          TimePoint now) const {
-  std::set<std::string_view> holders;
-  for (const Job* other : others) {
-    if (slots_.has_far_longer_tasks(*other, job) &&
-        (policy_->waits_for_slots() || slots_.shares().precedes(other->number, job.number))) {
-      holders.insert(other->id);
-    }
-  }
-  if (holders.empty()) {
-    return {};
-  }
-  const auto is_long = [&](const TaskId& task) { return holders.contains(task.job); };
-  std::set<NodeId> held;
-  bool has_other = false;
-  for (const NodeView& view : nodes_.views({}, {}, now)) {
-    const std::set<TaskId>& offers = nodes_.at(view.id).offers;
-    if (offers.size() >= view.slots && std::ranges::any_of(offers, is_long)) {
-      held.insert(held.end(), view.id);
-    } else {
-      has_other = has_other || slots_.job_nodes().serves(view.id, job);
-    }
-  }
-  return has_other ? held : std::set<NodeId>();
-}
-
-bool Placement::take_back_behind_long_tasks(TimePoint now) {
-  if (policy_->waits_for_slots() || !nodes_.has_free_slot()) {
-    return false;
-  }
-  const std::vector<const Job*> others = to_step_aside_for();
-  bool is_pending_again = false;
-  for (const auto& [number, job] : jobs_.running()) {
-    const auto has_queue = [&, own = number](NodeId node) {
-      return nodes_.at(node).queues.contains(own);
-    };
-    if (job->round && job->round->queued() > 0 &&
-        std::ranges::any_of(held_for_long(*job, others, now), has_queue)) {
-      take_back_queued(*job);
-      is_pending_again = true;
-    }
-  }
-  return is_pending_again;
+  return node && std::ranges::count(failed_on, *node) == 0 ? node : std::nullopt;
 }
 
 void Placement::queue_at(Job& job, std::uint32_t shard, NodeId node) {
@@ -270,7 +228,7 @@ std::optional<NodeId> Placement::pick_idle(const Job& job,
   std::set<NodeId> closed = job.round->closed_to(shard);
   closed.insert(but.begin(), but.end());
   std::vector<NodeView> idle =
-      nodes_.views(closed, task.failed_on, now, slots_.job_nodes().open_to(job, shard));
+      nodes_.views(closed, job.round->to_avoid(shard), now, slots_.job_nodes().open_to(job, shard));
   const bool alone = task.is_suspect();
   std::erase_if(idle,
                 [&](const NodeView& view) { return view.in_flight >= (alone ? 1U : view.slots); });
@@ -300,32 +258,53 @@ void Placement::relieve_late_nodes(TimePoint now, Actions& actions) {
   }
   for (const NodeId node : late) {
     const std::map<JobNumber, std::deque<std::uint32_t>> queues = nodes_.at(node).queues;
-    for (const auto& [job, queue] : queues) {
-      auto next = queue.rbegin();
-      while (next != queue.rend() && move_queued({job, *next}, node, but, now, actions)) {
-        ++next;
+    for (const auto& [number, queue] : queues) {
+      Job& job = *jobs_.running().at(number);
+      for (const std::uint32_t shard : move_queued(job, node, but, now, actions)) {
+        note_straggler(job, shard, "task_moved", node, "takes it over, since ", actions);
       }
     }
   }
 }
 
-bool Placement::move_queued(const TaskKey& task,
-                            NodeId late,
-                            const std::set<NodeId>& but,
-                            TimePoint now,
-                            Actions& actions) {
-  Job& job = *jobs_.running().at(task.job);
-  const std::optional<NodeId> idle = pick_idle(job, task.shard, but, now);
-  if (!idle) {
-    // If nothing stood in this task's way, the others will not find a node either.
-    return !job.round->is_alike(task.shard);
+void Placement::relieve_held_nodes(TimePoint now, Actions& actions) {
+  if (policy_->waits_for_slots() || jobs_.running().size() < 2 || !nodes_.has_free_slot()) {
+    return;
   }
-  nodes_.withdraw(late, task);
-  job.round->unqueue(task.shard);
-  queue_at(job, task.shard, *idle);
-  offer_queued(now, actions);
-  note_straggler(job, task.shard, "task_moved", late, "takes it over, since ", actions);
-  return true;
+  std::vector<std::pair<JobNumber, NodeId>> queues;
+  for (NodeId node = 0; node < nodes_.size(); ++node) {
+    for (const auto& [job, queue] : nodes_.at(node).queues) {
+      if (slots_.is_held_for_long(node, *jobs_.running().at(job), now)) {
+        queues.emplace_back(job, node);
+      }
+    }
+  }
+  std::ranges::stable_sort(queues, [&](const auto& one, const auto& other) {
+    return one.first != other.first && slots_.shares().precedes(one.first, other.first);
+  });
+  for (const auto& [job, node] : queues) {
+    if (nodes_.has_free_slot()) {
+      move_queued(*jobs_.running().at(job), node, {}, now, actions);
+    }
+  }
+}
+
+std::vector<std::uint32_t> Placement::move_queued(
+    Job& job, NodeId from, const std::set<NodeId>& but, TimePoint now, Actions& actions) {
+  const std::deque<std::uint32_t> queue = nodes_.at(from).queues.at(job.number);
+  std::vector<std::uint32_t> moved;
+  for (auto shard = queue.rbegin(); shard != queue.rend(); ++shard) {
+    if (const std::optional<NodeId> idle = pick_idle(job, *shard, but, now)) {
+      nodes_.withdraw(from, {job.number, *shard});
+      job.round->unqueue(*shard);
+      queue_at(job, *shard, *idle);
+      offer_queued(now, actions);
+      moved.push_back(*shard);
+    } else if (job.round->is_alike(*shard)) {
+      break;  // Nothing stood in this task's way, so the others will not find a node either.
+    }
+  }
+  return moved;
 }
 
 void Placement::copy_stragglers(Job& job, TimePoint now, Actions& actions) {
@@ -393,6 +372,11 @@ std::optional<NodeId> Placement::drained_for(const TaskKey& task) const {
   return found == nodes_.draining().end() ? std::nullopt : std::optional(*found);
 }
 
+bool Placement::is_draining_for(const TaskKey& task) const {
+  return std::ranges::any_of(nodes_.draining(),
+                             [&](NodeId node) { return nodes_.at(node).drained == task; });
+}
+
 void Placement::undrain_needless(TimePoint now) {
   const std::set<NodeId> draining = nodes_.draining();
   for (const NodeId node : draining) {
@@ -422,7 +406,7 @@ bool Placement::drain_for_suspects(TimePoint now) {
         continue;
       }
       const std::vector<NodeView>& views =
-          nodes_.views(job->round->closed_to(shard), task.failed_on, now);
+          nodes_.views(job->round->closed_to(shard), job->round->to_avoid(shard), now);
       const auto least = std::min_element(
           views.begin(), views.end(), [](const NodeView& one, const NodeView& two) {
             return one.in_flight < two.in_flight;

@@ -6,7 +6,6 @@
 #include <optional>
 #include <random>
 #include <set>
-#include <span>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -62,31 +61,19 @@ class Placement {
   bool assign_next(Waiting& waiting, TimePoint now);
   /// Queues the task at the node that the policy picks, if it picks one.
   bool assign(Job& job, std::uint32_t shard, TimePoint now);
-  /// The node that the policy picks for the shard, which may be a busy one.
+  /// The node that the policy picks for the shard; it does not wait for far longer tasks.
   std::optional<NodeId> pick(const Job& job, std::uint32_t shard, TimePoint now);
-  /// The jobs whose nodes a shorter task may avoid. Where tasks are queued ahead, those with
-  /// nothing that waits: against others a job gets its share of a node only in its queue.
-  [[nodiscard]] std::vector<const Job*> to_step_aside_for() const;
-  /// The nodes that are full, and have a task of `others` that is far longer than one of the job.
-  /// Policies take all tasks for alike, and would let it wait for them while another node is idle.
-  /// None if the job has no other node.
-  [[nodiscard]] std::set<NodeId> held_for_long(const Job& job,
-                                               std::span<const Job* const> others,
-                                               TimePoint now) const;
-  /// For jobs that are queued at a node which a long task has taken since, while another one is
-  /// idle. Whether some tasks are pending again.
-  bool take_back_behind_long_tasks(TimePoint now);
   void offer_queued(TimePoint now, Actions& actions);
   /// Whose task the node, which has some in its queue, is offered next.
   [[nodiscard]] JobNumber turn_at(NodeId node) const;
   /// Gives nodes that would stay idle what waits behind the late tasks of others.
   void relieve_late_nodes(TimePoint now, Actions& actions);
-  /// Whether some other node may still be found for tasks like this one.
-  bool move_queued(const TaskKey& task,
-                   NodeId late,
-                   const std::set<NodeId>& but,
-                   TimePoint now,
-                   Actions& actions);
+  /// Gives them what is queued behind far longer tasks of other jobs, too.
+  void relieve_held_nodes(TimePoint now, Actions& actions);
+  /// Offers what is queued of the job at the node to idle ones, `but` not these. Returns the shards
+  /// that found one.
+  std::vector<std::uint32_t> move_queued(
+      Job& job, NodeId from, const std::set<NodeId>& but, TimePoint now, Actions& actions);
   /// A suspect task has the node, which must be idle, for itself.
   void queue_at(Job& job, std::uint32_t shard, NodeId node);
   /// The node that the policy picks for the shard among those with a free slot, or, if the shard is
@@ -114,6 +101,7 @@ class Placement {
   bool drain_for_suspects(TimePoint now);
   void undrain_needless(TimePoint now);
   [[nodiscard]] bool waits_alone(const TaskKey& task) const;
+  [[nodiscard]] bool is_draining_for(const TaskKey& task) const;
   /// The node that was drained for the task, once it is idle.
   [[nodiscard]] std::optional<NodeId> drained_for(const TaskKey& task) const;
 

@@ -170,6 +170,7 @@ void Scheduler::dispatch(TimePoint now, Actions& actions) {
 
 void Scheduler::excuse_silence(Duration gap, TimePoint now) {
   nodes_.excuse_silence(gap, now);
+  slots_.excuse_silence(gap, now);
   for (const auto& [number, job] : jobs_.running()) {
     if (job->round) {
       job->round->excuse_idleness(std::min(now, job->round->idle_since() + gap));

@@ -55,13 +55,17 @@ void SlotShares::remove(const Job& job) {
   }
 }
 
-TaskCost SlotShares::expected_cost(const Job& job, std::uint32_t shard) const {
-  const auto rows = static_cast<double>(job.work->rows_of(job, shard));
+TaskCost SlotShares::expected_cost(const Job& job, std::uint64_t task_rows) const {
+  const auto rows = static_cast<double>(task_rows);
   if (job.seconds_per_row > 0) {
     return {.seconds = job.seconds_per_row * rows, .rows = rows};
   }
   const double guess = seconds_per_work_ * job.work->work_per_row(job) * rows;
   return {.seconds = guess > 0 ? guess : kSecondsGuessed, .rows = rows};
+}
+
+double SlotShares::seconds_of_largest_task(const Job& job) const {
+  return expected_cost(job, job.work->rows_of_largest_task(job)).seconds;
 }
 
 void SlotShares::tasks_came(Job& job, TimePoint now) {
@@ -81,22 +85,34 @@ void SlotShares::tasks_came(Job& job, TimePoint now) {
 void SlotShares::begin_offer(NodeId node, Job& job, const TaskId& task, TimePoint now) {
   job.anticipation.task_began(now);
   nodes_.offer(node, task);
-  charges_[task] = {shares_.charge(job.number, expected_cost(job, task.shard)), now};
+  const TaskCost cost = expected_cost(job, job.work->rows_of(job, task.shard));
+  charges_[task] = {shares_.charge(job.number, cost), now};
 }
 
-void SlotShares::end_offer(NodeId node, const TaskId& task, SlotTime slot_time, TimePoint now) {
+Duration SlotShares::end_offer(NodeId node, const TaskId& task, SlotTime slot_time, TimePoint now) {
   nodes_.answered(node, task);
   const auto found = charges_.find(task);
   GRADMILL_CHECK(found != charges_.end());
   const TaskCharge& offer = found->second;
+  const Duration taken = now - offer.offered_at;
   if (slot_time == SlotTime::kUsed) {
-    const double used = seconds(now - offer.offered_at);
+    const double used = seconds(taken);
     shares_.settle(offer.charge, {used, offer.charge.cost.rows});
     nodes_.worked(node, offer.charge.job, used, now);
   } else {
     shares_.settle(offer.charge, {});
   }
   charges_.erase(found);
+  return taken;
+}
+
+void SlotShares::excuse_silence(Duration gap, TimePoint now) {
+  for (auto& [task, offer] : charges_) {
+    offer.offered_at = std::min(now, offer.offered_at + gap);
+  }
+  for (const auto& [number, job] : jobs_.running()) {
+    job->anticipation.excuse_silence(gap, now);
+  }
 }
 
 void SlotShares::measure(
@@ -131,8 +147,7 @@ bool SlotShares::awaits(const Job& job, const Job& other, TimePoint now) const {
       !other.work->has_more() || !job.round || job.round->complete()) {
     return false;
   }
-  const auto last = static_cast<std::uint32_t>(job.round->size() - 1);
-  return other.anticipation.outweighs(expected_cost(job, last).seconds, now) &&
+  return other.anticipation.outweighs(seconds_of_largest_task(job), now) &&
          job_nodes_.are_rivals(job, other) && shares_.precedes(other.number, job.number);
 }
 
@@ -168,12 +183,19 @@ bool SlotShares::is_awaited(const Job& job, TimePoint now) const {
   });
 }
 
-bool SlotShares::has_far_longer_tasks(const Job& job, const Job& other) const {
-  const auto seconds_per_task = [&](const Job& one) {
-    const auto last = static_cast<std::uint32_t>(one.round->size() - 1);
-    return one.seconds_per_task > 0 ? one.seconds_per_task : expected_cost(one, last).seconds;
+bool SlotShares::is_held_for_long(NodeId node, const Job& job, TimePoint now) const {
+  const auto is_long = [&](const TaskId& task) {
+    if (task.job == job.id) {
+      return false;
+    }
+    const double own =
+        job.seconds_per_task > 0 ? job.seconds_per_task : seconds_of_largest_task(job);
+    const TaskCharge& other = charges_.at(task);
+    return std::max(other.charge.cost.seconds, seconds(now - other.offered_at)) >
+           kTimesOfFarLonger * own;
   };
-  return seconds_per_task(job) > kTimesOfFarLonger * seconds_per_task(other);
+  const std::set<TaskId>& offers = nodes_.at(node).offers;
+  return offers.size() >= nodes_.at(node).open_slots() && std::ranges::all_of(offers, is_long);
 }
 
 bool SlotShares::is_crowded_out(const Job& job, TimePoint now) const {

@@ -43,8 +43,11 @@ class SlotShares {
 
   /// The offer takes a slot of the node, and its job is charged what that is likely to cost.
   void begin_offer(NodeId node, Job& job, const TaskId& task, TimePoint now);
-  /// The offer has been answered: its slot is free, and its charge is put right.
-  void end_offer(NodeId node, const TaskId& task, SlotTime slot_time, TimePoint now);
+  /// The offer has been answered: its slot is free, and its charge is put right. Returns how long
+  /// it had the slot.
+  Duration end_offer(NodeId node, const TaskId& task, SlotTime slot_time, TimePoint now);
+  /// The coordinator was stopped for the last `gap`: no job is charged for that, or measured by it.
+  void excuse_silence(Duration gap, TimePoint now);
   /// Learns from a task whose result counts.
   void measure(Job& job, NodeId node, std::uint32_t shard, Duration taken, TimePoint now);
 
@@ -56,8 +59,9 @@ class SlotShares {
   }
   /// Whether another job stands back for this one, or will once slots are scarce.
   [[nodiscard]] bool is_awaited(const Job& job, TimePoint now) const;
-  /// As measured, or else as guessed. Both jobs have a round that is not complete.
-  [[nodiscard]] bool has_far_longer_tasks(const Job& job, const Job& other) const;
+  /// Whether all slots of the node have tasks of other jobs that take far longer than one of this
+  /// job: as they were expected to, or as they have so far.
+  [[nodiscard]] bool is_held_for_long(NodeId node, const Job& job, TimePoint now) const;
   /// Whether the job waits for nothing but slots that other jobs hold: no lack of capacity.
   [[nodiscard]] bool is_crowded_out(const Job& job, TimePoint now) const;
 
@@ -76,7 +80,8 @@ class SlotShares {
     }
   };
 
-  [[nodiscard]] TaskCost expected_cost(const Job& job, std::uint32_t shard) const;
+  [[nodiscard]] TaskCost expected_cost(const Job& job, std::uint64_t task_rows) const;
+  [[nodiscard]] double seconds_of_largest_task(const Job& job) const;
   /// Whether `job` has long tasks, and `other` short ones whose turn it is, and more of them soon.
   [[nodiscard]] bool awaits(const Job& job, const Job& other, TimePoint now) const;
   /// Those that are free, or have a task of the job, at its nodes.

@@ -72,7 +72,7 @@ Actions Scheduler::task_refused(NodeId node, const TaskId& task, TimePoint now) 
 }
 
 Actions Scheduler::task_done(NodeId node, const TaskId& task, TaskResult result, TimePoint now) {
-  slots_.end_offer(node, task, SlotShares::SlotTime::kUsed, now);
+  const Duration taken = slots_.end_offer(node, task, SlotShares::SlotTime::kUsed, now);
   Actions actions;
   Job* job = jobs_.running(task.job);
   if (planted("result-credited-to-other-job") && !jobs_.running().empty()) {
@@ -81,8 +81,6 @@ Actions Scheduler::task_done(NodeId node, const TaskId& task, TaskResult result,
   const bool is_current = job != nullptr && job->round && job->round->number() == task.round &&
                           job->round->has(task.shard);
   if (is_current) {
-    const Round::Lease* const lease = job->round->lease(task.shard, task.offer);
-    const Duration taken = lease == nullptr ? Duration{} : now - lease->offered_at;
     std::vector<Round::Lease> superseded;
     const Verdict verdict =
         job->round->complete(task.shard, task.offer, std::move(result), now, superseded);

@@ -29,6 +29,14 @@ void Anticipation::task_ended(Duration taken, TimePoint now) {
   pay(kTimesOfFreePause * taken);
 }
 
+void Anticipation::excuse_silence(Duration gap, TimePoint now) {
+  for (std::optional<TimePoint>* const time : {&last_result_, &waits_since_}) {
+    if (time->has_value()) {
+      *time = std::min(now, time->value() + gap);
+    }
+  }
+}
+
 bool Anticipation::is_expected(TimePoint now) const {
   return last_result_ && now < *last_result_ + kPauseMax;
 }

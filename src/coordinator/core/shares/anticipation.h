@@ -27,6 +27,8 @@ class Anticipation {
   void tasks_came(TimePoint now) { waits_since_ = now; }
   void task_began(TimePoint now);
   void task_ended(Duration taken, TimePoint now);
+  /// The last `gap` was neither a pause of the job nor a wait for slots.
+  void excuse_silence(Duration gap, TimePoint now);
 
   /// Whether its last result is so recent that more tasks are expected.
   [[nodiscard]] bool is_expected(TimePoint now) const;
