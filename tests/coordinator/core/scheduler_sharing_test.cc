@@ -210,6 +210,22 @@ TEST(SchedulerSharing, AJobThatMostlyPausesLeavesOthersHalfOfTheTimeHoweverUrgen
   }
 }
 
+TEST(SchedulerSharing, AGuessThatIsFarTooHighDoesNotKeepAJobFromItsFirstTask) {
+  Cluster cluster("load-balancing", side_by_side());
+  cluster.add_node();
+  cluster.set_priority({.level = 100});
+  cluster.submit("short", 1, 100'000);
+  LongAndShort jobs(cluster);
+  jobs.run(1s, 50ms);
+  JobSpecification like;
+  like.training().rounds = 100;
+  like.training().rule.epochs = 1'000'000;
+  cluster.set_priority({});
+  cluster.submit("long", 1, like);
+  jobs.run(20s, 50ms);
+  EXPECT_GE(jobs.tasks["long"], 4) << "of 10 alone";
+}
+
 TEST(SchedulerSharing, ShortRoundsFindTheSlotThatIsKeptForThemInEveryModeAndPolicy) {
   for (const char* policy : kPolicies) {
     for (const auto& [mode, nodes] :
@@ -411,23 +427,28 @@ TEST(SchedulerSharing, ASuspectTaskRunsAloneThoughOthersKeepTheNodesBusy) {
 }
 
 TEST(SchedulerSharing, ANodeThatDiesOfEveryTaskFailsNoJobWhileAnotherIsBusy) {
-  Cluster cluster("load-balancing", side_by_side());
+  SchedulerOptions options = side_by_side();
+  options.capacity_timeout = 10s;
+  Cluster cluster("load-balancing", options);
+  cluster.add_node(2);
+  cluster.submit("long", 2, 1);
+  const std::vector<TaskId> long_tasks = cluster.wanted();
+  cluster.accept(long_tasks[0]);
+  cluster.accept(long_tasks[1]);
   cluster.add_node();
-  cluster.submit("long", 1, 1);
-  const TaskId long_task = cluster.only();
-  cluster.accept(long_task);
-  cluster.add_node();
-  cluster.submit("short", 1, 1);
-  for (int steps = 0; steps < 40; ++steps) {
+  cluster.submit("short", 2, 1);
+  for (int steps = 0; steps < 60; ++steps) {
     for (const TaskId& task : cluster.wanted(1)) {
       cluster.accept(task);
       cluster.pass(1ms);
       cluster.restart(1);
       answer_cancelled(cluster);
     }
-    cluster.pass(50ms);
+    cluster.pass(10ms);
   }
-  cluster.finish(long_task);
+  cluster.finish(long_tasks[0]);
+  cluster.pass(20s);
+  cluster.finish(long_tasks[1]);
   ASSERT_EQ(cluster.state("short"), JobState::kRunning);
   EXPECT_EQ(cluster.node_of(cluster.only()), 0U);
 }

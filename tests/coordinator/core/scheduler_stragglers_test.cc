@@ -264,6 +264,15 @@ TEST_F(Quorum, ARoundThatIsInTimeIsWhole) {
   EXPECT_THAT(training_of(cluster_.job("job"))->finished().at(0).missing, IsEmpty());
 }
 
+TEST_F(Quorum, TheTimeInWhichTheCoordinatorWasStoppedMakesNoRoundAndNoTaskLate) {
+  const std::vector<TaskId> begun = cluster_.wanted();
+  cluster_.stop_for(40s);
+  for (const TaskId& task : std::span(begun).first(3)) {
+    cluster_.finish(task);
+  }
+  EXPECT_EQ(cluster_.wanted(), std::vector{begun[3]}) << "it is neither left out nor copied";
+}
+
 TEST_F(Quorum, ALateRoundEndsOnceItsQuorumIsIn) {
   const std::vector<TaskId> begun = cluster_.wanted();
   cluster_.finish(begun[0]);

@@ -198,6 +198,21 @@ void Round::lose(std::uint32_t shard, std::uint64_t offer, TimePoint now) {
   known->second = std::min(known->second, ended.accepted ? ended.accepted_at : TimePoint::max());
 }
 
+void Round::excuse_silence(Duration gap, TimePoint now) {
+  const auto put_off = [&](TimePoint& time) { time = std::min(now, time + gap); };
+  put_off(started_);
+  put_off(idle_since_);
+  for (Aging& lease : leases_) {
+    put_off(lease.offered_at);
+  }
+  for (Task& task : tasks_) {
+    put_off(task.added_at);
+    for (Lease& lease : task.leases) {
+      put_off(lease.offered_at);
+    }
+  }
+}
+
 void Round::survived(NodeId node) {
   in_doubt_.erase(in_doubt_.lower_bound({node, 0}), in_doubt_.lower_bound({node + 1, 0}));
 }

@@ -135,9 +135,9 @@ class Round {
   [[nodiscard]] const std::map<NodeId, std::string>& too_small() const { return too_small_; }
   /// Nodes that shall get no offer of the shard: those, and who refused it or saw it diverge.
   [[nodiscard]] std::set<NodeId> closed_to(std::uint32_t shard) const;
-  /// The nodes that get the shard only if there is no other: where it failed, and the one that has
-  /// died of it so often that only another node can tell which of the two is to blame.
-  [[nodiscard]] std::vector<NodeId> to_avoid(std::uint32_t shard) const;
+  /// As closed_to(), and the node that has died of the shard so often that only another one can
+  /// tell which of the two is to blame, if there is another one.
+  [[nodiscard]] std::set<NodeId> closed_to(std::uint32_t shard, const NodeRegistry& nodes) const;
   /// Whether the shard's loss is no longer finite: two nodes say so, or all that are alive. All
   /// have the same bits, but a broken one must not end a job alone.
   [[nodiscard]] bool diverged(std::uint32_t shard, const NodeRegistry& nodes) const;
@@ -191,6 +191,8 @@ class Round {
   void survived(NodeId node);
   /// That no node was at work on it until now is not for lack of capacity.
   void excuse_idleness(TimePoint now) { idle_since_ = now; }
+  /// The coordinator was stopped for the last `gap`: that makes neither it nor a task late.
+  void excuse_silence(Duration gap, TimePoint now);
   /// A process of it that lived until `until` at least has ended, unplanned: what it had begun by
   /// then and lost died with it. Returns all that was lost, begun or not.
   [[nodiscard]] std::vector<std::uint32_t> died(NodeId node, TimePoint until = TimePoint::max());

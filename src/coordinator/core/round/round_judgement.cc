@@ -53,13 +53,15 @@ bool Round::diverged(std::uint32_t shard, const NodeRegistry& nodes) const {
   return nodes.count_nodes(said) >= 2 || everywhere;
 }
 
-std::vector<NodeId> Round::to_avoid(std::uint32_t shard) const {
-  const Task& task = this->task(shard);
-  std::vector<NodeId> nodes = task.failed_on;
-  if (task.died_on.size() >= kDeathsMax) {
-    nodes.insert(nodes.end(), task.died_on.begin(), task.died_on.end());
+std::set<NodeId> Round::closed_to(std::uint32_t shard, const NodeRegistry& nodes) const {
+  std::set<NodeId> closed = closed_to(shard);
+  const std::vector<NodeId>& died_on = task(shard).died_on;
+  if (died_on.size() < kDeathsMax) {
+    return closed;
   }
-  return nodes;
+  std::set<NodeId> stricter = closed;
+  stricter.insert(died_on.begin(), died_on.end());
+  return std::ranges::includes(stricter, nodes.alive()) ? closed : stricter;
 }
 
 std::optional<EndReason> Round::hopeless(std::uint32_t shard,

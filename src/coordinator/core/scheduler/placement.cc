@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <deque>
-#include <iterator>
 #include <map>
 
 #include "base/check.h"
@@ -128,13 +127,8 @@ bool Placement::assign(Job& job, std::uint32_t shard, TimePoint now) {
     return false;
   }
   if (!node && !slots_.stands_back(job, now)) {
-    // A node that is being drained is not shown, which must not make those to avoid the only ones.
-    std::set<NodeId> but;
-    if (task.is_suspect() && is_draining_for({job.number, shard})) {
-      std::ranges::copy(job.round->to_avoid(shard), std::inserter(but, but.end()));
-    }
     // Left to itself, a policy may let the task wait for a long one, away from its kept slot.
-    node = task.is_suspect() || slots_.is_awaited(job, now) ? pick_idle(job, shard, but, now)
+    node = task.is_suspect() || slots_.is_awaited(job, now) ? pick_idle(job, shard, {}, now)
                                                             : pick(job, shard, now);
   }
   if (node) {
@@ -225,10 +219,10 @@ std::optional<NodeId> Placement::pick_idle(const Job& job,
     return std::nullopt;
   }
   const Round::Task& task = job.round->task(shard);
-  std::set<NodeId> closed = job.round->closed_to(shard);
+  std::set<NodeId> closed = job.round->closed_to(shard, nodes_);
   closed.insert(but.begin(), but.end());
   std::vector<NodeView> idle =
-      nodes_.views(closed, job.round->to_avoid(shard), now, slots_.job_nodes().open_to(job, shard));
+      nodes_.views(closed, task.failed_on, now, slots_.job_nodes().open_to(job, shard));
   const bool alone = task.is_suspect();
   std::erase_if(idle,
                 [&](const NodeView& view) { return view.in_flight >= (alone ? 1U : view.slots); });
@@ -372,18 +366,13 @@ std::optional<NodeId> Placement::drained_for(const TaskKey& task) const {
   return found == nodes_.draining().end() ? std::nullopt : std::optional(*found);
 }
 
-bool Placement::is_draining_for(const TaskKey& task) const {
-  return std::ranges::any_of(nodes_.draining(),
-                             [&](NodeId node) { return nodes_.at(node).drained == task; });
-}
-
 void Placement::undrain_needless(TimePoint now) {
   const std::set<NodeId> draining = nodes_.draining();
   for (const NodeId node : draining) {
     const TaskKey task = *nodes_.at(node).drained;
     const bool is_needed =
         waits_alone(task) && nodes_.usable(node, now) &&
-        !jobs_.running().at(task.job)->round->closed_to(task.shard).contains(node);
+        !jobs_.running().at(task.job)->round->closed_to(task.shard, nodes_).contains(node);
     if (!is_needed) {
       nodes_.undrain(node);
     }
@@ -406,7 +395,7 @@ bool Placement::drain_for_suspects(TimePoint now) {
         continue;
       }
       const std::vector<NodeView>& views =
-          nodes_.views(job->round->closed_to(shard), job->round->to_avoid(shard), now);
+          nodes_.views(job->round->closed_to(shard, nodes_), task.failed_on, now);
       const auto least = std::min_element(
           views.begin(), views.end(), [](const NodeView& one, const NodeView& two) {
             return one.in_flight < two.in_flight;

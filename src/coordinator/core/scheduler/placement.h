@@ -101,7 +101,6 @@ class Placement {
   bool drain_for_suspects(TimePoint now);
   void undrain_needless(TimePoint now);
   [[nodiscard]] bool waits_alone(const TaskKey& task) const;
-  [[nodiscard]] bool is_draining_for(const TaskKey& task) const;
   /// The node that was drained for the task, once it is idle.
   [[nodiscard]] std::optional<NodeId> drained_for(const TaskKey& task) const;
 

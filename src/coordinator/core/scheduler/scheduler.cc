@@ -173,7 +173,7 @@ void Scheduler::excuse_silence(Duration gap, TimePoint now) {
   slots_.excuse_silence(gap, now);
   for (const auto& [number, job] : jobs_.running()) {
     if (job->round) {
-      job->round->excuse_idleness(std::min(now, job->round->idle_since() + gap));
+      job->round->excuse_silence(gap, now);
     }
   }
 }

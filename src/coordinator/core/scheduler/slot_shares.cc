@@ -17,11 +17,12 @@ constexpr double kTimesOfFarLonger = 4;
 
 double seconds(Duration duration) { return std::chrono::duration<double>(duration).count(); }
 
-/// Whether other jobs than `job` have all slots of the node, or one of them has it drained.
+/// Whether other jobs keep `job` from the node: one has it drained, or they have tasks there while
+/// it is full or drained for `job`.
 bool is_held_by_others(const Node& node, const Job& job) {
   const auto is_other = [&](const TaskId& task) { return task.job != job.id; };
   return (node.drained && node.drained->job != job.number) ||
-         (node.offers.size() >= node.open_slots() &&
+         ((node.drained || node.offers.size() >= node.open_slots()) &&
           std::any_of(node.offers.begin(), node.offers.end(), is_other));
 }
 
@@ -145,6 +146,10 @@ void SlotShares::measure(
 bool SlotShares::awaits(const Job& job, const Job& other, TimePoint now) const {
   if (&other == &job || !other.anticipation.is_expected(now) || other.move ||
       !other.work->has_more() || !job.round || job.round->complete()) {
+    return false;
+  }
+  // A guess may be far too high, and only a task of the job puts it right.
+  if (job.seconds_per_row == 0 && other.anticipation.has_kept_slots_idle()) {
     return false;
   }
   return other.anticipation.outweighs(seconds_of_largest_task(job), now) &&

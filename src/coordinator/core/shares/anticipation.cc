@@ -48,6 +48,8 @@ bool Anticipation::outweighs(double task_seconds, TimePoint now) const {
              std::max<Duration>({kLongTask, kTimesOfLongTask * last_task_, debt_ + pause});
 }
 
+bool Anticipation::has_kept_slots_idle() const { return debt_ > kPauseMax; }
+
 void Anticipation::pay(Duration amount) { debt_ -= std::min(debt_, amount); }
 
 }  // namespace gradmill::coordinator

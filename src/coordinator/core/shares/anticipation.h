@@ -34,6 +34,8 @@ class Anticipation {
   [[nodiscard]] bool is_expected(TimePoint now) const;
   /// Whether it is expected, and a task of another job that takes so long is to wait for it.
   [[nodiscard]] bool outweighs(double task_seconds, TimePoint now) const;
+  /// Whether its debt is more than the longest pause for which a slot is kept.
+  [[nodiscard]] bool has_kept_slots_idle() const;
   [[nodiscard]] std::optional<TimePoint> last_result() const { return last_result_; }
 
  private:
