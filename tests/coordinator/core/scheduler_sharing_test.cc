@@ -226,6 +226,28 @@ TEST(SchedulerSharing, AGuessThatIsFarTooHighDoesNotKeepAJobFromItsFirstTask) {
   EXPECT_GE(jobs.tasks["long"], 4) << "of 10 alone";
 }
 
+TEST(SchedulerSharing, NoSlotIsKeptForAJobAtANodeThatIsTooSmallForIt) {
+  for (const char* policy : kPolicies) {
+    SCOPED_TRACE(policy);
+    Cluster cluster(policy, side_by_side());
+    cluster.add_node();
+    const NodeId small = cluster.add_node();
+    cluster.set_priority({.level = 1});
+    cluster.submit("short", 600, 1);
+    cluster.find_too_large(cluster.wanted(small).at(0));
+    LongAndShort jobs(cluster);
+    jobs.run(100ms, 0ms);
+    JobSpecification like;
+    like.training().rounds = 100;
+    like.training().rule.epochs = 1'000'000;
+    cluster.set_priority({});
+    cluster.submit("long", 2, like);
+    jobs.run(2100ms, 0ms);
+    EXPECT_EQ(jobs.tasks["long"], 1);
+    EXPECT_GT(jobs.tasks["short"], 540) << "of 550";
+  }
+}
+
 TEST(SchedulerSharing, ShortRoundsFindTheSlotThatIsKeptForThemInEveryModeAndPolicy) {
   for (const char* policy : kPolicies) {
     for (const auto& [mode, nodes] :

@@ -126,10 +126,11 @@ bool Placement::assign(Job& job, std::uint32_t shard, TimePoint now) {
   if (!node && policy_->waits_for_slots() && !nodes_.has_free_slot()) {
     return false;
   }
-  if (!node && !slots_.stands_back(job, now)) {
+  if (!node) {
     // Left to itself, a policy may let the task wait for a long one, away from its kept slot.
-    node = task.is_suspect() || slots_.is_awaited(job, now) ? pick_idle(job, shard, {}, now)
-                                                            : pick(job, shard, now);
+    node = task.is_suspect() || slots_.stands_back(job, now) || slots_.is_awaited(job, now)
+               ? pick_idle(job, shard, {}, now)
+               : pick(job, shard, now);
   }
   if (node) {
     queue_at(job, shard, *node);
@@ -215,7 +216,8 @@ std::optional<NodeId> Placement::pick_idle(const Job& job,
                                            std::uint32_t shard,
                                            const std::set<NodeId>& but,
                                            TimePoint now) {
-  if (slots_.stands_back(job, now)) {
+  const std::optional<std::set<NodeId>> only = slots_.nodes_not_kept(job, now);
+  if (only && only->empty()) {
     return std::nullopt;
   }
   const Round::Task& task = job.round->task(shard);
@@ -224,8 +226,9 @@ std::optional<NodeId> Placement::pick_idle(const Job& job,
   std::vector<NodeView> idle =
       nodes_.views(closed, task.failed_on, now, slots_.job_nodes().open_to(job, shard));
   const bool alone = task.is_suspect();
-  std::erase_if(idle,
-                [&](const NodeView& view) { return view.in_flight >= (alone ? 1U : view.slots); });
+  std::erase_if(idle, [&](const NodeView& view) {
+    return view.in_flight >= (alone ? 1U : view.slots) || (only && !only->contains(view.id));
+  });
   return policy_->pick(idle, 1);
 }
 

@@ -26,6 +26,10 @@ bool is_held_by_others(const Node& node, const Job& job) {
           std::any_of(node.offers.begin(), node.offers.end(), is_other));
 }
 
+bool is_too_small(NodeId node, const Job& job) {
+  return job.round && job.round->too_small().contains(node);
+}
+
 /// Jobs on the same nodes compete, and no others do.
 std::map<JobNumber, std::uint64_t> pools_of(const NodeShares& shares) {
   std::map<JobNumber, std::uint64_t> pools;
@@ -160,7 +164,7 @@ std::size_t SlotShares::slots_left_to(const Job& job, TimePoint now) const {
   const auto is_own = [&](const TaskId& task) { return task.job == job.id; };
   std::size_t slots = 0;
   for (const NodeView& view : nodes_.views({}, {}, now)) {
-    if (job_nodes_.serves(view.id, job)) {
+    if (job_nodes_.serves(view.id, job) && !is_too_small(view.id, job)) {
       const std::set<TaskId>& offers = nodes_.at(view.id).offers;
       slots += view.slots - std::min(view.slots, view.in_flight) +
                static_cast<std::size_t>(std::count_if(offers.begin(), offers.end(), is_own));
@@ -169,17 +173,41 @@ std::size_t SlotShares::slots_left_to(const Job& job, TimePoint now) const {
   return slots;
 }
 
+const Job* SlotShares::keeps_slots(JobNumber number, const Job& job, TimePoint now) const {
+  const auto found = jobs_.running().find(number);
+  const Job* const other = found == jobs_.running().end() ? nullptr : found->second;
+  const bool keeps =
+      other != nullptr && awaits(job, *other, now) &&
+      slots_left_to(*other, now) <=
+          (other->priority.level > job.priority.level ? other->shard_rows.size() : 1);
+  return keeps ? other : nullptr;
+}
+
 const Job* SlotShares::kept_for(const Job& job, TimePoint now) const {
   for (const JobNumber number : awaited_) {
-    const auto found = jobs_.running().find(number);
-    const Job* const other = found == jobs_.running().end() ? nullptr : found->second;
-    if (other != nullptr && awaits(job, *other, now) &&
-        slots_left_to(*other, now) <=
-            (other->priority.level > job.priority.level ? other->shard_rows.size() : 1)) {
+    if (const Job* const other = keeps_slots(number, job, now)) {
       return other;
     }
   }
   return nullptr;
+}
+
+std::optional<std::set<NodeId>> SlotShares::nodes_not_kept(const Job& job, TimePoint now) const {
+  std::optional<std::set<NodeId>> nodes;
+  for (auto next = awaited_.begin(); next != awaited_.end() && !(nodes && nodes->empty()); ++next) {
+    const Job* const other = keeps_slots(*next, job, now);
+    if (other != nullptr && nodes) {
+      std::erase_if(*nodes, [&](NodeId node) { return !is_too_small(node, *other); });
+    } else if (other != nullptr) {
+      nodes.emplace();
+      if (other->round) {
+        for (const auto& [node, why] : other->round->too_small()) {
+          nodes->insert(node);
+        }
+      }
+    }
+  }
+  return nodes;
 }
 
 bool SlotShares::is_awaited(const Job& job, TimePoint now) const {

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <set>
 #include <string>
 #include <unordered_map>
@@ -57,6 +58,9 @@ class SlotShares {
   [[nodiscard]] bool stands_back(const Job& job, TimePoint now) const {
     return kept_for(job, now) != nullptr;
   }
+  /// For a job that stands back, the nodes that it may have all the same, since they are too small
+  /// for all whom it awaits. Nothing if it does not stand back.
+  [[nodiscard]] std::optional<std::set<NodeId>> nodes_not_kept(const Job& job, TimePoint now) const;
   /// Whether another job stands back for this one, or will once slots are scarce.
   [[nodiscard]] bool is_awaited(const Job& job, TimePoint now) const;
   /// Whether all slots of the node have tasks of other jobs that take far longer than one of this
@@ -84,6 +88,8 @@ class SlotShares {
   [[nodiscard]] double seconds_of_largest_task(const Job& job) const;
   /// Whether `job` has long tasks, and `other` short ones whose turn it is, and more of them soon.
   [[nodiscard]] bool awaits(const Job& job, const Job& other, TimePoint now) const;
+  /// The job of this number if it keeps the free slots from `job`, else null.
+  [[nodiscard]] const Job* keeps_slots(JobNumber number, const Job& job, TimePoint now) const;
   /// Those that are free, or have a task of the job, at its nodes.
   [[nodiscard]] std::size_t slots_left_to(const Job& job, TimePoint now) const;
 
