@@ -161,6 +161,14 @@ TEST(SchedulerSharing, ASlotThatIsKeptForAJobCountsAsItsShare) {
   EXPECT_NEAR(rounds, 20, 3);
 }
 
+/// A training of so much work that it is guessed to be long, and that its nodes seem to be fast.
+JobSpecification much_work() {
+  JobSpecification like;
+  like.training().rounds = 100;
+  like.training().rule.epochs = 1'000'000;
+  return like;
+}
+
 /// A job "long" of tasks that take 2 s beside a job "short", whose tasks take 2 ms.
 class LongAndShort {
  public:
@@ -217,11 +225,8 @@ TEST(SchedulerSharing, AGuessThatIsFarTooHighDoesNotKeepAJobFromItsFirstTask) {
   cluster.submit("short", 1, 100'000);
   LongAndShort jobs(cluster);
   jobs.run(1s, 50ms);
-  JobSpecification like;
-  like.training().rounds = 100;
-  like.training().rule.epochs = 1'000'000;
   cluster.set_priority({});
-  cluster.submit("long", 1, like);
+  cluster.submit("long", 1, much_work());
   jobs.run(20s, 50ms);
   EXPECT_GE(jobs.tasks["long"], 4) << "of 10 alone";
 }
@@ -237,11 +242,8 @@ TEST(SchedulerSharing, NoSlotIsKeptForAJobAtANodeThatIsTooSmallForIt) {
     cluster.find_too_large(cluster.wanted(small).at(0));
     LongAndShort jobs(cluster);
     jobs.run(100ms, 0ms);
-    JobSpecification like;
-    like.training().rounds = 100;
-    like.training().rule.epochs = 1'000'000;
     cluster.set_priority({});
-    cluster.submit("long", 2, like);
+    cluster.submit("long", 2, much_work());
     jobs.run(2100ms, 0ms);
     EXPECT_EQ(jobs.tasks["long"], 1);
     EXPECT_GT(jobs.tasks["short"], 540) << "of 550";
@@ -302,11 +304,8 @@ TEST(SchedulerSharing, ShortTasksDoNotWaitBehindAnUrgentLongOneWhileANodeIsIdle)
     Cluster cluster(policy, side_by_side());
     cluster.add_node();
     cluster.add_node();
-    JobSpecification like;
-    like.training().rounds = 100;
-    like.training().rule.epochs = 1'000'000;  // Its node seems to be the far faster one.
     cluster.set_priority({.level = 1});
-    cluster.submit("long", 1, like);
+    cluster.submit("long", 1, much_work());
     LongAndShort jobs(cluster);
     jobs.run(3s, 0ms);
     cluster.set_priority({});
@@ -324,10 +323,7 @@ TEST(SchedulerSharing, ANodeThatWasMeasuredByTinyTasksIsNotTooSlowForLargeOnes) 
   cluster.submit("short", 1, 100'000);
   LongAndShort jobs(cluster);
   jobs.run(1s, 0ms);
-  JobSpecification like;
-  like.training().rounds = 100;
-  like.training().rule.epochs = 1'000'000;
-  cluster.submit("long", 3, like);
+  cluster.submit("long", 3, much_work());
   jobs.run(21s, 0ms);
   EXPECT_EQ(jobs.tasks["long"], 30) << "three slots are its own";
   EXPECT_GT(jobs.tasks["short"], 5000) << "of 5500";
@@ -339,10 +335,7 @@ TEST(SchedulerSharing, TheFirstTaskOfAJobTakesAFreeSlotBesideLongTasks) {
     Cluster cluster(policy, side_by_side());
     cluster.add_node();
     cluster.add_node();
-    JobSpecification like;
-    like.training().rounds = 100;
-    like.training().rule.epochs = 1'000'000;
-    cluster.submit("long", 1, like);
+    cluster.submit("long", 1, much_work());
     LongAndShort jobs(cluster);
     jobs.run(2100ms, 0ms);
     cluster.set_priority({.level = 100});
