@@ -204,6 +204,15 @@ class LongAndShort {
   TimePoint last_short_{};
 };
 
+/// An urgent job of short rounds waits for the first task of "long", and for no other.
+void expect_slot_for_short_rounds(Cluster& cluster) {
+  cluster.set_priority({.level = 100});
+  cluster.submit("short", 1, 100'000);
+  LongAndShort jobs(cluster);
+  jobs.run(6s, 2ms);
+  EXPECT_GT(jobs.tasks["short"], 600) << "of 666 after the first long task";
+}
+
 TEST(SchedulerSharing, AJobThatMostlyPausesLeavesOthersHalfOfTheTimeHoweverUrgentItIs) {
   for (const JobPriority priority : {JobPriority{.level = 100}, JobPriority{.weight = 1000}}) {
     Cluster cluster("load-balancing", side_by_side());
@@ -261,11 +270,7 @@ TEST(SchedulerSharing, ShortRoundsFindTheSlotThatIsKeptForThemInEveryModeAndPoli
         cluster.add_node();
       }
       cluster.submit_prediction("long", 1000, 10);
-      cluster.set_priority({.level = 100});
-      cluster.submit("short", 1, 100'000);
-      LongAndShort jobs(cluster);
-      jobs.run(6s, 2ms);
-      EXPECT_GT(jobs.tasks["short"], 600) << "of 666 after the first long task";
+      expect_slot_for_short_rounds(cluster);
     }
   }
 }
@@ -274,11 +279,7 @@ TEST(SchedulerSharing, ASmallLastBatchDoesNotMakeAJobOneOfShortTasks) {
   Cluster cluster("load-balancing", side_by_side());
   cluster.add_node();
   cluster.submit_prediction("long", 50'001, 10'000);
-  cluster.set_priority({.level = 100});
-  cluster.submit("short", 1, 100'000);
-  LongAndShort jobs(cluster);
-  jobs.run(6s, 2ms);
-  EXPECT_GT(jobs.tasks["short"], 600) << "of 666 after the first long task";
+  expect_slot_for_short_rounds(cluster);
 }
 
 TEST(SchedulerSharing, TheTimeInWhichTheCoordinatorWasStoppedIsChargedToNoJob) {
