@@ -24,19 +24,17 @@ bool owns(const Scheduler& scheduler, JobNumber job, NodeId node) {
 
 void check_queues(const Scheduler& scheduler) {
   for (NodeId id = 0; id < scheduler.nodes().size(); ++id) {
-    for (const auto& [number, queue] : scheduler.nodes().at(id).queues) {
-      const Job& job = *scheduler.jobs().running().at(number);
-      const bool is_foreign = !owns(scheduler, number, id) &&
-                              std::any_of(queue.begin(), queue.end(), [&](std::uint32_t shard) {
-                                return is_untried(job.round->task(shard));
-                              });
-      if (is_foreign) {
-        throw Violation("taken_back",
-                        "a task of " + job.id + " waits at node " + std::to_string(id) +
-                            ", which is not its own");
-      }
+    if (scheduler.jobs().running().size() > 1 && !scheduler.nodes().at(id).queue.empty()) {
+      throw Violation("no_queue_beside_rival",
+                      "a task waits at node " + std::to_string(id) + " while several jobs run");
     }
   }
+}
+
+bool is_unfit_for_some(const Scheduler& scheduler, NodeId node) {
+  return std::ranges::any_of(scheduler.jobs().running(), [&](const auto& one) {
+    return one.second->unfit_nodes.contains(node);
+  });
 }
 
 }  // namespace
@@ -54,6 +52,7 @@ void ShareMonitor::check_offer(const SendOffer& offer, const Scheduler& schedule
 }
 
 void ShareMonitor::after_event(const Scheduler& scheduler, TimePoint now) {
+  check_queues(scheduler);
   if (scheduler.job_nodes().mode() == SchedulingMode::kGlobal) {
     return;
   }
@@ -81,12 +80,12 @@ void ShareMonitor::after_event(const Scheduler& scheduler, TimePoint now) {
     }
   }
   for (const auto& [node, count] : jobs_on) {
-    if (jobs > 0 && (count == 0 || (count > 1 && jobs <= jobs_on.size()))) {
+    const bool is_unused = count == 0 && !is_unfit_for_some(scheduler, node);
+    if (jobs > 0 && (is_unused || (count > 1 && jobs <= jobs_on.size()))) {
       throw Violation("node_has_job",
                       "node " + std::to_string(node) + " has " + std::to_string(count) + " jobs");
     }
   }
-  check_queues(scheduler);
 }
 
 }  // namespace gradmill::simulation

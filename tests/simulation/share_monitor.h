@@ -5,8 +5,8 @@
 
 namespace gradmill::simulation {
 
-/// Looks at the shares without books of its own. Invariants: own_nodes, taken_back, job_has_node,
-/// node_has_job.
+/// Looks at the shares without books of its own. Invariants: no_queue_beside_rival, own_nodes,
+/// job_has_node, node_has_job.
 class ShareMonitor {
  public:
   /// An offer that was just made.

@@ -96,8 +96,7 @@ class Look {
   }
 
   [[nodiscard]] std::int32_t queued() const {
-    const auto queue = node_.queues.find(job_.number);
-    return queue == node_.queues.end() ? 0 : static_cast<std::int32_t>(queue->second.size());
+    return static_cast<std::int32_t>(std::ranges::count(node_.queue, job_.number, &TaskKey::job));
   }
 
   /// Why the node has no offer of the job: the first of the reasons that holds.
@@ -226,11 +225,11 @@ class Look {
   }
 
   [[nodiscard]] Finding by_anticipation() const {
-    const Job* const other = scheduler_.slots().kept_for(job_, now_);
-    return other == nullptr
-               ? std::nullopt
-               : Finding({"slots_taken",
-                          "its free slots are kept for the next round of job " + other->id});
+    const SlotShares::KeptSlots kept = scheduler_.slots().kept_from(job_, now_);
+    return kept.are_at(id_)
+               ? Finding({"slots_taken",
+                          "its free slots are kept for the next round of job " + kept.for_job->id})
+               : std::nullopt;
   }
 
   [[nodiscard]] Finding by_slots() const {
@@ -254,7 +253,7 @@ class Look {
     for (const auto& [number, job] : scheduler_.jobs().running()) {
       const bool waits = job->round && !job->round->pending().empty() && job->round->wants(id_) &&
                          scheduler_.job_nodes().serves(id_, *job);
-      if (waits || node_.queues.contains(number) || number == job_.number) {
+      if (waits || number == job_.number) {
         waiting.push_back(number);
       }
     }

@@ -104,13 +104,23 @@ void Cluster::submit(const std::string& job,
 }
 
 void Cluster::submit(const std::string& job, std::uint32_t shards, const JobSpecification& like) {
+  std::vector<std::uint64_t> rows;
+  for (std::uint32_t shard = 0; shard < shards; ++shard) {
+    rows.push_back(10 * (shard + 1));
+  }
+  submit(job, rows, like);
+}
+
+void Cluster::submit(const std::string& job,
+                     const std::vector<std::uint64_t>& rows,
+                     const JobSpecification& like) {
   auto specification = std::make_shared<JobSpecification>(like);
   specification->training().rule.topology.units = {2, 2};
-  JobSubmission submission;
-  for (std::uint32_t shard = 0; shard < shards; ++shard) {
+  for (std::uint32_t shard = 0; shard < rows.size(); ++shard) {
     specification->shards.push_back(make_blob(shard_name(job, shard)).ref);
-    submission.shard_rows.push_back(10 * (shard + 1));
   }
+  JobSubmission submission;
+  submission.shard_rows = shard_rows_[job] = rows;
   submission.id = job;
   submission.specification = std::move(specification);
   submission.weights = make_blob(weights_of(job, 0));
@@ -277,6 +287,17 @@ void Cluster::close_round() {
 void Cluster::close_round(const std::string& job, std::uint32_t round) {
   advance_round(job, round);
   validate_round(job, round);
+}
+
+bool Cluster::has_round_to_close(const std::string& job) const {
+  return std::ranges::find(to_advance_, job, &AggregateRound::job) != to_advance_.end();
+}
+
+void Cluster::close_round(const std::string& job) {
+  const auto round = std::ranges::find(to_advance_, job, &AggregateRound::job);
+  ASSERT_NE(round, to_advance_.end());
+  std::rotate(to_advance_.begin(), round, round + 1);
+  close_round();
 }
 
 void Cluster::make_version() {

@@ -58,6 +58,10 @@ class Cluster {
               std::uint32_t rounds = 1,
               std::uint32_t early_stop = 0);
   void submit(const std::string& job, std::uint32_t shards, const JobSpecification& like);
+  /// A job whose shards have so many rows.
+  void submit(const std::string& job,
+              const std::vector<std::uint64_t>& rows,
+              const JobSpecification& like);
   /// A prediction job over one shard of so many rows.
   void submit_prediction(const std::string& job, std::uint64_t rows, std::uint32_t batch_rows);
   void set_batch_rows(const std::string& job, std::uint32_t batch_rows);
@@ -112,6 +116,9 @@ class Cluster {
   /// Step and validation, one after the other.
   void close_round();
   void close_round(const std::string& job, std::uint32_t round);
+  /// Whether a round of the job waits for the server's step; closes that one.
+  [[nodiscard]] bool has_round_to_close(const std::string& job) const;
+  void close_round(const std::string& job);
 
   /// The oldest version that is to be made of a job's model is made, or could not be.
   void make_version();
@@ -200,7 +207,8 @@ class Cluster {
   JobPriority priority_;
   std::string model_;
   std::deque<ValidateRound> to_validate_;
-  std::deque<std::string> to_make_;  // versions, by job
+  std::deque<std::string> to_make_;                               // versions, by job
+  std::map<std::string, std::vector<std::uint64_t>> shard_rows_;  // of each training
   // Rounds of each job, as asked for.
   std::map<std::string, std::uint32_t> advanced_;
   std::map<std::string, std::uint32_t> validated_;

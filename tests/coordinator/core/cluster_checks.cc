@@ -116,7 +116,7 @@ void Cluster::note(const AggregateRound& action) {
   EXPECT_EQ(action.weights.ref, make_blob(weights_of(action.job, action.round - 1)).ref);
   for (std::uint32_t shard = 0; is_exact && shard < action.deltas.size(); ++shard) {
     EXPECT_EQ(*action.deltas[shard].bytes, delta_of({action.job, action.round, shard, 0}));
-    EXPECT_EQ(action.rows.at(shard), 10U * (shard + 1));
+    EXPECT_EQ(action.rows.at(shard), shard_rows_.at(action.job).at(shard));
   }
   std::uint64_t counted = 0;
   for (const auto& [node, tally] : job(action.job).tallies) {

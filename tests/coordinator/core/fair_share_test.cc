@@ -231,6 +231,26 @@ TEST(FairShare, AJobWithoutWorkSavesNothingUp) {
   EXPECT_NEAR(turns, 10, 1);
 }
 
+TEST(FairShare, AJobThatWasPassedAtSlotsThatItCouldNotTakeSavesNothingUp) {
+  for (const WorkKind kind : {WorkKind::kTraining, WorkKind::kPrediction}) {
+    FairShare shares;
+    shares.add(1, kind, {});
+    shares.add(2, kind, {});
+    for (int n = 0; n < 1000; ++n) {
+      serve_task(shares, n % 100 == 0 ? 1 : 2, {1, 1});
+    }
+    shares.remove(2);
+    shares.add(3, kind, {});
+    int turns = 0;
+    for (int n = 0; n < 20; ++n) {
+      const JobNumber next = shares.first(std::array<JobNumber, 2>{1, 3}).value();
+      turns += next == 3 ? 1 : 0;
+      serve_task(shares, next, {1, 1});
+    }
+    EXPECT_NEAR(turns, 10, 1);
+  }
+}
+
 TEST(FairShare, RegroupingForgetsWhatWasAndPoolsDoNotTouchEachOther) {
   FairShare shares;
   for (const JobNumber job : {1, 2, 3}) {

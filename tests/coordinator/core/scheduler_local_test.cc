@@ -46,6 +46,43 @@ void step(Cluster& cluster, Duration each = 50ms) {
   }
 }
 
+TEST(SchedulerLocal, AJobTradesANodeThatIsTooSmallForIt) {
+  for (const std::size_t others : {1U, 3U}) {
+    Cluster cluster("load-balancing", options());
+    cluster.add_node();
+    cluster.add_node();
+    cluster.submit("large", 40, 20);
+    for (std::size_t other = 0; other < others; ++other) {
+      cluster.submit("small " + std::to_string(other), 40, 20);
+    }
+    while (nodes_of(cluster, "large").size() != 1) {
+      step(cluster);
+    }
+    const NodeId small = *nodes_of(cluster, "large").begin();
+    cluster.find_too_large(cluster.only(small));
+    EXPECT_FALSE(cluster.scheduler().job_nodes().serves(small, cluster.job("large")));
+    EXPECT_EQ(cluster.wanted().size(), 2U) << "both nodes work";
+  }
+}
+
+TEST(SchedulerLocal, ANewJobGetsTheIdleNodeAndNotTheOneWithALongTask) {
+  std::set<NodeId> busy;
+  for (std::uint64_t seed = 1; seed <= 8; ++seed) {
+    SchedulerOptions seeded = options();
+    seeded.seed = seed;
+    Cluster cluster("load-balancing", seeded);
+    cluster.add_node();
+    cluster.add_node();
+    cluster.submit("long", 1);
+    busy.insert(cluster.node_of(cluster.only()));
+    cluster.accept(cluster.only());
+    cluster.pass(1s);
+    cluster.submit("new", 1);
+    EXPECT_EQ(nodes_of(cluster, "new").size(), 1U) << seed;
+  }
+  EXPECT_EQ(busy.size(), 2U) << "whichever of the two has it";
+}
+
 TEST(SchedulerLocal, EachNodeWorksForOneJob) {
   for (const char* policy : kPolicies) {
     SCOPED_TRACE(policy);

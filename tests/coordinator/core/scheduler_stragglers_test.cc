@@ -19,12 +19,14 @@ using testing::SizeIs;
 
 class Stragglers : public testing::Test {
  protected:
-  /// Four shards on four nodes, all begun.
+  /// Four equal shards on four nodes, all begun.
   Stragglers() {
     for (int node = 0; node < 4; ++node) {
       cluster_.add_node();
     }
-    cluster_.submit("job", 4, 1);
+    JobSpecification like;
+    like.training().rounds = 1;
+    cluster_.submit("job", {10, 10, 10, 10}, like);
     begun_ = cluster_.wanted();
     for (const TaskId& task : begun_) {
       cluster_.accept(task);
@@ -72,6 +74,26 @@ TEST_F(Stragglers, AShortTaskIsNotCopiedBeforeASecondIsOver) {
   EXPECT_THAT(cluster_.wanted(), SizeIs(1));
   cluster_.pass(1ms);
   EXPECT_THAT(cluster_.wanted(), SizeIs(2));
+}
+
+TEST(UnequalShards, ALargeOneHasAsMuchMoreTimeAsItHasRows) {
+  Cluster cluster("load-balancing");
+  cluster.add_node(2);
+  cluster.add_node(2);
+  JobSpecification like;
+  like.training().rounds = 1;
+  cluster.submit("job", {1000, 10, 10, 10}, like);
+  cluster.pass(100ms);
+  for (const TaskId& task : cluster.wanted()) {
+    cluster.accept(task);
+    if (task.shard > 0) {
+      cluster.finish(task);
+    }
+  }
+  cluster.pass(19s);
+  EXPECT_THAT(cluster.wanted(), SizeIs(1));
+  cluster.pass(1s);
+  EXPECT_THAT(cluster.wanted(), SizeIs(2));
 }
 
 TEST_F(Stragglers, NothingIsCopiedBeforeThreeQuartersAreDone) {

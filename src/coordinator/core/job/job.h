@@ -6,6 +6,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -57,9 +58,12 @@ struct Job {
   std::vector<std::uint64_t> shard_rows;
   std::uint64_t rows_of_largest_shard = 0;
   std::unique_ptr<Workload> work;  ///< What it does, and how far that is.
-  double seconds_per_row = 0;   ///< Measured of a slot: moving average over its tasks; 0: unknown.
-  double seconds_per_task = 0;  ///< Likewise.
+  double seconds_per_task = 0;  ///< Measured of a slot: moving average over its tasks; 0: unknown.
+  double rows_per_task = 0;     ///< Likewise.
+  double seconds_per_row = 0;   ///< The one over the other.
   Anticipation anticipation;
+  /// Nodes whose present process was too small for a task of it, in any round, and did none since.
+  std::set<NodeId> unfit_nodes;
   JobState state = JobState::kPending;
   std::uint64_t version = 1;  ///< Rises with every change that a follower may see.
   std::int64_t submitted_ms = 0;

@@ -1,6 +1,7 @@
 #include "coordinator/core/nodes/node_registry.h"
 
 #include <algorithm>
+#include <tuple>
 #include <utility>
 
 #include "base/check.h"
@@ -277,9 +278,9 @@ void NodeRegistry::finished(NodeId id, Duration taken, double work, TimePoint no
 
 void NodeRegistry::refresh(NodeId id) {
   Node& node = nodes_[id];
-  node.in_flight = static_cast<std::uint32_t>(node.queued + node.offers.size());
+  node.in_flight = static_cast<std::uint32_t>(node.queue.size() + node.offers.size());
   const bool is_ready =
-      node.queued > 0 && (node.offers.size() < node.open_slots() || planted("slots-ignored"));
+      !node.queue.empty() && (node.offers.size() < node.open_slots() || planted("slots-ignored"));
   if (std::exchange(node.is_ready, is_ready) != is_ready) {
     toggle(ready_, id);
   }
@@ -293,23 +294,23 @@ void NodeRegistry::refresh(NodeId id) {
 
 void NodeRegistry::enqueue(NodeId id, const TaskKey& task) {
   Node& node = nodes_.at(id);
-  node.queues[task.job].push_back(task.shard);
-  ++node.queued;
+  // What the node is reserved for stays in front.
+  const auto first = node.queue.begin() + (node.reserved && !node.queue.empty() ? 1 : 0);
+  const bool is_last = first == node.queue.end() || node.queue.back().shard < task.shard;
+  node.queue.insert(
+      is_last ? node.queue.end()
+              : std::ranges::upper_bound(first, node.queue.end(), task.shard, {}, &TaskKey::shard),
+      task);
   refresh(id);
 }
 
 void NodeRegistry::withdraw(NodeId id, const TaskKey& task) {
   Node& node = nodes_.at(id);
-  std::deque<std::uint32_t>& queue = node.queues.at(task.job);
-  if (node.reserved == task.job && node.offers.empty() && queue.front() == task.shard) {
+  if (node.offers.empty() && node.queue.front() == task) {
     node.reserved.reset();
   }
-  const std::size_t erased = std::erase(queue, task.shard);
+  const std::size_t erased = std::erase(node.queue, task);
   GRADMILL_CHECK(erased == 1);
-  --node.queued;
-  if (queue.empty()) {
-    node.queues.erase(task.job);
-  }
   refresh(id);
 }
 
@@ -317,33 +318,19 @@ std::optional<NodeId> NodeRegistry::ready() const {
   return ready_.empty() ? std::nullopt : std::optional(*ready_.begin());
 }
 
-std::optional<std::uint32_t> NodeRegistry::dequeue(NodeId id, JobNumber job) {
+TaskKey NodeRegistry::dequeue(NodeId id) {
   Node& node = nodes_.at(id);
-  const auto queue = node.queues.find(job);
-  if (queue == node.queues.end() ||
-      (node.offers.size() >= node.open_slots() && !planted("slots-ignored"))) {
-    return std::nullopt;
-  }
-  const std::uint32_t shard = queue->second.front();
-  queue->second.pop_front();
-  --node.queued;
-  if (queue->second.empty()) {
-    node.queues.erase(queue);
-  }
+  GRADMILL_CHECK(node.is_ready);
+  const TaskKey task = node.queue.front();
+  node.queue.pop_front();
   refresh(id);
-  return shard;
+  return task;
 }
 
 std::vector<TaskKey> NodeRegistry::take_queue(NodeId id) {
   Node& node = nodes_.at(id);
-  std::vector<TaskKey> tasks;
-  tasks.reserve(node.queued);
-  for (const auto& [job, queue] : std::exchange(node.queues, {})) {
-    for (const std::uint32_t shard : queue) {
-      tasks.push_back({job, shard});
-    }
-  }
-  node.queued = 0;
+  std::vector<TaskKey> tasks(node.queue.begin(), node.queue.end());
+  node.queue.clear();
   if (node.offers.empty()) {
     node.reserved.reset();
   }
@@ -353,17 +340,9 @@ std::vector<TaskKey> NodeRegistry::take_queue(NodeId id) {
 
 void NodeRegistry::drop_queued(JobNumber job) {
   for (NodeId id = 0; id < nodes_.size(); ++id) {
-    Node& node = nodes_[id];
-    const auto queue = node.queues.find(job);
-    if (queue == node.queues.end()) {
-      continue;
+    if (!nodes_[id].queue.empty() && nodes_[id].queue.front().job == job) {
+      std::ignore = take_queue(id);
     }
-    node.queued -= queue->second.size();
-    node.queues.erase(queue);
-    if (node.reserved == job && node.offers.empty()) {
-      node.reserved.reset();
-    }
-    refresh(id);
   }
 }
 
@@ -374,7 +353,7 @@ void NodeRegistry::reserve(NodeId id, JobNumber job) {
 }
 
 void NodeRegistry::drain(NodeId id, const TaskKey& task) {
-  GRADMILL_CHECK(nodes_.at(id).queued == 0);
+  GRADMILL_CHECK(nodes_.at(id).queue.empty());
   nodes_[id].drained = task;
   draining_.insert(id);
   refresh(id);

@@ -87,9 +87,8 @@ struct alignas(64) Node {
   std::chrono::milliseconds uptime{0};
   std::string trouble = "has not answered yet";  ///< Why it is not alive, for people.
   std::string last_fault;                        ///< Since its last good result, for people.
-  std::map<JobNumber, std::deque<std::uint32_t>> queues;  ///< Shards that wait for a slot of it.
-  std::size_t queued = 0;                                 ///< All of them.
-  std::set<TaskId> offers;  ///< Offers out that have not been answered.
+  std::deque<TaskKey> queue;  ///< Tasks that wait for a slot of it, all of one job.
+  std::set<TaskId> offers;    ///< Offers out that have not been answered.
   std::uint32_t faults_in_a_row = 0;
   std::uint32_t busy_in_a_row = 0;
   NodeTally tally;  ///< Over all jobs since the start.
@@ -215,14 +214,15 @@ class NodeRegistry {
   /// A result came, `taken` after the offer of a task of `work`: rows, if all jobs are alike.
   void finished(NodeId id, Duration taken, double work, TimePoint now);
 
-  /// The task waits for a slot of the node.
+  /// The task waits for a slot of the node, in the order of the shards: a prediction job can save
+  /// nothing behind a batch that is missing.
   void enqueue(NodeId id, const TaskKey& task);
   /// It waits there no longer.
   void withdraw(NodeId id, const TaskKey& task);
   /// A node whose queue has a task for which it has a slot.
   [[nodiscard]] std::optional<NodeId> ready() const;
-  /// The job's next shard of the queue, taken out of it, if the node has a free slot.
-  [[nodiscard]] std::optional<std::uint32_t> dequeue(NodeId id, JobNumber job);
+  /// The next task of a ready() node, taken out of its queue.
+  [[nodiscard]] TaskKey dequeue(NodeId id);
   /// The whole queue, taken out of the node.
   [[nodiscard]] std::vector<TaskKey> take_queue(NodeId id);
   /// Takes the tasks of the job out of all queues.

@@ -60,8 +60,9 @@ void Round::unqueue(std::uint32_t shard) {
   keep_restricted(shard);
 }
 
-std::uint64_t Round::offer(std::uint32_t shard, TimePoint now) {
+std::uint64_t Round::offer(std::uint32_t shard, TimePoint now, std::uint64_t rows) {
   Task& task = at(shard);
+  task.rows = rows;
   GRADMILL_CHECK(task.place == Place::kQueued);
   task.place = Place::kOffered;
   ++out_;
@@ -338,6 +339,7 @@ Verdict Round::complete(std::uint32_t shard,
   task.transfer_seconds = std::max(0.0, taken - result.compute_seconds - result.delay_seconds);
   task.result = std::move(result);
   seconds_.add(taken);
+  rows_.add(static_cast<double>(task.rows));
   for (const Lease& one : task.leases) {
     forget_lease(one);
     if (one.offer != offer) {
@@ -361,6 +363,7 @@ void Round::extend(std::size_t shards, TimePoint now) {
     tasks_.emplace_back().added_at = now;
   }
   seconds_.forget_all_but_the_median();
+  rows_.forget_all_but_the_median();
 }
 
 void Round::forget_before(std::uint32_t shard) {

@@ -58,6 +58,7 @@ class Round {
 
   struct Task {
     Place place = Place::kPending;
+    std::uint64_t rows = 1;             ///< Once it is offered.
     NodeId node = 0;                    ///< Queued at, last left by, or done by.
     std::vector<Lease> leases;          ///< Offers that are out, at most two.
     std::uint32_t offers = 0;           ///< Made so far.
@@ -148,7 +149,7 @@ class Round {
                                                   const NodeRegistry& nodes) const;
   /// Shards whose only offer is so late by `now` that another node should try them as well, oldest
   /// offer first: three quarters of the shards are done, and it takes more than twice their median,
-  /// and over a second.
+  /// and over a second. One with more rows than their median has so many times as long.
   [[nodiscard]] std::vector<std::uint32_t> late(TimePoint now) const;
   /// When the first shard will be, or was; nothing while that cannot be said.
   [[nodiscard]] std::optional<TimePoint> next_late() const;
@@ -168,8 +169,9 @@ class Round {
   /// Pending to queued, and back.
   void queue(std::uint32_t shard, NodeId node);
   void unqueue(std::uint32_t shard);
-  /// Queued to offered; returns the new offer's number.
-  std::uint64_t offer(std::uint32_t shard, TimePoint now);
+  /// Queued to offered; returns the new offer's number. By its `rows` the task's time is compared
+  /// with that of others.
+  std::uint64_t offer(std::uint32_t shard, TimePoint now, std::uint64_t rows = 1);
   /// A second offer of an offered task, to another node; returns its number.
   std::uint64_t copy(std::uint32_t shard, NodeId node, TimePoint now);
 
@@ -184,9 +186,9 @@ class Round {
   void fail(std::uint32_t shard, std::uint64_t offer, const std::string& why, TimePoint now);
   void lose(std::uint32_t shard, std::uint64_t offer, TimePoint now);
   void give_back(std::uint32_t shard, std::uint64_t offer, TimePoint now);
-  /// Adds the node to too_small(); takes it out, and says whether it was there.
+  /// Adds the node to too_small(); takes it out, if it is there.
   void close_to(NodeId node, const std::string& why) { too_small_[node] = why; }
-  bool reopen_to(NodeId node) { return too_small_.erase(node) > 0; }
+  void reopen_to(NodeId node) { too_small_.erase(node); }
   /// The node's process goes on: what was lost with it was lost on the way.
   void survived(NodeId node);
   /// That no node was at work on it until now is not for lack of capacity.
@@ -238,6 +240,8 @@ class Round {
   /// that cannot be said.
   [[nodiscard]] std::optional<Duration> late_after() const;
   [[nodiscard]] std::optional<Duration> copied_after() const;
+  /// From when on a second node should try the task of the offer, if enough others are done.
+  [[nodiscard]] TimePoint copy_due(const Aging& lease) const;
   [[nodiscard]] static bool is_alike(const Task& task);
   [[nodiscard]] static bool is_restricted(const Task& task);
 
@@ -254,6 +258,7 @@ class Round {
       in_doubt_;             // lost with a node: when it had begun, if at all
   std::list<Aging> leases_;  // of all tasks, oldest first
   RunningMedian seconds_;    // of the tasks done, from offer to result
+  RunningMedian rows_;       // of those that were offered and done
   std::size_t done_ = 0;
   std::size_t skipped_ = 0;
   std::size_t out_ = 0;       // tasks with an offer, or two

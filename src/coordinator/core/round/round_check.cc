@@ -52,13 +52,11 @@ void Round::check_invariants(const std::string& job,
                              const NodeRegistry& nodes) const {
   std::size_t queued = 0;
   for (NodeId node = 0; node < nodes.size(); ++node) {
-    const auto queue = nodes.at(node).queues.find(number);
-    if (queue == nodes.at(node).queues.end()) {
-      continue;
-    }
-    queued += queue->second.size();
-    for (const std::uint32_t shard : queue->second) {
-      GRADMILL_CHECK(task(shard).place == Place::kQueued && task(shard).node == node);
+    for (const TaskKey& key : nodes.at(node).queue) {
+      if (key.job == number) {
+        ++queued;
+        GRADMILL_CHECK(task(key.shard).place == Place::kQueued && task(key.shard).node == node);
+      }
     }
   }
   for (std::uint32_t shard = first_; shard < size(); ++shard) {

@@ -107,6 +107,14 @@ std::optional<Duration> Round::copied_after() const {
   return share < kCopyShare ? std::nullopt : late_after();
 }
 
+TimePoint Round::copy_due(const Aging& lease) const {
+  const Task& task = this->task(lease.shard);
+  const double size = rows_.value() > 0 ? static_cast<double>(task.rows) / rows_.value() : 1;
+  const std::chrono::duration<double> late(kLateFactor * seconds_.value() * size);
+  return std::max(task.copy_from,
+                  lease.offered_at + std::max(*late_after(), std::chrono::ceil<Duration>(late)));
+}
+
 bool Round::is_single(const Task& task) {
   return task.leases.size() == 1 && task.leases.front().taken;
 }
@@ -138,7 +146,7 @@ std::vector<std::uint32_t> Round::late(TimePoint now) const {
   for (auto next = leases_.begin();
        wait && next != leases_.end() && next->offered_at + *wait <= now;
        ++next) {
-    if (is_single(task(next->shard)) && task(next->shard).copy_from <= now) {
+    if (is_single(task(next->shard)) && copy_due(*next) <= now) {
       shards.push_back(next->shard);
     }
   }
@@ -152,7 +160,7 @@ std::optional<TimePoint> Round::next_late() const {
        wait && next != leases_.end() && (!earliest || next->offered_at + *wait < *earliest);
        ++next) {
     if (is_single(task(next->shard))) {
-      const TimePoint due = std::max(task(next->shard).copy_from, next->offered_at + *wait);
+      const TimePoint due = copy_due(*next);
       earliest = earliest ? std::min(*earliest, due) : due;
     }
   }

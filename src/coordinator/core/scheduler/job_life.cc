@@ -255,11 +255,6 @@ void JobLife::drop_round(Job& job, Actions& actions) {
       }
     }
     nodes_.drop_queued(job.number);
-    if (planted("queue-dropped-of-all-jobs")) {
-      for (const auto& [number, other] : jobs_.running()) {
-        nodes_.drop_queued(number);
-      }
-    }
   }
   job.work->round_dropped(job);
   job.round.reset();

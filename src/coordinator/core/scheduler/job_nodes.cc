@@ -18,7 +18,8 @@ bool needs_nodes(const Job& job) {
 
 /// By the time of slots; while nothing was ever measured, in no unit.
 std::vector<NodeDemand> demands_of(const std::map<JobNumber, Job*>& running,
-                                   double seconds_per_work) {
+                                   double seconds_per_work,
+                                   const JobNodes::UnfitNodes& unfit_for) {
   struct Total {
     double weight = 0;
     double cost = 0;
@@ -32,7 +33,7 @@ std::vector<NodeDemand> demands_of(const std::map<JobNumber, Job*>& running,
               ? job->seconds_per_row
               : job->work->work_per_row(*job) * (seconds_per_work > 0 ? seconds_per_work : 1);
       const double cost = cost_of_row * job->work->rows_at_a_time(*job);
-      demands.push_back({number, cost, job->priority.weight});
+      demands.push_back({number, cost, job->priority.weight, unfit_for(*job)});
       Total& total = totals[job->work->kind()];
       total.weight += job->priority.weight;
       total.cost += cost * job->priority.weight;
@@ -68,21 +69,23 @@ void JobNodes::set_mode(SchedulingMode mode) {
 bool JobNodes::renew(const std::map<JobNumber, Job*>& running,
                      const NodeRegistry& nodes,
                      double seconds_per_work,
+                     const UnfitNodes& unfit_for,
                      TimePoint now) {
   if (mode_ == SchedulingMode::kGlobal) {
     return false;
   }
-  std::vector<JobNumber> jobs;
+  std::vector<std::pair<JobNumber, std::size_t>> jobs;
   for (const auto& [number, job] : running) {
     if (needs_nodes(*job)) {
-      jobs.push_back(number);
+      jobs.emplace_back(number, job->unfit_nodes.size());
     }
   }
   std::vector<NodeSupply> supplies = supplies_of(nodes, now);
   if (jobs == shared_among_ && supplies == shared_out_ && now < share_again_) {
     return false;
   }
-  NodeShares shares = share_out(demands_of(running, seconds_per_work), supplies, shares_);
+  NodeShares shares =
+      share_out(demands_of(running, seconds_per_work, unfit_for), supplies, shares_);
   shared_among_ = std::move(jobs);
   shared_out_ = std::move(supplies);
   share_again_ = now + kShareAgain;

@@ -2,8 +2,10 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <set>
+#include <utility>
 #include <vector>
 
 #include "coordinator/core/job/job.h"
@@ -17,6 +19,9 @@ namespace gradmill::coordinator {
 /// only what goes wrong on those may go to all.
 class JobNodes {
  public:
+  /// The nodes that a job is not to be given if another one can be.
+  using UnfitNodes = std::function<std::set<NodeId>(const Job&)>;
+
   explicit JobNodes(SchedulingMode mode) : mode_(mode) {}
 
   [[nodiscard]] SchedulingMode mode() const { return mode_; }
@@ -28,6 +33,7 @@ class JobNodes {
   bool renew(const std::map<JobNumber, Job*>& running,
              const NodeRegistry& nodes,
              double seconds_per_work,
+             const UnfitNodes& unfit_for,
              TimePoint now);
 
   /// In local mode, the nodes of each job that has any to do with.
@@ -45,7 +51,8 @@ class JobNodes {
  private:
   SchedulingMode mode_;
   NodeShares shares_;
-  std::vector<JobNumber> shared_among_;  // the jobs and nodes that these are for
+  // The jobs that these are for, each with the count of nodes that are too small for it.
+  std::vector<std::pair<JobNumber, std::size_t>> shared_among_;
   std::vector<NodeSupply> shared_out_;
   TimePoint share_again_{};
 };

@@ -236,8 +236,9 @@ void Scheduler::count_deaths(NodeId node, TimePoint until, TimePoint now, Action
 void Scheduler::release_node(NodeId node, LossReason reason, TimePoint now, Actions& actions) {
   placement_.reclaim_queue(node);
   for (const auto& [number, job] : jobs_.running()) {
-    if (job->round && job->round->reopen_to(node)) {  // Its next process may be larger.
-      placement_.take_back_foreign();
+    job->unfit_nodes.erase(node);  // Its next process may be larger.
+    if (job->round) {
+      job->round->reopen_to(node);
     }
   }
   const std::set<TaskId> offers = nodes_.at(node).offers;

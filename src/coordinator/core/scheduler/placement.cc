@@ -2,7 +2,7 @@
 
 #include <algorithm>
 #include <deque>
-#include <map>
+#include <iterator>
 
 #include "base/check.h"
 #include "coordinator/core/nodes/backoff.h"
@@ -23,16 +23,11 @@ struct Placement::Waiting {
 };
 
 void Placement::place_tasks(TimePoint now, Actions& actions) {
-  if (slots_.share_nodes_out(now) && !planted("foreign-queue-stays")) {
-    take_back_foreign();
-  }
+  slots_.share_nodes_out(now);
   undrain_needless(now);
   assign_pending(now, actions);
-  if (drain_for_suspects(now)) {
-    assign_pending(now, actions);
-  }
+  drain_for_suspects(now);
   relieve_late_nodes(now, actions);
-  relieve_held_nodes(now, actions);
   for (const auto& [number, job] : jobs_.running()) {
     if (job->round) {
       copy_stragglers(*job, now, actions);
@@ -43,10 +38,15 @@ void Placement::place_tasks(TimePoint now, Actions& actions) {
   }
 }
 
+bool Placement::queues_ahead() const {
+  return !policy_->waits_for_slots() && jobs_.running().size() == 1;
+}
+
 void Placement::assign_pending(TimePoint now, Actions& actions) {
   std::vector<Waiting> waiting;
   for (const auto& [number, job] : jobs_.running()) {
-    if (job->round && job->round->queued() > 0 && slots_.stands_back(*job, now)) {
+    if (job->round && job->round->queued() > 0 && jobs_.running().size() > 1 &&
+        !planted("queue-stays-beside-rival")) {
       take_back_queued(*job);
     }
     if (job->round && !job->round->pending().empty()) {
@@ -74,18 +74,16 @@ void Placement::assign_by_turns(std::vector<Waiting>& waiting, TimePoint now, Ac
   };
   // A heap, so that hundreds of jobs that find no node do not cost a look at all others each.
   bool is_heap = false;
-  while (!waiting.empty() && (!policy_->waits_for_slots() || nodes_.has_free_slot())) {
+  while (!waiting.empty() && (queues_ahead() || nodes_.has_free_slot())) {
     if (!std::exchange(is_heap, true)) {
       std::make_heap(waiting.begin(), waiting.end(), is_later);
     }
     std::pop_heap(waiting.begin(), waiting.end(), is_later);
     if (!assign_next(waiting.back(), now)) {
       waiting.pop_back();
-    } else if (policy_->waits_for_slots()) {
+    } else if (!queues_ahead()) {
       offer_queued(now, actions);  // What it costs decides whose turn is next.
       is_heap = false;
-    } else {
-      std::push_heap(waiting.begin(), waiting.end(), is_later);
     }
   }
 }
@@ -123,14 +121,10 @@ bool Placement::assign_next(Waiting& waiting, TimePoint now) {
 bool Placement::assign(Job& job, std::uint32_t shard, TimePoint now) {
   const Round::Task& task = job.round->task(shard);
   std::optional<NodeId> node = task.is_suspect() ? drained_for({job.number, shard}) : std::nullopt;
-  if (!node && policy_->waits_for_slots() && !nodes_.has_free_slot()) {
-    return false;
-  }
-  if (!node) {
-    // Left to itself, a policy may let the task wait for a long one, away from its kept slot.
-    node = task.is_suspect() || slots_.stands_back(job, now) || slots_.is_awaited(job, now)
-               ? pick_idle(job, shard, {}, now)
-               : pick(job, shard, now);
+  if (!node && (queues_ahead() || nodes_.has_free_slot())) {
+    const bool may_wait_for_node = !task.is_suspect() && !slots_.stands_back(job, now) &&
+                                   (queues_ahead() || policy_->waits_for_slots());
+    node = may_wait_for_node ? pick(job, shard, now) : pick_idle(job, shard, {}, now);
   }
   if (node) {
     queue_at(job, shard, *node);
@@ -173,26 +167,12 @@ void Placement::queue_at(Job& job, std::uint32_t shard, NodeId node) {
 
 void Placement::offer_queued(TimePoint now, Actions& actions) {
   while (const std::optional<NodeId> id = nodes_.ready()) {
-    const JobNumber turn = turn_at(*id);
-    const std::uint32_t shard = nodes_.dequeue(*id, turn).value();
-    Job& job = *jobs_.running().at(turn);
-    make_offer(job, shard, *id, job.round->offer(shard, now), now, actions);
+    const TaskKey task = nodes_.dequeue(*id);
+    Job& job = *jobs_.running().at(task.job);
+    const std::uint64_t number =
+        job.round->offer(task.shard, now, job.work->rows_of(job, task.shard));
+    make_offer(job, task.shard, *id, number, now, actions);
   }
-}
-
-JobNumber Placement::turn_at(NodeId id) const {
-  const Node& node = nodes_.at(id);
-  if (node.reserved) {
-    return *node.reserved;  // It was there first, and runs alone.
-  }
-  std::vector<JobNumber> waiting;
-  for (const auto& [number, queue] : node.queues) {
-    if (!slots_.job_nodes().serves(id, *jobs_.running().at(number))) {
-      return number;  // Displaced tasks: see Waiting.
-    }
-    waiting.push_back(number);
-  }
-  return slots_.shares().first(waiting).value();
 }
 
 void Placement::make_offer(Job& job,
@@ -216,92 +196,50 @@ std::optional<NodeId> Placement::pick_idle(const Job& job,
                                            std::uint32_t shard,
                                            const std::set<NodeId>& but,
                                            TimePoint now) {
-  const std::optional<std::set<NodeId>> only = slots_.nodes_not_kept(job, now);
-  if (only && only->empty()) {
+  const SlotShares::KeptSlots kept = slots_.kept_from(job, now);
+  if (kept.are_everywhere()) {
     return std::nullopt;
   }
   const Round::Task& task = job.round->task(shard);
   std::set<NodeId> closed = job.round->closed_to(shard, nodes_);
   closed.insert(but.begin(), but.end());
-  std::vector<NodeView> idle =
-      nodes_.views(closed, task.failed_on, now, slots_.job_nodes().open_to(job, shard));
-  const bool alone = task.is_suspect();
-  std::erase_if(idle, [&](const NodeView& view) {
-    return view.in_flight >= (alone ? 1U : view.slots) || (only && !only->contains(view.id));
+  const Candidates candidates =
+      nodes_.candidates(closed, task.failed_on, now, slots_.job_nodes().open_to(job, shard));
+  std::vector<NodeView> idle;
+  std::ranges::copy_if(candidates.free, std::back_inserter(idle), [&](const NodeView& view) {
+    return view.in_flight < (task.is_suspect() ? 1U : view.slots) && !kept.are_at(view.id);
   });
   return policy_->pick(idle, 1);
 }
 
 void Placement::relieve_late_nodes(TimePoint now, Actions& actions) {
-  if (!nodes_.has_free_slot()) {
+  if (!queues_ahead() || !nodes_.has_free_slot()) {
     return;
   }
-  std::set<NodeId> late;
-  for (const auto& [number, job] : jobs_.running()) {
-    if (job->round) {
-      late.merge(job->round->late_nodes(now));
-    }
-  }
-  std::set<NodeId> but = late;
-  for (NodeId node = 0; !late.empty() && node < nodes_.size(); ++node) {
-    const bool is_wanted =
-        std::any_of(jobs_.running().begin(), jobs_.running().end(), [&](const auto& one) {
-          return one.second->round && one.second->round->wants(node) &&
-                 slots_.job_nodes().serves(node, *one.second);
-        });
-    if (is_wanted) {
-      but.insert(node);  // What waits for it comes first.
-    }
-  }
+  const std::optional<Round>& round = jobs_.running().begin()->second->round;
+  const std::set<NodeId> late = round ? round->late_nodes(now) : std::set<NodeId>();
   for (const NodeId node : late) {
-    const std::map<JobNumber, std::deque<std::uint32_t>> queues = nodes_.at(node).queues;
-    for (const auto& [number, queue] : queues) {
-      Job& job = *jobs_.running().at(number);
-      for (const std::uint32_t shard : move_queued(job, node, but, now, actions)) {
-        note_straggler(job, shard, "task_moved", node, "takes it over, since ", actions);
-      }
-    }
+    move_queued(node, late, now, actions);
   }
 }
 
-void Placement::relieve_held_nodes(TimePoint now, Actions& actions) {
-  if (policy_->waits_for_slots() || jobs_.running().size() < 2 || !nodes_.has_free_slot()) {
-    return;
-  }
-  std::vector<std::pair<JobNumber, NodeId>> queues;
-  for (NodeId node = 0; node < nodes_.size(); ++node) {
-    for (const auto& [job, queue] : nodes_.at(node).queues) {
-      if (slots_.is_held_for_long(node, *jobs_.running().at(job), now)) {
-        queues.emplace_back(job, node);
-      }
-    }
-  }
-  std::ranges::stable_sort(queues, [&](const auto& one, const auto& other) {
-    return one.first != other.first && slots_.shares().precedes(one.first, other.first);
-  });
-  for (const auto& [job, node] : queues) {
-    if (nodes_.has_free_slot()) {
-      move_queued(*jobs_.running().at(job), node, {}, now, actions);
-    }
-  }
-}
-
-std::vector<std::uint32_t> Placement::move_queued(
-    Job& job, NodeId from, const std::set<NodeId>& but, TimePoint now, Actions& actions) {
-  const std::deque<std::uint32_t> queue = nodes_.at(from).queues.at(job.number);
-  std::vector<std::uint32_t> moved;
-  for (auto shard = queue.rbegin(); shard != queue.rend(); ++shard) {
-    if (const std::optional<NodeId> idle = pick_idle(job, *shard, but, now)) {
-      nodes_.withdraw(from, {job.number, *shard});
-      job.round->unqueue(*shard);
-      queue_at(job, *shard, *idle);
+void Placement::move_queued(NodeId from,
+                            const std::set<NodeId>& but,
+                            TimePoint now,
+                            Actions& actions) {
+  const std::deque<TaskKey> queue = nodes_.at(from).queue;
+  for (auto task = queue.rbegin(); task != queue.rend(); ++task) {
+    Job& job = *jobs_.running().at(task->job);
+    if (const std::optional<NodeId> idle = pick_idle(job, task->shard, but, now)) {
+      nodes_.withdraw(from, *task);
+      job.round->unqueue(task->shard);
+      queue_at(job, task->shard, *idle);
       offer_queued(now, actions);
-      moved.push_back(*shard);
-    } else if (job.round->is_alike(*shard)) {
+      note_straggler(job, task->shard, "task_moved", from, "takes it over, since ", actions);
+    } else if (job.round->is_alike(task->shard)) {
       break;  // Nothing stood in this task's way, so the others will not find a node either.
     }
   }
-  return moved;
 }
 
 void Placement::copy_stragglers(Job& job, TimePoint now, Actions& actions) {
@@ -382,8 +320,7 @@ void Placement::undrain_needless(TimePoint now) {
   }
 }
 
-bool Placement::drain_for_suspects(TimePoint now) {
-  bool is_pending_again = false;
+void Placement::drain_for_suspects(TimePoint now) {
   for (const auto& [number, job] : jobs_.running()) {
     const auto has_one = [&, job = number](NodeId node) {
       return nodes_.at(node).drained->job == job;
@@ -404,15 +341,11 @@ bool Placement::drain_for_suspects(TimePoint now) {
             return one.in_flight < two.in_flight;
           });
       if (least != views.end() && least->in_flight > 0) {
-        const NodeId node = least->id;
-        is_pending_again = is_pending_again || nodes_.at(node).queued > 0;
-        reclaim_queue(node);
-        nodes_.drain(node, {number, shard});
+        nodes_.drain(least->id, {number, shard});
         break;
       }
     }
   }
-  return is_pending_again;
 }
 
 void Placement::reclaim_queue(NodeId node) {
@@ -430,21 +363,6 @@ void Placement::take_back_queued(Job& job) {
   }
 }
 
-void Placement::take_back_foreign() {
-  for (NodeId node = 0; node < nodes_.size(); ++node) {
-    const std::map<JobNumber, std::deque<std::uint32_t>> queues = nodes_.at(node).queues;
-    for (const auto& [number, queue] : queues) {
-      Job& job = *jobs_.running().at(number);
-      for (const std::uint32_t shard : queue) {
-        if (!slots_.job_nodes().is_open_to(job, shard, node)) {
-          nodes_.withdraw(node, {number, shard});
-          job.round->unqueue(shard);
-        }
-      }
-    }
-  }
-}
-
 void Placement::leave_alone(NodeId node, TimePoint now) {
   nodes_.busy(node, now + backoff(nodes_.at(node).busy_in_a_row, jitter_));
   reclaim_queue(node);
@@ -453,15 +371,12 @@ void Placement::leave_alone(NodeId node, TimePoint now) {
 void Placement::check_invariants() const {
   for (NodeId id = 0; id < nodes_.size(); ++id) {
     const Node& node = nodes_.at(id);
-    GRADMILL_CHECK(node.reachable() || node.queued == 0);
     GRADMILL_CHECK(!node.reserved || node.offers.size() <= 1);
-    GRADMILL_CHECK(!node.drained || node.queued == 0);
-    for (const auto& [number, queue] : node.queues) {
-      const auto job = jobs_.running().find(number);
-      GRADMILL_CHECK(!queue.empty() && job != jobs_.running().end() && job->second->round);
-      for (const std::uint32_t shard : queue) {
-        GRADMILL_CHECK(slots_.job_nodes().is_open_to(*job->second, shard, id));
-      }
+    GRADMILL_CHECK(node.queue.empty() || (node.reachable() && !node.drained && queues_ahead()));
+    for (const TaskKey& task : node.queue) {
+      const auto job = jobs_.running().find(task.job);
+      GRADMILL_CHECK(job != jobs_.running().end() && job->second->round);
+      GRADMILL_CHECK(slots_.job_nodes().is_open_to(*job->second, task.shard, id));
     }
   }
 }

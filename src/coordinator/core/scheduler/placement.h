@@ -21,6 +21,9 @@ namespace gradmill::coordinator {
 
 /// Moves the tasks of running jobs from pending to the queue of a node, from there to an offer, and
 /// back from queues. It starts and ends no job, and no round.
+///
+/// Only a job that runs alone has tasks that stay in a queue. While several run, a task gets its
+/// node when a slot is free there, so that each slot goes to the job whose turn it is by then.
 class Placement {
  public:
   /// `seed` is that of the jitter of pauses. The last three must outlive it.
@@ -44,8 +47,6 @@ class Placement {
   void reclaim_queue(NodeId node);
   /// What is queued of the job, at any node, is pending again.
   void take_back_queued(Job& job);
-  /// What waits at nodes that it may not go to any more is pending again.
-  void take_back_foreign();
   /// The node had no room for a task: it loses its queue, and gets nothing for a moment.
   void leave_alone(NodeId node, TimePoint now);
 
@@ -54,6 +55,8 @@ class Placement {
 
  private:
   struct Waiting;
+  /// Whether the policy's pick stands if that node has no free slot.
+  [[nodiscard]] bool queues_ahead() const;
   void assign_pending(TimePoint now, Actions& actions);
   /// As long as there is a choice; leaves those who have not been tried to their end.
   void assign_by_turns(std::vector<Waiting>& waiting, TimePoint now, Actions& actions);
@@ -64,16 +67,10 @@ class Placement {
   /// The node that the policy picks for the shard; it does not wait for far longer tasks.
   std::optional<NodeId> pick(const Job& job, std::uint32_t shard, TimePoint now);
   void offer_queued(TimePoint now, Actions& actions);
-  /// Whose task the node, which has some in its queue, is offered next.
-  [[nodiscard]] JobNumber turn_at(NodeId node) const;
   /// Gives nodes that would stay idle what waits behind the late tasks of others.
   void relieve_late_nodes(TimePoint now, Actions& actions);
-  /// Gives them what is queued behind far longer tasks of other jobs, too.
-  void relieve_held_nodes(TimePoint now, Actions& actions);
-  /// Offers what is queued of the job at the node to idle ones, `but` not these. Returns the shards
-  /// that found one.
-  std::vector<std::uint32_t> move_queued(
-      Job& job, NodeId from, const std::set<NodeId>& but, TimePoint now, Actions& actions);
+  /// Offers what is queued at a late node to idle ones, `but` not these.
+  void move_queued(NodeId from, const std::set<NodeId>& but, TimePoint now, Actions& actions);
   /// A suspect task has the node, which must be idle, for itself.
   void queue_at(Job& job, std::uint32_t shard, NodeId node);
   /// The node that the policy picks for the shard among those with a free slot, or, if the shard is
@@ -97,8 +94,8 @@ class Placement {
                   Actions& actions);
 
   /// A suspect task must run alone, but other jobs may leave no node idle: one is kept free of new
-  /// tasks until it is. Whether what waited there is pending again.
-  bool drain_for_suspects(TimePoint now);
+  /// tasks until it is.
+  void drain_for_suspects(TimePoint now);
   void undrain_needless(TimePoint now);
   [[nodiscard]] bool waits_alone(const TaskKey& task) const;
   /// The node that was drained for the task, once it is idle.

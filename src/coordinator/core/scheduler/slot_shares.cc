@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <cmath>
 #include <map>
 
 #include "base/check.h"
@@ -14,6 +15,9 @@ namespace {
 constexpr double kSecondsGuessed = 0.1;
 // Tasks that take more than so many times as long as others are far longer.
 constexpr double kTimesOfFarLonger = 4;
+// A task waits for the next round of a job if it takes so many times as long as that job's tasks,
+// or as the pause before that round.
+constexpr double kTimesOfLongTask = 8;
 
 double seconds(Duration duration) { return std::chrono::duration<double>(duration).count(); }
 
@@ -24,10 +28,6 @@ bool is_held_by_others(const Node& node, const Job& job) {
   return (node.drained && node.drained->job != job.number) ||
          ((node.drained || node.offers.size() >= node.open_slots()) &&
           std::any_of(node.offers.begin(), node.offers.end(), is_other));
-}
-
-bool is_too_small(NodeId node, const Job& job) {
-  return job.round && job.round->too_small().contains(node);
 }
 
 /// Jobs on the same nodes compete, and no others do.
@@ -46,12 +46,29 @@ void SlotShares::set_mode(SchedulingMode mode) {
   shares_.regroup({});
 }
 
-bool SlotShares::share_nodes_out(TimePoint now) {
-  if (!job_nodes_.renew(jobs_.running(), nodes_, seconds_per_work_, now)) {
-    return false;
+void SlotShares::share_nodes_out(TimePoint now) {
+  const auto unfit = [&](const Job& job) { return unfit_for(job, now); };
+  if (job_nodes_.renew(jobs_.running(), nodes_, seconds_per_work_, unfit, now)) {
+    shares_.regroup(pools_of(job_nodes_.shares()));
   }
-  shares_.regroup(pools_of(job_nodes_.shares()));
-  return true;
+}
+
+std::set<NodeId> SlotShares::unfit_for(const Job& job, TimePoint now) const {
+  if (job.seconds_per_task > 0) {
+    return job.unfit_nodes;  // It would else go to and fro between busy nodes, and lose its turns.
+  }
+  std::set<NodeId> unfit = job.unfit_nodes;
+  bool has_other_choice = false;
+  for (const NodeView& view : nodes_.views({}, {}, now)) {
+    if (is_held_for_long(view.id, job, now)) {
+      unfit.insert(view.id);
+    } else if (job_nodes_.serves(view.id, job) && !unfit.contains(view.id)) {
+      return job.unfit_nodes;
+    } else if (view.in_flight < view.slots && !unfit.contains(view.id)) {
+      has_other_choice = true;
+    }
+  }
+  return has_other_choice ? unfit : job.unfit_nodes;
 }
 
 void SlotShares::remove(const Job& job) {
@@ -82,6 +99,9 @@ void SlotShares::tasks_came(Job& job, TimePoint now) {
   if (nodes_.has_free_slot() &&
       std::any_of(jobs_.running().begin(), jobs_.running().end(), has_stood_back)) {
     job.anticipation.slot_was_kept(now);
+    // The slot counts as its own, or short tasks with long pauses would have their turn for ever.
+    const TaskCost pause{.seconds = seconds(now - pause_began)};
+    shares_.settle(shares_.charge(job.number, pause), pause);
   }
   job.anticipation.tasks_came(now);
   shares_.arrived(job.number);
@@ -125,19 +145,11 @@ void SlotShares::measure(
   const auto rows = static_cast<double>(job.work->rows_of(job, shard));
   const double work = rows * job.work->work_per_row(job);
   nodes_.finished(node, taken, work, now);
-  job.seconds_per_row = moved(job.seconds_per_row, seconds(taken) / rows);
+  job.unfit_nodes.erase(node);
+  // A task of a few rows is mostly overhead, so each task counts by its rows.
   job.seconds_per_task = moved(job.seconds_per_task, seconds(taken));
-  // A slot that was kept for the job counts as its own, or short tasks with long pauses between
-  // them would have their turn for ever.
-  const std::optional<TimePoint> last_result = job.anticipation.last_result();
-  const auto kept_slot = [&](const auto& one) {
-    const bool has_worked_since = one.second->anticipation.last_result() > last_result;
-    return one.second->crowded_out && !has_worked_since && awaits(*one.second, job, now);
-  };
-  if (last_result && std::any_of(jobs_.running().begin(), jobs_.running().end(), kept_slot)) {
-    const TaskCost pause{.seconds = std::max(0.0, seconds(now - taken - *last_result))};
-    shares_.settle(shares_.charge(job.number, pause), pause);
-  }
+  job.rows_per_task = moved(job.rows_per_task, rows);
+  job.seconds_per_row = job.seconds_per_task / job.rows_per_task;
   job.anticipation.task_ended(taken, now);
   std::erase_if(awaited_, [&](JobNumber number) {
     const auto other = jobs_.running().find(number);
@@ -156,64 +168,60 @@ bool SlotShares::awaits(const Job& job, const Job& other, TimePoint now) const {
   if (job.seconds_per_row == 0 && other.anticipation.has_kept_slots_idle()) {
     return false;
   }
-  return other.anticipation.outweighs(seconds_of_largest_task(job), now) &&
-         job_nodes_.are_rivals(job, other) && shares_.precedes(other.number, job.number);
+  return is_worth_a_wait(other, job, now) && job_nodes_.are_rivals(job, other) &&
+         shares_.precedes(other.number, job.number);
 }
 
-std::size_t SlotShares::slots_left_to(const Job& job, TimePoint now) const {
-  const auto is_own = [&](const TaskId& task) { return task.job == job.id; };
-  std::size_t slots = 0;
+bool SlotShares::is_worth_a_wait(const Job& other, const Job& job, TimePoint now) const {
+  const double task = seconds_of_largest_task(job);
+  double brief = seconds_of_largest_task(other);
+  if (!other.round || other.round->complete()) {
+    brief = std::min(brief, seconds(other.anticipation.pause(now)));
+  }
+  return task > kTimesOfLongTask * brief && other.anticipation.may_put_off(task, now);
+}
+
+SlotShares::Slots SlotShares::slots_of(const Job& job, TimePoint now) const {
+  Slots slots;
   for (const NodeView& view : nodes_.views({}, {}, now)) {
-    if (job_nodes_.serves(view.id, job) && !is_too_small(view.id, job)) {
-      const std::set<TaskId>& offers = nodes_.at(view.id).offers;
-      slots += view.slots - std::min(view.slots, view.in_flight) +
-               static_cast<std::size_t>(std::count_if(offers.begin(), offers.end(), is_own));
+    if (job_nodes_.serves(view.id, job) && !job.unfit_nodes.contains(view.id)) {
+      slots.all += view.slots;
+      slots.free += view.slots - std::min(view.slots, view.in_flight);
+      slots.own += static_cast<std::size_t>(
+          std::ranges::count(nodes_.at(view.id).offers, job.id, &TaskId::job));
     }
   }
   return slots;
 }
 
-const Job* SlotShares::keeps_slots(JobNumber number, const Job& job, TimePoint now) const {
-  const auto found = jobs_.running().find(number);
-  const Job* const other = found == jobs_.running().end() ? nullptr : found->second;
-  const bool keeps =
-      other != nullptr && awaits(job, *other, now) &&
-      slots_left_to(*other, now) <=
-          (other->priority.level > job.priority.level ? other->shard_rows.size() : 1);
-  return keeps ? other : nullptr;
+std::size_t SlotShares::claim_of(const Job& other, const Job& job, std::size_t slots) const {
+  const double at_work = std::round(other.work->rows_at_a_time(other) /
+                                    static_cast<double>(other.work->rows_of_largest_task(other)));
+  const double part = other.priority.level > job.priority.level ? 1 : shares_.part_of(other.number);
+  return static_cast<std::size_t>(
+      std::max(1.0, std::min(at_work, part * static_cast<double>(slots))));
 }
 
-const Job* SlotShares::kept_for(const Job& job, TimePoint now) const {
-  for (const JobNumber number : awaited_) {
-    if (const Job* const other = keeps_slots(number, job, now)) {
-      return other;
+SlotShares::KeptSlots SlotShares::kept_from(const Job& job, TimePoint now) const {
+  KeptSlots kept;
+  std::size_t wanted = 0;  // of the free slots, by the awaited jobs so far
+  for (auto next = awaited_.begin(); next != awaited_.end() && !kept.are_everywhere(); ++next) {
+    const auto found = jobs_.running().find(*next);
+    if (found == jobs_.running().end() || !awaits(job, *found->second, now)) {
+      continue;
     }
-  }
-  return nullptr;
-}
-
-std::optional<std::set<NodeId>> SlotShares::nodes_not_kept(const Job& job, TimePoint now) const {
-  std::optional<std::set<NodeId>> nodes;
-  for (auto next = awaited_.begin(); next != awaited_.end() && !(nodes && nodes->empty()); ++next) {
-    const Job* const other = keeps_slots(*next, job, now);
-    if (other != nullptr && nodes) {
-      std::erase_if(*nodes, [&](NodeId node) { return !is_too_small(node, *other); });
-    } else if (other != nullptr) {
-      nodes.emplace();
-      if (other->round) {
-        for (const auto& [node, why] : other->round->too_small()) {
-          nodes->insert(node);
-        }
+    const Job& other = *found->second;
+    const Slots slots = slots_of(other, now);
+    const std::size_t claim = claim_of(other, job, slots.all);
+    wanted += claim - std::min(claim, slots.own);
+    if (claim > slots.own && wanted >= slots.free) {
+      if (kept.for_job == nullptr) {
+        kept = {.for_job = &other, .not_at = other.unfit_nodes};
       }
+      std::erase_if(kept.not_at, [&](NodeId node) { return !other.unfit_nodes.contains(node); });
     }
   }
-  return nodes;
-}
-
-bool SlotShares::is_awaited(const Job& job, TimePoint now) const {
-  return std::any_of(jobs_.running().begin(), jobs_.running().end(), [&](const auto& one) {
-    return awaits(*one.second, job, now);
-  });
+  return kept;
 }
 
 bool SlotShares::is_held_for_long(NodeId node, const Job& job, TimePoint now) const {
@@ -238,7 +246,7 @@ bool SlotShares::is_crowded_out(const Job& job, TimePoint now) const {
   const bool is_confined = !job_nodes_.has_displaced(job);
   for (NodeId id = 0; id < nodes_.size(); ++id) {
     const Node& node = nodes_.at(id);
-    const bool is_wanted = job.round->wants(id) || node.queues.contains(job.number);
+    const bool is_wanted = job.round->wants(id) || !node.queue.empty();
     const bool is_taken =
         is_held_by_others(node, job) || (is_confined && !job_nodes_.serves(id, job));
     if (node.state == NodeState::kAlive && is_wanted && is_taken) {

@@ -22,6 +22,17 @@ class SlotShares {
   /// Whether the job of an offer pays for its time.
   enum class SlotTime { kUsed, kWasted };
 
+  /// The free slots that a job must leave to the next tasks of others.
+  struct KeptSlots {
+    const Job* for_job = nullptr;  ///< One of those others; null if none is kept.
+    std::set<NodeId> not_at{};     ///< Nodes that are too small for all of them.
+
+    [[nodiscard]] bool are_at(NodeId node) const {
+      return for_job != nullptr && !not_at.contains(node);
+    }
+    [[nodiscard]] bool are_everywhere() const { return for_job != nullptr && not_at.empty(); }
+  };
+
   /// Both must outlive it.
   SlotShares(SchedulingMode mode, NodeRegistry& nodes, const JobTable& jobs)
       : nodes_(nodes), jobs_(jobs), job_nodes_(mode) {}
@@ -32,8 +43,8 @@ class SlotShares {
   [[nodiscard]] const JobNodes& job_nodes() const { return job_nodes_; }
   /// No job has nodes of its own until share_nodes_out().
   void set_mode(SchedulingMode mode);
-  /// In local mode, gives jobs other nodes when it is time; whether it did.
-  [[nodiscard]] bool share_nodes_out(TimePoint now);
+  /// In local mode, gives jobs other nodes when it is time.
+  void share_nodes_out(TimePoint now);
 
   /// The job begins to run.
   void add(const Job& job) { shares_.add(job.number, job.work->kind(), job.priority); }
@@ -52,17 +63,10 @@ class SlotShares {
   /// Learns from a task whose result counts.
   void measure(Job& job, NodeId node, std::uint32_t shard, Duration taken, TimePoint now);
 
-  /// The job for which the free slots are kept from this one; null if they are not. A more urgent
-  /// one is kept a slot for each of its tasks, any other one slot.
-  [[nodiscard]] const Job* kept_for(const Job& job, TimePoint now) const;
+  [[nodiscard]] KeptSlots kept_from(const Job& job, TimePoint now) const;
   [[nodiscard]] bool stands_back(const Job& job, TimePoint now) const {
-    return kept_for(job, now) != nullptr;
+    return kept_from(job, now).for_job != nullptr;
   }
-  /// For a job that stands back, the nodes that it may have all the same, since they are too small
-  /// for all whom it awaits. Nothing if it does not stand back.
-  [[nodiscard]] std::optional<std::set<NodeId>> nodes_not_kept(const Job& job, TimePoint now) const;
-  /// Whether another job stands back for this one, or will once slots are scarce.
-  [[nodiscard]] bool is_awaited(const Job& job, TimePoint now) const;
   /// Whether all slots of the node have tasks of other jobs that take far longer than one of this
   /// job: as they were expected to, or as they have so far.
   [[nodiscard]] bool is_held_for_long(NodeId node, const Job& job, TimePoint now) const;
@@ -86,12 +90,23 @@ class SlotShares {
 
   [[nodiscard]] TaskCost expected_cost(const Job& job, std::uint64_t task_rows) const;
   [[nodiscard]] double seconds_of_largest_task(const Job& job) const;
-  /// Whether `job` has long tasks, and `other` short ones whose turn it is, and more of them soon.
+  /// Whether it is the turn of `other`, which will have more tasks soon, and would lose much if one
+  /// of `job` came between.
   [[nodiscard]] bool awaits(const Job& job, const Job& other, TimePoint now) const;
-  /// The job of this number if it keeps the free slots from `job`, else null.
-  [[nodiscard]] const Job* keeps_slots(JobNumber number, const Job& job, TimePoint now) const;
-  /// Those that are free, or have a task of the job, at its nodes.
-  [[nodiscard]] std::size_t slots_left_to(const Job& job, TimePoint now) const;
+  [[nodiscard]] bool is_worth_a_wait(const Job& other, const Job& job, TimePoint now) const;
+  /// The nodes that are too small for the job; and, if it is new and has no other to work on while
+  /// a slot is free elsewhere, those that are held for long.
+  [[nodiscard]] std::set<NodeId> unfit_for(const Job& job, TimePoint now) const;
+  /// The slots at the nodes that may work for a job.
+  struct Slots {
+    std::size_t all = 0;
+    std::size_t free = 0;
+    std::size_t own = 0;  ///< With a task of the job.
+  };
+  [[nodiscard]] Slots slots_of(const Job& job, TimePoint now) const;
+  /// How many of `slots` are kept from `job` for `other`: as many as a round of it keeps at work,
+  /// but from an equal no more than its weight is worth; one at least.
+  [[nodiscard]] std::size_t claim_of(const Job& other, const Job& job, std::size_t slots) const;
 
   NodeRegistry& nodes_;
   const JobTable& jobs_;

@@ -136,6 +136,7 @@ Actions Scheduler::task_failed(
     if (reason == LossReason::kTooLarge) {
       job->round->give_back(task.shard, task.offer, now);
       job->round->close_to(node, why);
+      job->unfit_nodes.insert(node);
       life_.end_if_diverged(*job, task.shard, now, actions);
     } else {
       job->round->fail(task.shard, task.offer, nodes_.at(node).address.text() + ": " + why, now);

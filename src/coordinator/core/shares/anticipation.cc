@@ -9,9 +9,8 @@ namespace {
 
 // A slot stays free so long at most for the next task of a job.
 constexpr std::chrono::seconds kPauseMax{1};
-// A long task takes more than this, and so many times one of the job that is expected.
+// No task is put off that takes less than this.
 constexpr std::chrono::milliseconds kLongTask{50};
-constexpr int kTimesOfLongTask = 8;
 // Pauses of so many times the work between them make no debt.
 constexpr int kTimesOfFreePause = 3;
 
@@ -19,14 +18,19 @@ constexpr int kTimesOfFreePause = 3;
 
 void Anticipation::slot_was_kept(TimePoint now) { debt_ += now - last_result_.value_or(now); }
 
+void Anticipation::tasks_came(TimePoint now) {
+  waits_since_ = now;
+  last_pause_ = now - last_result_.value_or(now);
+}
+
 void Anticipation::task_began(TimePoint now) {
   pay(now - std::exchange(waits_since_, std::nullopt).value_or(now));
 }
 
 void Anticipation::task_ended(Duration taken, TimePoint now) {
+  // Tasks that ran side by side pay once, as a pause counts once for all the slots that it keeps.
+  pay(kTimesOfFreePause * std::min(taken, now - last_result_.value_or(now - taken)));
   last_result_ = now;
-  last_task_ = taken;
-  pay(kTimesOfFreePause * taken);
 }
 
 void Anticipation::excuse_silence(Duration gap, TimePoint now) {
@@ -41,11 +45,13 @@ bool Anticipation::is_expected(TimePoint now) const {
   return last_result_ && now < *last_result_ + kPauseMax;
 }
 
-bool Anticipation::outweighs(double task_seconds, TimePoint now) const {
-  const Duration pause = now - last_result_.value_or(now);
-  return is_expected(now) &&
-         std::chrono::duration<double>(task_seconds) >
-             std::max<Duration>({kLongTask, kTimesOfLongTask * last_task_, debt_ + pause});
+bool Anticipation::may_put_off(double task_seconds, TimePoint now) const {
+  return is_expected(now) && std::chrono::duration<double>(task_seconds) >
+                                 std::max<Duration>(kLongTask, debt_ + (now - *last_result_));
+}
+
+Anticipation::Duration Anticipation::pause(TimePoint now) const {
+  return std::max(last_pause_, now - last_result_.value_or(now));
 }
 
 bool Anticipation::has_kept_slots_idle() const { return debt_ > kPauseMax; }

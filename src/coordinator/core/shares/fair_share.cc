@@ -11,6 +11,7 @@ void FairShare::add(JobNumber job, WorkKind kind, const JobPriority& priority) {
   const bool is_new = members_.try_emplace(job, Member{kind, priority}).second;
   GRADMILL_CHECK(is_new);
   Tier& tier = tiers_[tier_of(members_[job])];
+  tier.weight += priority.weight;
   if (kind == WorkKind::kPrediction) {
     tier.group = std::max(tier.group, tier.served);
     tier.group_weight += priority.weight;
@@ -23,8 +24,9 @@ void FairShare::add(JobNumber job, WorkKind kind, const JobPriority& priority) {
 void FairShare::remove(JobNumber job) {
   const auto found = members_.find(job);
   GRADMILL_CHECK(found != members_.end());
+  Tier& tier = tiers_.at(tier_of(found->second));
+  tier.weight -= found->second.priority.weight;
   if (found->second.kind == WorkKind::kPrediction) {
-    Tier& tier = tiers_.at(tier_of(found->second));
     tier.group_weight -= found->second.priority.weight;
     tier.group_unsettled -= found->second.unsettled;
   }
@@ -40,6 +42,7 @@ void FairShare::regroup(const std::map<JobNumber, std::uint64_t>& pools) {
     member.time = 0;
     member.unsettled = 0;
     Tier& tier = tiers_[tier_of(member)];
+    tier.weight += member.priority.weight;
     tier.group_weight += member.kind == WorkKind::kPrediction ? member.priority.weight : 0;
   }
 }
@@ -48,7 +51,7 @@ void FairShare::arrived(JobNumber job) {
   Member& member = members_.at(job);
   Tier& tier = tiers_.at(tier_of(member));
   if (member.kind == WorkKind::kTraining) {
-    member.time = std::max(member.time, tier.served);
+    member.time = std::max(member.time, tier.rearmost);
     return;
   }
   tier.group = std::max(tier.group, tier.served);
@@ -90,15 +93,23 @@ std::optional<JobNumber> FairShare::first(std::span<const JobNumber> waiting) co
   return best == waiting.end() ? std::nullopt : std::optional(*best);
 }
 
+double FairShare::part_of(JobNumber job) const {
+  const Member& member = members_.at(job);
+  return member.priority.weight / static_cast<double>(tiers_.at(tier_of(member)).weight);
+}
+
 FairShare::Charge FairShare::charge(JobNumber job, const TaskCost& expected) {
+  arrived(job);  // If others have passed it, that was at slots that it could not take.
   Member& member = members_.at(job);
   Tier& tier = tiers_.at(tier_of(member));
   const bool is_training = member.kind == WorkKind::kTraining;
   const double unsettled = is_training ? member.unsettled : tier.group_unsettled;
-  tier.served = std::max(tier.served, slot_time(member) - unsettled);
+  const auto weight = static_cast<double>(is_training ? member.priority.weight : tier.group_weight);
+  const double start = slot_time(member) - unsettled;
+  tier.served = std::max(tier.served, start);
+  tier.rearmost = std::max(tier.rearmost, start - expected.seconds / weight / 2);
   tier.new_in_a_row = member.fresh ? std::min(tier.new_in_a_row + 1, kNewInARow) : 0;
   member.fresh = false;
-  const auto weight = static_cast<double>(is_training ? member.priority.weight : tier.group_weight);
   const Charge charge{job, weight, expected, grouping_};
   member.unsettled += expected.seconds / weight;
   if (is_training) {

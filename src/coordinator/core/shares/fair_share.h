@@ -33,9 +33,12 @@ struct TaskCost {
 /// equal weight answer queries at equal rates whatever their batches cost.
 ///
 /// A job has a virtual time, what it was given over its weight, and the least is served next. It
-/// neither saves up nor owes what it did not want: after a time without work it goes on
+/// neither saves up nor owes what it did not want or could not take: after such a time it goes on
 /// at the virtual time of whoever was served last. Tasks that are out do not count for that, since
 /// what they are expected to cost may be wrong by far, and this time never goes back.
+///
+/// A training goes on half a task before that time. One of short rounds that uses less than its
+/// share would else never be ahead of long tasks, and lose its slot to each of them.
 ///
 /// Jobs that never want the same slots are kept in pools of their own, so that a job's time does
 /// not depend on what others are given elsewhere. Without a word from regroup() all share one.
@@ -63,6 +66,8 @@ class FairShare {
   [[nodiscard]] std::optional<JobNumber> first(std::span<const JobNumber> waiting) const;
   /// Whether `job` is served before `other` if both wait.
   [[nodiscard]] bool precedes(JobNumber job, JobNumber other) const;
+  /// The weight of the job, known, over that of all of its pool and priority.
+  [[nodiscard]] double part_of(JobNumber job) const;
   /// A task of the job, known, is given a slot and will cost so much.
   [[nodiscard]] Charge charge(JobNumber job, const TaskCost& expected);
   /// It has cost so much; nothing if it came to nothing. The job may be gone.
@@ -82,12 +87,14 @@ class FairShare {
   /// The members of one pool and priority. Those of another priority are served before or after
   /// them, so that their virtual times say nothing of each other.
   struct Tier {
-    double served = 0;  // the virtual time of whoever was served last
-    double group = 0;   // that of all prediction jobs together
+    double served = 0;    // the virtual time of whoever was served last
+    double rearmost = 0;  // half of its task before that
+    double group = 0;     // that of all prediction jobs together
     double group_unsettled = 0;
     double rows_served = 0;  // the virtual time, of rows, of the prediction job served last
     std::uint64_t group_weight = 0;
-    int new_in_a_row = 0;  // of the last that were served, up to kNewInARow
+    std::uint64_t weight = 0;  // of all members
+    int new_in_a_row = 0;      // of the last that were served, up to kNewInARow
   };
 
   using TierKey = std::pair<std::uint64_t, std::int32_t>;  // pool and priority

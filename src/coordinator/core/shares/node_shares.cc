@@ -4,6 +4,7 @@
 #include <cmath>
 #include <limits>
 #include <optional>
+#include <utility>
 #include <vector>
 
 #include "base/check.h"
@@ -24,7 +25,7 @@ class Split {
  public:
   Split(std::span<const NodeDemand> jobs, const Slots& slots) : slots_(slots) {
     for (const NodeDemand& job : jobs) {
-      holders_.push_back({.job = job.job, .demand = demand_of(job)});
+      holders_.push_back({.job = job.job, .demand = demand_of(job), .unfit = &job.unfit});
     }
     set_quotas();
   }
@@ -32,9 +33,10 @@ class Split {
   [[nodiscard]] NodeShares settle(const NodeShares& before) {
     give_as_before(before);
     while (!free_.empty()) {
-      give(*neediest(), *std::max_element(free_.begin(), free_.end(), [this](NodeId a, NodeId b) {
+      const NodeId largest = *std::ranges::max_element(free_, [this](NodeId a, NodeId b) {
         return slots_.at(a) != slots_.at(b) ? slots_.at(a) < slots_.at(b) : a > b;
-      }));
+      });
+      give(*neediest_for(largest), largest);
     }
     while (move_one()) {
     }
@@ -53,8 +55,12 @@ class Split {
     double quota = 0;
     double held = 0;
     std::set<NodeId> nodes{};
+    const std::set<NodeId>* unfit = nullptr;
 
     [[nodiscard]] double lack() const { return quota - held; }
+    [[nodiscard]] bool fits(NodeId node) const { return !unfit->contains(node); }
+    /// Whoever has no node comes first.
+    [[nodiscard]] std::pair<bool, double> need() const { return {nodes.empty(), lack()}; }
   };
 
   /// By demand; but each job has a right to the smallest node.
@@ -98,7 +104,7 @@ class Split {
         continue;
       }
       for (const NodeId node : known->second) {
-        if (free_.contains(node)) {
+        if (free_.contains(node) && holder.fits(node)) {
           give(holder, node);
         }
       }
@@ -111,13 +117,13 @@ class Split {
     holder.held += slots_.at(node);
   }
 
-  /// Whoever has no node comes first.
   [[nodiscard]] Holder* neediest() {
-    return &*std::min_element(
-        holders_.begin(), holders_.end(), [](const Holder& one, const Holder& two) {
-          return one.nodes.empty() != two.nodes.empty() ? one.nodes.empty()
-                                                        : one.lack() > two.lack();
-        });
+    return &*std::ranges::max_element(holders_, {}, &Holder::need);
+  }
+
+  [[nodiscard]] Holder* neediest_for(NodeId node) {
+    return &*std::ranges::max_element(
+        holders_, {}, [&](const Holder& one) { return std::pair(one.fits(node), one.need()); });
   }
 
   /// Of those that can spare a node.
@@ -135,12 +141,12 @@ class Split {
   [[nodiscard]] std::optional<NodeId> worth_moving(const Holder& rich, const Holder& needy) const {
     const double gap = needy.lack() - rich.lack();
     std::optional<NodeId> best;
-    double least = std::numeric_limits<double>::max();
+    std::pair<bool, double> least = {true, std::numeric_limits<double>::max()};
     for (const NodeId node : rich.nodes) {
       const double slots = slots_.at(node);
-      const double miss = std::abs(gap / 2 - slots);
-      const bool is_worth =
-          (needy.nodes.empty() && !planted("cheap-job-starves")) || gap > slots * (1 + kHysteresis);
+      const std::pair miss = {!needy.fits(node), std::abs(gap / 2 - slots)};
+      const bool is_worth = (needy.nodes.empty() && !planted("cheap-job-starves")) ||
+                            (needy.fits(node) && gap > slots * (1 + kHysteresis));
       if (is_worth && miss <= least) {
         best = node;
         least = miss;
@@ -183,7 +189,7 @@ class Crowd {
   [[nodiscard]] NodeShares settle(const NodeShares& before) {
     std::vector<NodeDemand> homeless;
     for (const NodeDemand& job : jobs_) {
-      Host* const host = host_before(job.job, before);
+      Host* const host = host_before(job, before);
       if (host != nullptr) {
         host->add(job);
       } else {
@@ -191,7 +197,7 @@ class Crowd {
       }
     }
     for (const NodeDemand& job : homeless) {
-      emptiest()->add(job);
+      emptiest_for(job)->add(job);
     }
     while (move_one()) {
     }
@@ -217,12 +223,13 @@ class Crowd {
     }
   };
 
-  [[nodiscard]] Host* host_before(JobNumber job, const NodeShares& before) {
-    const auto known = before.find(job);
+  [[nodiscard]] Host* host_before(const NodeDemand& job, const NodeShares& before) {
+    const auto known = before.find(job.job);
     Host* best = nullptr;
     for (Host& host : hosts_) {
       const bool was_here = known != before.end() && known->second.contains(host.node);
-      if (was_here && (best == nullptr || host.load < best->load)) {
+      if (was_here && !job.unfit.contains(host.node) &&
+          (best == nullptr || host.load < best->load)) {
         best = &host;
       }
     }
@@ -232,6 +239,12 @@ class Crowd {
   [[nodiscard]] Host* emptiest() {
     return &*std::min_element(hosts_.begin(), hosts_.end(), [](const Host& one, const Host& two) {
       return one.load < two.load;
+    });
+  }
+
+  [[nodiscard]] Host* emptiest_for(const NodeDemand& job) {
+    return &*std::ranges::min_element(hosts_, {}, [&](const Host& one) {
+      return std::pair(job.unfit.contains(one.node), one.load);
     });
   }
 
@@ -254,8 +267,9 @@ class Crowd {
     }
     // Costly jobs come first: the first one that gains enough changes most.
     const auto job = std::find_if(full->jobs.begin(), full->jobs.end(), [&](const NodeDemand& one) {
-      return empty->jobs.empty() ||
-             empty->load + (1 + kHysteresis) * demand_of(one) / empty->slots < full->load;
+      return !one.unfit.contains(empty->node) &&
+             (empty->jobs.empty() ||
+              empty->load + (1 + kHysteresis) * demand_of(one) / empty->slots < full->load);
     });
     if (job == full->jobs.end()) {
       return false;

@@ -16,6 +16,7 @@ struct NodeDemand {
   JobNumber job = 0;
   double cost = 0;           ///< Slot time that it needs, above 0; only ratios count.
   std::uint32_t weight = 1;  ///< At least 1.
+  std::set<NodeId> unfit{};  ///< Nodes that are of no use to it.
 };
 
 /// A node that can be given to a job.
@@ -35,6 +36,9 @@ using NodeShares = std::map<JobNumber, std::set<NodeId>>;
 /// nodes are as equal as simple rules get them. Starts from the shares that held before and changes
 /// what is worth a change: a node moves when that brings its old and its new job nearer to their
 /// proportions by more than half a node. The same input gives the same shares.
+///
+/// A job gets a node that is unfit for it only if that is fit for no job, or no other is to be had.
+/// With fewer nodes than jobs, such a node may stay without a job.
 ///
 /// Jobs and nodes are each named once. Without nodes, no job has any.
 [[nodiscard]] NodeShares share_out(std::span<const NodeDemand> jobs,

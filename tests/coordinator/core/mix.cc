@@ -1,0 +1,255 @@
+#include "coordinator/core/mix.h"
+
+#include <algorithm>
+#include <array>
+#include <chrono>
+#include <map>
+#include <random>
+
+#include "coordinator/core/cluster.h"
+#include "coordinator/core/drive.h"
+#include "coordinator/core/policy/uniform_index.h"
+
+namespace gradmill::coordinator {
+namespace {
+
+constexpr double kSecondsOfCall = 0.002;
+constexpr std::uint64_t kRowsOfFullTask = 1000;
+// Service is measured over so many times the longest task or pause, and this long at least.
+constexpr double kTasksMeasured = 16;
+constexpr double kSecondsMeasuredMin = 10;
+
+Duration duration_of(double seconds) {
+  return std::chrono::ceil<Duration>(std::chrono::duration<double>(seconds));
+}
+
+template <class T>
+T one_of(std::mt19937_64& generator, std::initializer_list<T> choices) {
+  return choices.begin()[uniform_index(generator, choices.size())];
+}
+
+MixedJob draw_job(std::mt19937_64& generator, std::size_t number, std::size_t nodes) {
+  MixedJob job;
+  job.id = std::string(1, static_cast<char>('a' + number));
+  // Prediction jobs share rows and not time, so that a mix has one at most.
+  job.predicts = number == 0 && one_of(generator, {false, false, true});
+  job.rows.assign(job.predicts ? 1 : one_of(generator, {1U, 1U, 2U, 3U, 4U, 8U}), kRowsOfFullTask);
+  const std::size_t tiny = one_of<std::size_t>(generator, {0, 0, 1, job.rows.size() - 1});
+  std::fill_n(job.rows.begin(), std::min(tiny, job.rows.size() - 1), kRowsOfFullTask / 100);
+  if (one_of(generator, {false, true})) {
+    std::ranges::reverse(job.rows);
+  }
+  job.seconds_per_row = one_of(generator, {0.02, 0.02, 0.1, 0.5, 4.0, 4.0}) / kRowsOfFullTask;
+  job.overstated = one_of(generator, {1.0, 1.0, 0.2, 5.0});
+  job.pause = job.predicts ? 0 : one_of(generator, {0.002, 0.002, 0.03, 0.4});
+  job.priority = {.level = one_of(generator, {0, 0, 0, 1}),
+                  .weight = one_of(generator, {1U, 1U, 1U, 4U})};
+  if (nodes > 1 && one_of(generator, {false, false, false, false, true})) {
+    job.too_small = static_cast<NodeId>(uniform_index(generator, nodes));
+  }
+  job.submitted = one_of(generator, {0.0, 0.3, 2.0, 5.0});
+  return job;
+}
+
+/// The nodes, the users and the coordinator's own work in one mix.
+class Play {
+ public:
+  explicit Play(const Mix& mix)
+      : mix_(mix), cluster_(mix.policy, side_by_side()), service_(mix.jobs.size()) {
+    cluster_.set_scheduling(mix.mode);
+    for (const std::uint32_t slots : mix.slots) {
+      cluster_.add_node(slots);
+    }
+    double last_submitted = 0;
+    double longest = 0;
+    for (const MixedJob& job : mix.jobs) {
+      to_submit_.emplace(cluster_.now() + duration_of(job.submitted), &job);
+      last_submitted = std::max(last_submitted, job.submitted);
+      longest = std::max({longest, job.longest_task(), job.pause});
+    }
+    measured_from_ = cluster_.now() + duration_of(last_submitted + longest);
+    seconds_measured_ = std::max(kSecondsMeasuredMin, kTasksMeasured * longest);
+    end_ = measured_from_ + duration_of(seconds_measured_);
+    stop_ = mix.stopped_at ? cluster_.now() + duration_of(*mix.stopped_at) : TimePoint::max();
+  }
+
+  std::vector<Service> run() {
+    while (cluster_.now() < end_ && !testing::Test::HasFailure()) {
+      while (do_what_is_due()) {
+      }
+      const TimePoint from = cluster_.now();
+      const std::vector<std::size_t> at_work = tasks_at_work();
+      if (const Duration wait = next_event() - from; !cluster_.pass_to_wakeup(wait)) {
+        cluster_.jump(wait);
+      }
+      const std::chrono::duration<double> passed = cluster_.now() - std::max(from, measured_from_);
+      for (std::size_t job = 0; job < at_work.size() && passed.count() > 0; ++job) {
+        service_[job].slots +=
+            static_cast<double>(at_work[job]) * passed.count() / seconds_measured_;
+      }
+    }
+    return service_;
+  }
+
+ private:
+  struct Begun {
+    TimePoint ends_at{};
+    bool is_copy = false;
+  };
+
+  [[nodiscard]] std::size_t index_of(const std::string& job) const {
+    return static_cast<std::size_t>(std::ranges::find(mix_.jobs, job, &MixedJob::id) -
+                                    mix_.jobs.begin());
+  }
+
+  /// One thing, since each changes what else is due; false if nothing is.
+  bool do_what_is_due() {
+    const TimePoint now = cluster_.now();
+    if (stop_ <= now) {
+      stop();
+      return true;
+    }
+    if (!to_submit_.empty() && to_submit_.begin()->first <= now) {
+      submit(*to_submit_.extract(to_submit_.begin()).mapped());
+      return true;
+    }
+    for (const Cluster::Offer& offer : cluster_.offers()) {
+      const auto begun = begun_.find(offer.task.id);
+      if (begun == begun_.end() || begun->second.ends_at <= now || offer.cancelled) {
+        answer(offer);
+        return true;
+      }
+    }
+    for (const MixedJob& job : mix_.jobs) {
+      if (cluster_.has_round_to_close(job.id) &&
+          to_close_.try_emplace(job.id, now + duration_of(job.pause)).first->second <= now) {
+        to_close_.erase(job.id);
+        cluster_.close_round(job.id);
+        return true;
+      }
+    }
+    return false;
+  }
+
+  void submit(const MixedJob& job) {
+    cluster_.set_priority(job.priority);
+    if (job.predicts) {
+      cluster_.submit_prediction(job.id, std::uint64_t{1} << 30U, 10);
+      return;
+    }
+    JobSpecification like;
+    like.training().rounds = 1'000'000;
+    like.training().rule.epochs =
+        static_cast<std::uint32_t>(job.seconds_per_row * job.overstated * 1e6);
+    cluster_.submit(job.id, job.rows, like);
+  }
+
+  void answer(const Cluster::Offer offer) {
+    const TaskId& task = offer.task.id;
+    const MixedJob& job = mix_.jobs[index_of(task.job)];
+    const bool had_begun = begun_.erase(task) > 0;
+    if (offer.cancelled) {
+      cluster_.lose(task, std::nullopt);
+    } else if (had_begun) {
+      cluster_.finish(task);
+    } else if (job.too_small == offer.node) {
+      cluster_.find_too_large(task);
+    } else {
+      const bool is_copy = std::ranges::any_of(begun_, [&](const auto& one) {
+        return one.first.job == task.job && one.first.shard == task.shard;
+      });
+      service_[index_of(task.job)].copies += is_copy ? 1 : 0;
+      const double seconds = job.seconds_of(job.rows[task.shard % job.rows.size()]);
+      begun_[task] = {cluster_.now() + duration_of(seconds), is_copy};
+      cluster_.accept(task);
+    }
+  }
+
+  /// The nodes go on meanwhile; the users' clocks stand still.
+  void stop() {
+    constexpr std::chrono::minutes kStop{1};
+    stop_ = TimePoint::max();
+    cluster_.stop_for(kStop);
+    measured_from_ += kStop;
+    end_ += kStop;
+  }
+
+  [[nodiscard]] std::vector<std::size_t> tasks_at_work() const {
+    std::vector<std::size_t> tasks(mix_.jobs.size());
+    for (const auto& [task, begun] : begun_) {
+      tasks[index_of(task.job)] += begun.is_copy ? 0 : 1;
+    }
+    return tasks;
+  }
+
+  [[nodiscard]] TimePoint next_event() const {
+    TimePoint next = std::min(end_, stop_);
+    for (const auto& [time, job] : to_submit_) {
+      next = std::min(next, time);
+    }
+    for (const auto& [task, begun] : begun_) {
+      next = std::min(next, begun.ends_at);
+    }
+    for (const auto& [job, time] : to_close_) {
+      next = std::min(next, time);
+    }
+    return next;
+  }
+
+  const Mix& mix_;
+  Cluster cluster_;
+  std::vector<Service> service_;
+  std::multimap<TimePoint, const MixedJob*> to_submit_;
+  std::map<TaskId, Begun> begun_;
+  std::map<std::string, TimePoint> to_close_;
+  TimePoint stop_{};
+  TimePoint measured_from_{};
+  double seconds_measured_ = 0;
+  TimePoint end_{};
+};
+
+}  // namespace
+
+double MixedJob::seconds_of(std::uint64_t task_rows) const {
+  return kSecondsOfCall + seconds_per_row * static_cast<double>(task_rows);
+}
+
+double MixedJob::longest_task() const { return seconds_of(std::ranges::max(rows)); }
+
+Mix draw_mix(std::uint64_t seed) {
+  std::mt19937_64 generator(seed);
+  Mix mix;
+  mix.policy = one_of(generator, {"load-balancing", "load-balancing", "random", "round-robin"});
+  mix.mode = one_of(generator, {false, false, false, true}) ? SchedulingMode::kLocal
+                                                            : SchedulingMode::kGlobal;
+  mix.slots.resize(one_of(generator, {1U, 2U, 2U, 3U}));
+  for (std::uint32_t& slots : mix.slots) {
+    slots = one_of(generator, {1U, 1U, 2U, 4U});
+  }
+  for (std::size_t jobs = one_of(generator, {2U, 2U, 3U, 4U}); mix.jobs.size() < jobs;) {
+    mix.jobs.push_back(draw_job(generator, mix.jobs.size(), mix.slots.size()));
+  }
+  if (one_of(generator, {false, false, false, true})) {
+    mix.stopped_at = 5.001;
+  }
+  return mix;
+}
+
+std::vector<Service> play(const Mix& mix) { return Play(mix).run(); }
+
+std::ostream& operator<<(std::ostream& out, const Mix& mix) {
+  out << mix.policy << ", " << name_of(mix.mode) << (mix.stopped_at ? ", stopped" : "")
+      << ", slots " << testing::PrintToString(mix.slots);
+  for (const MixedJob& job : mix.jobs) {
+    out << "\n  " << job.id << (job.predicts ? " predicts" : " trains") << " from " << job.submitted
+        << " s: rows " << testing::PrintToString(job.rows) << ", up to " << job.longest_task()
+        << " s, stated x" << job.overstated << ", pause " << job.pause << " s, priority "
+        << job.priority.level << ", weight " << job.priority.weight;
+    if (job.too_small) {
+      out << ", node " << *job.too_small << " is too small";
+    }
+  }
+  return out;
+}
+
+}  // namespace gradmill::coordinator

@@ -1,0 +1,157 @@
+// Whatever jobs meet on whatever nodes, none gets much less than its due.
+#include <algorithm>
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include <gtest/gtest.h>
+
+#include "coordinator/core/drive.h"
+#include "coordinator/core/mix.h"
+#include "coordinator/core/random_life.h"
+
+namespace gradmill::coordinator {
+namespace {
+
+const std::uint64_t kMixes = kSeeds / 25;
+
+/// The slots that the job could keep at work.
+double width_of(const MixedJob& job, double slots) {
+  return job.predicts ? slots : std::min(slots, static_cast<double>(job.rows.size()));
+}
+
+/// The slots that are the job's at least, if every other one always wanted all that it can use:
+/// those that more urgent jobs leave, by weighted max-min fairness among its equals. In local mode
+/// all jobs may have been given the smallest node.
+double slots_due(const Mix& mix, const MixedJob& job) {
+  double left = 0;
+  for (NodeId node = 0; node < mix.slots.size(); ++node) {
+    left += node == job.too_small ? 0 : mix.slots[node];
+  }
+  if (mix.mode == SchedulingMode::kLocal) {
+    left = std::ranges::min(mix.slots);
+  }
+  const double all = left;
+  std::vector<const MixedJob*> equals;
+  double weights = 0;
+  for (const MixedJob& other : mix.jobs) {
+    if (other.priority.level > job.priority.level) {
+      left = std::max(0.0, left - width_of(other, all));
+    } else if (other.priority.level == job.priority.level) {
+      equals.push_back(&other);
+      weights += other.priority.weight;
+    }
+  }
+  std::ranges::sort(
+      equals, {}, [&](const MixedJob* one) { return width_of(*one, all) / one->priority.weight; });
+  for (const MixedJob* const one : equals) {
+    const double due = std::min(width_of(*one, all), left * one->priority.weight / weights);
+    if (one == &job) {
+      return due;
+    }
+    left -= due;
+    weights -= one->priority.weight;
+  }
+  return 0;
+}
+
+/// The slots that work for the job on average if it has so many for itself, a part of one too.
+double slots_used(const MixedJob& job, double slots) {
+  if (job.predicts || slots == 0) {
+    return slots;
+  }
+  double work = 0;
+  for (const std::uint64_t rows : job.rows) {
+    work += job.seconds_of(rows);
+  }
+  const double whole = std::max(1.0, slots);
+  return std::min(1.0, slots) * work / (std::max(job.longest_task(), work / whole) + job.pause);
+}
+
+/// Each job gets `part` of its due at least, and tasks are not computed twice.
+void expect_service(const Mix& mix, double part) {
+  const std::vector<Service> service = play(mix);
+  for (std::size_t n = 0; n < mix.jobs.size(); ++n) {
+    const MixedJob& job = mix.jobs[n];
+    EXPECT_GE(service[n].slots, part * slots_used(job, slots_due(mix, job)))
+        << "job " << job.id << " of " << mix;
+    // Tasks that end in a stop seem to have been short, so that the next one may seem late.
+    EXPECT_LE(service[n].copies, mix.stopped_at ? 1 : 0) << "job " << job.id << " of " << mix;
+  }
+}
+
+/// A training of so many equal tasks a round, each of so many seconds.
+MixedJob training(const std::string& id, std::size_t tasks, double seconds, JobPriority priority) {
+  return {.id = id,
+          .rows = std::vector<std::uint64_t>(tasks, 1000),
+          .seconds_per_row = seconds / 1000,
+          .pause = 0.002,
+          .priority = priority};
+}
+
+// No task is interrupted, and slots are kept only where much is at stake: a job may well lose half.
+TEST(SchedulerMixes, EachJobGetsAQuarterOfItsDueAtLeast) {
+  for (std::uint64_t seed = 1; seed <= kMixes && !HasFailure(); ++seed) {
+    SCOPED_TRACE(seed);
+    expect_service(draw_mix(seed), 0.25);
+  }
+}
+
+TEST(SchedulerMixes, WhatAThirdJobHasWaitingDoesNotPassAnUrgentOne) {
+  for (const char* policy : kPolicies) {
+    expect_service({.policy = policy,
+                    .slots = {1},
+                    .jobs = {training("long", 4, 1, {}),
+                             training("short", 8, 0.04, {}),
+                             training("urgent", 8, 0.04, {.level = 1})}},
+                   0.8);
+  }
+}
+
+TEST(SchedulerMixes, AJobOfShortRoundsIsKeptAsManySlotsAsItsWeightIsWorth) {
+  expect_service(
+      {.policy = "load-balancing",
+       .slots = {4, 4},
+       .jobs = {training("long", 64, 0.5, {}), training("short", 6, 0.05, {.weight = 3})}},
+      0.8);
+}
+
+TEST(SchedulerMixes, JobsOfShortRoundsAreKeptASlotEach) {
+  expect_service({.policy = "load-balancing",
+                  .slots = {4},
+                  .jobs = {training("long", 64, 0.5, {}),
+                           training("a", 1, 0.05, {}),
+                           training("b", 1, 0.05, {})}},
+                 0.8);
+}
+
+TEST(SchedulerMixes, AJobThatUsesLessThanItsShareDoesNotLoseItsSlotToTwoOthersInTurn) {
+  expect_service({.policy = "load-balancing",
+                  .slots = {2},
+                  .jobs = {training("a", 3, 4, {}),
+                           training("b", 8, 3.9, {}),
+                           training("short", 1, 0.1, {.weight = 4})}},
+                 0.8);
+}
+
+TEST(SchedulerMixes, TheWaitBehindOneJobIsNotChargedAsASlotThatAnotherKept) {
+  expect_service({.policy = "load-balancing",
+                  .slots = {1},
+                  .jobs = {training("a", 3, 4, {.weight = 4}),
+                           training("b", 8, 4, {}),
+                           training("c", 4, 0.5, {.weight = 4}),
+                           training("short", 4, 0.02, {})}},
+                 0.6);
+}
+
+TEST(SchedulerMixes, NoTaskSlipsIntoTheShortPausesOfAJobThatWouldLoseMuchByIt) {
+  for (const JobPriority priority : {JobPriority{.level = 1}, JobPriority{.weight = 4}}) {
+    expect_service({.policy = "load-balancing",
+                    .slots = {1},
+                    .jobs = {training("long", 4, 4, {}), training("other", 1, 1, priority)}},
+                   0.8);
+  }
+}
+
+}  // namespace
+}  // namespace gradmill::coordinator
