@@ -218,6 +218,7 @@ void RemotePredictor::try_again(const std::shared_ptr<Request>& self,
   const bool refused = dynamic_cast<const ConnectionRefused*>(&error) != nullptr;
   const bool is_nodes_fault = dynamic_cast<const NoModelFile*>(&error) == nullptr &&
                               dynamic_cast<const OutOfResources*>(&error) == nullptr;
+  const bool is_too_small = dynamic_cast<const ModelRefused*>(&error) != nullptr;
   const Error failure = for_clients(error);
   if (is_nodes_fault && !was_cut) {
     note_fault(trip, error, now - self->sent);
@@ -228,6 +229,10 @@ void RemotePredictor::try_again(const std::shared_ptr<Request>& self,
     // It may have taken all of that time to find out that one node does not answer.
     const bool in_time = request->tries == 1 || now - request->arrived < options_.request_deadline;
     const bool may_help = is_nodes_fault || may_pass(error);
+    // However many nodes are too small, the one that is not must be reached.
+    if (is_too_small && std::ranges::count(request->failed_by, trip.link->node) == 0) {
+      --request->tries;
+    }
     (may_help && in_time && request->tries < kTriesOfBatchMax ? again : ended).push_back(request);
     if (is_nodes_fault) {
       request->failed_by.push_back(trip.link->node);

@@ -218,7 +218,7 @@ class PredictorTest : public testing::Test {
     }
   }
 
-  std::array<FakeNode, 3> nodes_;
+  std::array<FakeNode, 8> nodes_;
   std::atomic<bool> without_descriptors_ = false;
   FakeModels models_;
   std::unique_ptr<RemotePredictor> predictor_;
@@ -484,6 +484,14 @@ TEST_F(PredictorTest, ANodeTooSmallForOneModelGoesOnWithTheOthers) {
     EXPECT_EQ(ask({n}), (std::vector{n})) << "whoever waits for the large one is in nobody's way";
   }
   nodes_[1].release();
+}
+
+TEST_F(PredictorTest, TheOneNodeThatIsLargeEnoughIsFoundAmongMany) {
+  for (NodeId node = 0; node < nodes_.size(); ++node) {
+    nodes_[node].is_small = node + 1 < nodes_.size();
+    serve(node);
+  }
+  EXPECT_EQ(ask({1}, "large"), std::vector{1});
 }
 
 TEST_F(PredictorTest, AModelOnItsWayToANodeHoldsUpNobodyElse) {
