@@ -82,6 +82,7 @@ class Cluster {
   void expect_newcomer(const std::vector<BlobRef>& blobs, std::int32_t priority);
   void upload(const BlobRef& blob) { scheduler_.newcomer_goes_on(blob, now_); }
   void set_scheduling(SchedulingMode mode);
+  void set_policy(std::string_view policy) { scheduler_.set_policy(make_policy(policy, 1)); }
   void end(const std::string& job, JobState state);
   void remove(const std::string& job);
   void take_result(const std::string& job) { scheduler_.result_taken(job); }

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cmath>
 #include <random>
+#include <ranges>
 #include <vector>
 
 #include <gtest/gtest.h>
@@ -127,6 +128,27 @@ TEST(NodeShares, JobsShareANodeWhereThereAreFewer) {
   }
   EXPECT_TRUE(share_out(jobs({1, 2}), {}, shares).empty());
   EXPECT_TRUE(share_out({}, nodes(2), shares).empty());
+}
+
+TEST(NodeShares, ANodeThatIsUnfitForSomeStandsInNobodysWay) {
+  std::vector<NodeDemand> crowd = jobs({1, 1, 1, 1});
+  for (NodeDemand& job : crowd) {
+    job.unfit = {0};
+  }
+  const NodeShares spread = share_out(crowd, nodes(3), share_out(crowd, nodes(2), {}));
+  EXPECT_EQ(std::ranges::count(std::views::values(spread), std::set<NodeId>{2}), 2);
+
+  std::vector<NodeDemand> three = jobs({9, 1, 1});
+  three[0].unfit = {1, 2, 3, 4, 5, 6, 7, 8, 9};
+  const NodeShares shares = share_out(three, nodes(10), {{1, {0}}, {2, three[0].unfit}});
+  EXPECT_EQ(shares.at(1), std::set<NodeId>{0});
+  EXPECT_GE(shares.at(3).size(), 4U);
+}
+
+TEST(NodeShares, AJobGetsTheOnlyNodeThatFitsItFromOneThatCanDoWithAnother) {
+  std::vector<NodeDemand> three = jobs({1, 9, 1});
+  three[0].unfit = {1, 2};
+  EXPECT_EQ(share_out(three, nodes(3), {{1, {1}}, {2, {2}}, {3, {0}}}).at(1), std::set<NodeId>{0});
 }
 
 TEST(NodeShares, TheFirstJobThatIsOneTooManyDisturbsOneOther) {

@@ -117,21 +117,25 @@ TEST(SchedulerMixes, AJobOfShortRoundsIsKeptAsManySlotsAsItsWeightIsWorth) {
 }
 
 TEST(SchedulerMixes, JobsOfShortRoundsAreKeptASlotEach) {
+  MixedJob first = training("a", 1, 0.02, {});
+  MixedJob second = training("b", 1, 0.03, {});
+  first.pause = second.pause = 0.02;
   expect_service({.policy = "load-balancing",
                   .slots = {4},
-                  .jobs = {training("long", 64, 0.5, {}),
-                           training("a", 1, 0.05, {}),
-                           training("b", 1, 0.05, {})}},
+                  .jobs = {training("long", 64, 0.5, {}), first, second}},
                  0.8);
 }
 
 TEST(SchedulerMixes, AJobThatUsesLessThanItsShareDoesNotLoseItsSlotToTwoOthersInTurn) {
-  expect_service({.policy = "load-balancing",
-                  .slots = {2},
-                  .jobs = {training("a", 3, 4, {}),
-                           training("b", 8, 3.9, {}),
-                           training("short", 1, 0.1, {.weight = 4})}},
-                 0.8);
+  Mix mix = {.policy = "load-balancing",
+             .slots = {2},
+             .jobs = {training("short", 1, 0.1, {.weight = 4}),
+                      training("a", 3, 4, {}),
+                      training("b", 8, 4, {})}};
+  mix.jobs[0].submitted = 5;
+  mix.jobs[1].submitted = 0.3;
+  mix.jobs[2].rows.front() = 10;
+  expect_service(mix, 0.8);
 }
 
 TEST(SchedulerMixes, TheWaitBehindOneJobIsNotChargedAsASlotThatAnotherKept) {

@@ -275,6 +275,33 @@ TEST(SchedulerSharing, ShortRoundsFindTheSlotThatIsKeptForThemInEveryModeAndPoli
   }
 }
 
+TEST(SchedulerSharing, AJobThatWasPausedDoesNotPayForThatTime) {
+  Cluster cluster("load-balancing", side_by_side());
+  cluster.add_node();
+  const NodeId small = cluster.add_node();
+  cluster.submit_prediction("long", 100'000, 10);
+  cluster.find_too_large(cluster.wanted(small).at(0));
+  cluster.submit("short", 1, 100'000);
+  LongAndShort jobs(cluster);
+  jobs.run(3s, 0ms);
+  cluster.control("short", JobCommand::kPause);
+  jobs.run(30s, 0ms);
+  cluster.control("short", JobCommand::kResume);
+  cluster.remove_node(small);
+  jobs.tasks.clear();
+  jobs.run(10s, 0ms);
+  EXPECT_GT(jobs.tasks["short"], 1000) << "of 2500 with half of the time";
+}
+
+TEST(SchedulerSharing, AnotherPolicyPlacesAnewWhatWasQueued) {
+  Cluster cluster("round-robin", side_by_side());
+  cluster.add_node();
+  cluster.submit("a", 4);
+  cluster.set_policy("load-balancing");
+  cluster.add_node();
+  EXPECT_EQ(cluster.wanted().size(), 2U);
+}
+
 TEST(SchedulerSharing, ASmallLastBatchDoesNotMakeAJobOneOfShortTasks) {
   Cluster cluster("load-balancing", side_by_side());
   cluster.add_node();

@@ -62,7 +62,8 @@ struct Job {
   double rows_per_task = 0;     ///< Likewise.
   double seconds_per_row = 0;   ///< The one over the other.
   Anticipation anticipation;
-  /// Nodes whose present process was too small for a task of it, in any round, and did none since.
+  /// Nodes whose present process was too small for a task of it, in any round, and did none in a
+  /// later one.
   std::set<NodeId> unfit_nodes;
   JobState state = JobState::kPending;
   std::uint64_t version = 1;  ///< Rises with every change that a follower may see.

@@ -294,8 +294,8 @@ void NodeRegistry::refresh(NodeId id) {
 
 void NodeRegistry::enqueue(NodeId id, const TaskKey& task) {
   Node& node = nodes_.at(id);
-  // What the node is reserved for stays in front.
-  const auto first = node.queue.begin() + (node.reserved && !node.queue.empty() ? 1 : 0);
+  const bool is_reserved_for_front = node.reserved && node.offers.empty() && !node.queue.empty();
+  const auto first = node.queue.begin() + (is_reserved_for_front ? 1 : 0);
   const bool is_last = first == node.queue.end() || node.queue.back().shard < task.shard;
   node.queue.insert(
       is_last ? node.queue.end()

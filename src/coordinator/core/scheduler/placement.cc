@@ -22,6 +22,13 @@ struct Placement::Waiting {
   [[nodiscard]] bool comes_first() const { return has_displaced && !alike; }
 };
 
+void Placement::set_policy(std::unique_ptr<Policy> policy) {
+  policy_ = std::move(policy);
+  for (NodeId node = 0; node < nodes_.size(); ++node) {
+    reclaim_queue(node);
+  }
+}
+
 void Placement::place_tasks(TimePoint now, Actions& actions) {
   slots_.share_nodes_out(now);
   undrain_needless(now);
@@ -122,8 +129,9 @@ bool Placement::assign(Job& job, std::uint32_t shard, TimePoint now) {
   const Round::Task& task = job.round->task(shard);
   std::optional<NodeId> node = task.is_suspect() ? drained_for({job.number, shard}) : std::nullopt;
   if (!node && (queues_ahead() || nodes_.has_free_slot())) {
-    const bool may_wait_for_node = !task.is_suspect() && !slots_.stands_back(job, now) &&
-                                   (queues_ahead() || policy_->waits_for_slots());
+    const bool may_wait_for_node =
+        !task.is_suspect() &&
+        (queues_ahead() || (policy_->waits_for_slots() && !slots_.stands_back(job, now)));
     node = may_wait_for_node ? pick(job, shard, now) : pick_idle(job, shard, {}, now);
   }
   if (node) {

@@ -35,8 +35,8 @@ class Placement {
       : policy_(std::move(policy)), jitter_(seed), nodes_(nodes), jobs_(jobs), slots_(slots) {}
 
   [[nodiscard]] std::string_view policy() const { return policy_->name(); }
-  /// For the tasks that have no node yet.
-  void set_policy(std::unique_ptr<Policy> policy) { policy_ = std::move(policy); }
+  /// For the tasks that were not offered yet.
+  void set_policy(std::unique_ptr<Policy> policy);
 
   /// Gives every task that can go somewhere to a node, and offers what has a slot.
   void place_tasks(TimePoint now, Actions& actions);

@@ -71,6 +71,12 @@ std::set<NodeId> SlotShares::unfit_for(const Job& job, TimePoint now) const {
   return has_other_choice ? unfit : job.unfit_nodes;
 }
 
+void SlotShares::add(Job& job) {
+  shares_.add(job.number, job.work->kind(), job.priority);
+  job.anticipation = {};
+  job.unfit_nodes.clear();  // Nodes may have been started again since it last ran.
+}
+
 void SlotShares::remove(const Job& job) {
   if (shares_.knows(job.number)) {
     shares_.remove(job.number);
@@ -94,13 +100,13 @@ void SlotShares::tasks_came(Job& job, TimePoint now) {
   const TimePoint pause_began = job.anticipation.last_result().value_or(now);
   const auto has_stood_back = [&](const auto& one) {
     const Job& other = *one.second;
-    return awaits(other, job, pause_began) && !other.round->pending().empty();
+    return awaits(other, job, pause_began) && !other.round->pending().empty() &&
+           slots_of(other, now).free > 0 && slots_of(job, now).free > 0;
   };
   if (nodes_.has_free_slot() &&
       std::any_of(jobs_.running().begin(), jobs_.running().end(), has_stood_back)) {
-    job.anticipation.slot_was_kept(now);
     // The slot counts as its own, or short tasks with long pauses would have their turn for ever.
-    const TaskCost pause{.seconds = seconds(now - pause_began)};
+    const TaskCost pause{.seconds = seconds(job.anticipation.slot_was_kept(now))};
     shares_.settle(shares_.charge(job.number, pause), pause);
   }
   job.anticipation.tasks_came(now);
@@ -145,7 +151,9 @@ void SlotShares::measure(
   const auto rows = static_cast<double>(job.work->rows_of(job, shard));
   const double work = rows * job.work->work_per_row(job);
   nodes_.finished(node, taken, work, now);
-  job.unfit_nodes.erase(node);
+  if (!job.round->too_small().contains(node)) {
+    job.unfit_nodes.erase(node);
+  }
   // A task of a few rows is mostly overhead, so each task counts by its rows.
   job.seconds_per_task = moved(job.seconds_per_task, seconds(taken));
   job.rows_per_task = moved(job.rows_per_task, rows);
@@ -175,7 +183,7 @@ bool SlotShares::awaits(const Job& job, const Job& other, TimePoint now) const {
 bool SlotShares::is_worth_a_wait(const Job& other, const Job& job, TimePoint now) const {
   const double task = seconds_of_largest_task(job);
   double brief = seconds_of_largest_task(other);
-  if (!other.round || other.round->complete()) {
+  if (!other.round || other.round->offered() == 0) {
     brief = std::min(brief, seconds(other.anticipation.pause(now)));
   }
   return task > kTimesOfLongTask * brief && other.anticipation.may_put_off(task, now);

@@ -46,8 +46,8 @@ class SlotShares {
   /// In local mode, gives jobs other nodes when it is time.
   void share_nodes_out(TimePoint now);
 
-  /// The job begins to run.
-  void add(const Job& job) { shares_.add(job.number, job.work->kind(), job.priority); }
+  /// The job begins to run, or runs again.
+  void add(Job& job);
   /// The job does not run any more, if it did.
   void remove(const Job& job);
   /// The job's round had no task that waits, and has some now.

@@ -16,7 +16,11 @@ constexpr int kTimesOfFreePause = 3;
 
 }  // namespace
 
-void Anticipation::slot_was_kept(TimePoint now) { debt_ += now - last_result_.value_or(now); }
+Anticipation::Duration Anticipation::slot_was_kept(TimePoint now) {
+  const Duration kept = std::min<Duration>(kPauseMax, now - last_result_.value_or(now));
+  debt_ += kept;
+  return kept;
+}
 
 void Anticipation::tasks_came(TimePoint now) {
   waits_since_ = now;

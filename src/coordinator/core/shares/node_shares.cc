@@ -40,6 +40,11 @@ class Split {
     }
     while (move_one()) {
     }
+    for (Holder& holder : holders_) {
+      if (!holder.nodes.empty() && !holder.fits(*holder.nodes.begin())) {
+        trade_first_node(holder);
+      }
+    }
     NodeShares shares;
     for (const Holder& holder : holders_) {
       shares[holder.job] = holder.nodes;
@@ -155,18 +160,38 @@ class Split {
     return best;
   }
 
+  void move(NodeId node, Holder& from, Holder& to) {
+    from.nodes.erase(node);
+    from.held -= slots_.at(node);
+    give(to, node);
+  }
+
   bool move_one() {
     Holder* const rich = richest();
-    Holder* const needy = neediest();
-    const std::optional<NodeId> node =
-        rich == nullptr || rich == needy ? std::nullopt : worth_moving(*rich, *needy);
-    if (!node) {
-      return false;
+    const auto move_to = [&](Holder& needy) {
+      const std::optional<NodeId> node = rich == &needy ? std::nullopt : worth_moving(*rich, needy);
+      if (node) {
+        move(*node, *rich, needy);
+      }
+      return node.has_value();
+    };
+    // Who can use none of the nodes must not stand in the way of the others.
+    return rich != nullptr && (move_to(*neediest()) || (!neediest()->unfit->empty() &&
+                                                        std::ranges::any_of(holders_, move_to)));
+  }
+
+  /// Exchanges a node that is unfit for `one` with any that suits both it and its holder.
+  void trade_first_node(Holder& one) {
+    const NodeId unfit = *one.nodes.begin();
+    for (Holder& other : holders_) {
+      const auto fit =
+          std::ranges::find_if(other.nodes, [&](NodeId node) { return one.fits(node); });
+      if (fit != other.nodes.end() && other.fits(unfit)) {
+        move(*fit, other, one);
+        move(unfit, one, other);
+        return;
+      }
     }
-    rich->nodes.erase(*node);
-    rich->held -= slots_.at(*node);
-    give(*needy, *node);
-    return true;
   }
 
   const Slots& slots_;
@@ -236,12 +261,6 @@ class Crowd {
     return best;
   }
 
-  [[nodiscard]] Host* emptiest() {
-    return &*std::min_element(hosts_.begin(), hosts_.end(), [](const Host& one, const Host& two) {
-      return one.load < two.load;
-    });
-  }
-
   [[nodiscard]] Host* emptiest_for(const NodeDemand& job) {
     return &*std::ranges::min_element(hosts_, {}, [&](const Host& one) {
       return std::pair(job.unfit.contains(one.node), one.load);
@@ -261,12 +280,13 @@ class Crowd {
 
   bool move_one() {
     Host* const full = fullest();
-    Host* const empty = emptiest();
-    if (full == nullptr || full == empty) {
+    if (full == nullptr) {
       return false;
     }
     // Costly jobs come first: the first one that gains enough changes most.
+    Host* empty = nullptr;
     const auto job = std::find_if(full->jobs.begin(), full->jobs.end(), [&](const NodeDemand& one) {
+      empty = emptiest_for(one);
       return !one.unfit.contains(empty->node) &&
              (empty->jobs.empty() ||
               empty->load + (1 + kHysteresis) * demand_of(one) / empty->slots < full->load);

@@ -220,9 +220,7 @@ void RemotePredictor::try_again(const std::shared_ptr<Request>& self,
                               dynamic_cast<const OutOfResources*>(&error) == nullptr;
   const bool is_too_small = dynamic_cast<const ModelRefused*>(&error) != nullptr;
   const Error failure = for_clients(error);
-  if (is_nodes_fault && !was_cut) {
-    note_fault(trip, error, now - self->sent);
-  }
+  const bool is_news = is_nodes_fault && !was_cut && note_fault(trip, error, now - self->sent);
   Batch again;
   Batch ended;
   for (const std::shared_ptr<Request>& request : trip.batch) {
@@ -230,7 +228,7 @@ void RemotePredictor::try_again(const std::shared_ptr<Request>& self,
     const bool in_time = request->tries == 1 || now - request->arrived < options_.request_deadline;
     const bool may_help = is_nodes_fault || may_pass(error);
     // However many nodes are too small, the one that is not must be reached.
-    if (is_too_small && std::ranges::count(request->failed_by, trip.link->node) == 0) {
+    if (is_too_small && is_news) {
       --request->tries;
     }
     (may_help && in_time && request->tries < kTriesOfBatchMax ? again : ended).push_back(request);
@@ -255,8 +253,8 @@ void RemotePredictor::try_again(const std::shared_ptr<Request>& self,
   wake(ended);
 }
 
-/// The node did not answer as it should, though nobody cut the connection.
-void RemotePredictor::note_fault(const Trip& trip, const Error& error, Duration took) {
+/// The node did not answer as it should, though nobody cut the connection. Whether that is news.
+bool RemotePredictor::note_fault(const Trip& trip, const Error& error, Duration took) {
   const NodeId id = trip.link->node;
   std::string address;
   {
@@ -268,7 +266,7 @@ void RemotePredictor::note_fault(const Trip& trip, const Error& error, Duration 
                              : choice_.fails(id, model, took, now);
     const auto node = nodes_.find(id);
     if (node == nodes_.end()) {
-      return;
+      return false;
     }
     if (error.code() == ErrorCode::kUnreachable) {
       node->second.drop_idle();
@@ -276,7 +274,7 @@ void RemotePredictor::note_fault(const Trip& trip, const Error& error, Duration 
     node->second.failed_at = now;
     node->second.fault = error.what();
     if (!is_news) {
-      return;
+      return false;
     }
     address = node->second.address.text();
   }
@@ -284,6 +282,7 @@ void RemotePredictor::note_fault(const Trip& trip, const Error& error, Duration 
              .event = "prediction_failed",
              .fields = {{"node", address}, {"reason", error.what()}},
              .message = "others are asked instead for some time"});
+  return true;
 }
 
 }  // namespace gradmill::coordinator

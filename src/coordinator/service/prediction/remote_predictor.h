@@ -165,7 +165,7 @@ class RemotePredictor final : public NodeListener {
   [[nodiscard]] Blob file_of(const ServedModel& model);
   void give(const ServedModel& model, NodeLink& link);
   void try_again(const std::shared_ptr<Request>& self, const Trip& trip, const Error& error);
-  void note_fault(const Trip& trip, const Error& error, Duration took);
+  bool note_fault(const Trip& trip, const Error& error, Duration took);
 
   // predictor_nodes.cc
   [[nodiscard]] Trip start(Batch batch, NodeId node);
