@@ -251,6 +251,22 @@ TEST(FairShare, AJobThatWasPassedAtSlotsThatItCouldNotTakeSavesNothingUp) {
   }
 }
 
+TEST(FairShare, WhoStaysInItsPoolKeepsItsTurnWhileOthersComeAndGo) {
+  FairShare shares;
+  shares.add(1, WorkKind::kTraining, {});
+  shares.add(2, WorkKind::kTraining, {});
+  int turns = 0;
+  for (JobNumber other = 3; other < 23; ++other) {
+    shares.add(other, WorkKind::kTraining, {});
+    shares.regroup({{1, 1}, {2, 1}, {other, 1}});
+    shares.remove(other);
+    const JobNumber next = shares.first(std::array<JobNumber, 2>{1, 2}).value();
+    turns += next == 2 ? 1 : 0;
+    serve_task(shares, next, {1, 1});
+  }
+  EXPECT_EQ(turns, 10);
+}
+
 TEST(FairShare, RegroupingForgetsWhatWasAndPoolsDoNotTouchEachOther) {
   FairShare shares;
   for (const JobNumber job : {1, 2, 3}) {

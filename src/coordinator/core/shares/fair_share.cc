@@ -8,42 +8,53 @@ namespace gradmill::coordinator {
 
 void FairShare::add(JobNumber job, WorkKind kind, const JobPriority& priority) {
   GRADMILL_CHECK(is_valid(priority));
-  const bool is_new = members_.try_emplace(job, Member{kind, priority}).second;
+  const auto [member, is_new] = members_.try_emplace(job, Member{kind, priority});
   GRADMILL_CHECK(is_new);
-  Tier& tier = tiers_[tier_of(members_[job])];
-  tier.weight += priority.weight;
-  if (kind == WorkKind::kPrediction) {
-    tier.group = std::max(tier.group, tier.served);
-    tier.group_weight += priority.weight;
-    members_[job].time = tier.rows_served;
-  } else {
-    members_[job].time = tier.served;
-  }
+  join_tier(member->second);
 }
 
 void FairShare::remove(JobNumber job) {
   const auto found = members_.find(job);
   GRADMILL_CHECK(found != members_.end());
-  Tier& tier = tiers_.at(tier_of(found->second));
-  tier.weight -= found->second.priority.weight;
-  if (found->second.kind == WorkKind::kPrediction) {
-    tier.group_weight -= found->second.priority.weight;
-    tier.group_unsettled -= found->second.unsettled;
-  }
+  leave_tier(found->second);
   members_.erase(found);
 }
 
 void FairShare::regroup(const std::map<JobNumber, std::uint64_t>& pools) {
-  ++grouping_;
-  tiers_.clear();
   for (auto& [job, member] : members_) {
-    const auto pool = pools.find(job);
-    member.pool = pool == pools.end() ? 0 : pool->second;
-    member.time = 0;
-    member.unsettled = 0;
-    Tier& tier = tiers_[tier_of(member)];
-    tier.weight += member.priority.weight;
-    tier.group_weight += member.kind == WorkKind::kPrediction ? member.priority.weight : 0;
+    const auto named = pools.find(job);
+    if (const std::uint64_t pool = named == pools.end() ? 0 : named->second; pool != member.pool) {
+      leave_tier(member);
+      member.pool = pool;
+      join_tier(member);
+    }
+  }
+}
+
+void FairShare::join_tier(Member& member) {
+  Tier& tier = tiers_[tier_of(member)];
+  member.membership = ++memberships_;
+  member.unsettled = 0;
+  tier.weight += member.priority.weight;
+  if (member.kind == WorkKind::kPrediction) {
+    tier.group = std::max(tier.group, tier.served);
+    tier.group_weight += member.priority.weight;
+    member.time = tier.rows_served;
+  } else {
+    member.time = tier.served;
+  }
+}
+
+void FairShare::leave_tier(const Member& member) {
+  Tier& tier = tiers_.at(tier_of(member));
+  tier.weight -= member.priority.weight;
+  if (member.kind == WorkKind::kPrediction) {
+    tier.group_weight -= member.priority.weight;
+    tier.group -= member.unsettled;  // It will never be put right, and may be far too high.
+    tier.group_unsettled -= member.unsettled;
+  }
+  if (tier.weight == 0) {
+    tiers_.erase(tier_of(member));
   }
 }
 
@@ -110,7 +121,7 @@ FairShare::Charge FairShare::charge(JobNumber job, const TaskCost& expected) {
   tier.rearmost = std::max(tier.rearmost, start - expected.seconds / weight / 2);
   tier.new_in_a_row = member.fresh ? std::min(tier.new_in_a_row + 1, kNewInARow) : 0;
   member.fresh = false;
-  const Charge charge{job, weight, expected, grouping_};
+  const Charge charge{job, weight, expected, member.membership};
   member.unsettled += expected.seconds / weight;
   if (is_training) {
     member.time += expected.seconds / weight;
@@ -125,7 +136,7 @@ FairShare::Charge FairShare::charge(JobNumber job, const TaskCost& expected) {
 
 void FairShare::settle(const Charge& charge, const TaskCost& cost) {
   const auto found = members_.find(charge.job);
-  if (found == members_.end() || charge.grouping != grouping_) {
+  if (found == members_.end() || charge.membership != found->second.membership) {
     return;
   }
   Member& member = found->second;

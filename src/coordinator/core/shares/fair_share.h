@@ -51,14 +51,16 @@ class FairShare {
     JobNumber job = 0;
     double weight = 1;  ///< Over which the slot time went.
     TaskCost cost;
-    std::uint64_t grouping = 0;  ///< Those made before a regrouping count no more.
+    std::uint64_t membership =
+        0;  ///< Those made in another pool, or an earlier run, count no more.
   };
 
   /// A new or resumed job; the next slot that it can take is its, unless the last
   /// kNewInARow went to new jobs: else a line of them would leave the others nothing.
   void add(JobNumber job, WorkKind kind, const JobPriority& priority);
   void remove(JobNumber job);
-  /// The pool of each job, 0 for those not named. All begin anew: none is owed anything.
+  /// The pool of each job, 0 for those not named. Who changes pools begins anew, as one that is
+  /// added.
   void regroup(const std::map<JobNumber, std::uint64_t>& pools);
   /// The job has work again after it had none.
   void arrived(JobNumber job);
@@ -80,9 +82,10 @@ class FairShare {
     WorkKind kind = WorkKind::kTraining;
     JobPriority priority;
     std::uint64_t pool = 0;
-    double time = 0;       // virtual: of slot time, or, of prediction jobs, of rows
-    double unsettled = 0;  // what its tasks that are out have added to its slot time
-    bool fresh = true;     // nothing was given to it yet
+    double time = 0;               // virtual: of slot time, or, of prediction jobs, of rows
+    double unsettled = 0;          // what its tasks that are out have added to its slot time
+    std::uint64_t membership = 0;  // another one each time that it joins a tier
+    bool fresh = true;             // nothing was given to it yet
   };
   /// The members of one pool and priority. Those of another priority are served before or after
   /// them, so that their virtual times say nothing of each other.
@@ -101,13 +104,15 @@ class FairShare {
   [[nodiscard]] static TierKey tier_of(const Member& member) {
     return {member.pool, member.priority.level};
   }
+  void join_tier(Member& member);
+  void leave_tier(const Member& member);
   /// Lower goes first, whatever the virtual times.
   [[nodiscard]] int rank(const Member& member) const;
   [[nodiscard]] double slot_time(const Member& member) const;
 
   std::map<JobNumber, Member> members_;
   std::map<TierKey, Tier> tiers_;
-  std::uint64_t grouping_ = 0;  // rises with each
+  std::uint64_t memberships_ = 0;  // so far
 };
 
 }  // namespace gradmill::coordinator
