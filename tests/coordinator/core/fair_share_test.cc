@@ -251,6 +251,39 @@ TEST(FairShare, AJobThatWasPassedAtSlotsThatItCouldNotTakeSavesNothingUp) {
   }
 }
 
+TEST(FairShare, WeightsHoldBesideAJobThatHasSlotsOfItsOwn) {
+  for (const WorkKind kind : {WorkKind::kTraining, WorkKind::kPrediction}) {
+    FairShare shares;
+    shares.add(1, kind, {.weight = 10});
+    shares.add(2, kind, {});
+    shares.add(3, kind, {});
+    int turns = 0;
+    for (int n = 0; n < 220; ++n) {
+      serve_task(shares, 3, {5, 5});
+      const JobNumber next = shares.first(std::array<JobNumber, 2>{1, 2}).value();
+      turns += next == 2 ? 1 : 0;
+      serve_task(shares, next, {1, 1});
+    }
+    EXPECT_NEAR(turns, 20, 2);
+  }
+}
+
+TEST(FairShare, ALineOfNewJobsLeavesOneOfShortTasksAFifthOfTheTime) {
+  FairShare shares;
+  shares.add(1, WorkKind::kTraining, {});
+  serve_task(shares, 1, {0.01, 1});
+  int turns = 0;
+  for (JobNumber fresh = 2; fresh < 42; ++fresh) {
+    shares.add(fresh, WorkKind::kTraining, {});
+    for (; shares.precedes(1, fresh); ++turns) {
+      serve_task(shares, 1, {0.01, 1});
+    }
+    serve_task(shares, fresh, {1, 1});
+    shares.remove(fresh);
+  }
+  EXPECT_NEAR(turns, 1000, 20);
+}
+
 TEST(FairShare, WhoStaysInItsPoolKeepsItsTurnWhileOthersComeAndGo) {
   FairShare shares;
   shares.add(1, WorkKind::kTraining, {});

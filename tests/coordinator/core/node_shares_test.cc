@@ -130,6 +130,20 @@ TEST(NodeShares, JobsShareANodeWhereThereAreFewer) {
   EXPECT_TRUE(share_out({}, nodes(2), shares).empty());
 }
 
+TEST(NodeShares, TheLargeNodeGoesToTheJobThatCanUseIt) {
+  const std::vector<NodeSupply> unequal = {{0, 1}, {1, 8}};
+  std::vector<NodeDemand> two = jobs({1, 1});
+  two[1].width = 1;
+  EXPECT_EQ(share_out(two, unequal, {{1, {0}}, {2, {1}}}), (NodeShares{{1, {1}}, {2, {0}}}));
+  EXPECT_EQ(counts(share_out(two, nodes(4), {})), (std::vector<std::size_t>{3, 1}));
+
+  std::vector<NodeDemand> three = jobs({100, 1, 1});
+  const NodeShares wrong = {{1, {0}}, {2, {1}}, {3, {1}}};
+  EXPECT_EQ(share_out(three, unequal, wrong), (NodeShares{{1, {1}}, {2, {0}}, {3, {0}}}));
+  three[0].width = 1;
+  EXPECT_EQ(share_out(three, unequal, wrong), wrong) << "one slot is all that it can use";
+}
+
 TEST(NodeShares, ANodeThatIsUnfitForSomeStandsInNobodysWay) {
   std::vector<NodeDemand> crowd = jobs({1, 1, 1, 1});
   for (NodeDemand& job : crowd) {

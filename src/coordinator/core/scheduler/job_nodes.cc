@@ -34,6 +34,9 @@ std::vector<NodeDemand> demands_of(const std::map<JobNumber, Job*>& running,
               : job->work->work_per_row(*job) * (seconds_per_work > 0 ? seconds_per_work : 1);
       const double cost = cost_of_row * job->work->rows_at_a_time(*job);
       demands.push_back({number, cost, job->priority.weight, unfit_for(*job)});
+      if (job->work->kind() == WorkKind::kTraining) {
+        demands.back().width = static_cast<double>(job->shard_rows.size());
+      }
       Total& total = totals[job->work->kind()];
       total.weight += job->priority.weight;
       total.cost += cost * job->priority.weight;

@@ -1,10 +1,23 @@
 #include "coordinator/core/shares/fair_share.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "base/check.h"
 
 namespace gradmill::coordinator {
+
+void FairShare::Clock::move_up(double to) {
+  if (time < to) {
+    time = started = to;
+  }
+}
+
+void FairShare::Clock::set_back(double to, double most) {
+  const double lead = std::clamp(started - to, 0.0, most);
+  time -= lead;
+  started -= lead;
+}
 
 void FairShare::add(JobNumber job, WorkKind kind, const JobPriority& priority) {
   GRADMILL_CHECK(is_valid(priority));
@@ -37,11 +50,11 @@ void FairShare::join_tier(Member& member) {
   member.unsettled = 0;
   tier.weight += member.priority.weight;
   if (member.kind == WorkKind::kPrediction) {
-    tier.group = std::max(tier.group, tier.served);
+    tier.group.move_up(tier.served);
     tier.group_weight += member.priority.weight;
-    member.time = tier.rows_served;
+    member.clock = {tier.rows_served, tier.rows_served};
   } else {
-    member.time = tier.served;
+    member.clock = {tier.served, tier.served};
   }
 }
 
@@ -50,7 +63,7 @@ void FairShare::leave_tier(const Member& member) {
   tier.weight -= member.priority.weight;
   if (member.kind == WorkKind::kPrediction) {
     tier.group_weight -= member.priority.weight;
-    tier.group -= member.unsettled;  // It will never be put right, and may be far too high.
+    tier.group.time -= member.unsettled;  // It will never be put right, and may be far too high.
     tier.group_unsettled -= member.unsettled;
   }
   if (tier.weight == 0) {
@@ -62,11 +75,11 @@ void FairShare::arrived(JobNumber job) {
   Member& member = members_.at(job);
   Tier& tier = tiers_.at(tier_of(member));
   if (member.kind == WorkKind::kTraining) {
-    member.time = std::max(member.time, tier.rearmost);
+    member.clock.move_up(tier.rearmost);
     return;
   }
-  tier.group = std::max(tier.group, tier.served);
-  member.time = std::max(member.time, tier.rows_served);
+  tier.group.move_up(tier.served);
+  member.clock.move_up(tier.rows_served);
 }
 
 int FairShare::rank(const Member& member) const {
@@ -77,7 +90,8 @@ int FairShare::rank(const Member& member) const {
 }
 
 double FairShare::slot_time(const Member& member) const {
-  return member.kind == WorkKind::kPrediction ? tiers_.at(tier_of(member)).group : member.time;
+  return member.kind == WorkKind::kPrediction ? tiers_.at(tier_of(member)).group.time
+                                              : member.clock.time;
 }
 
 bool FairShare::precedes(JobNumber job, JobNumber other) const {
@@ -92,8 +106,8 @@ bool FairShare::precedes(JobNumber job, JobNumber other) const {
   if (const double a = slot_time(one), b = slot_time(two); a != b) {
     return a < b;
   }
-  if (one.kind == two.kind && one.time != two.time) {
-    return one.time < two.time;
+  if (one.kind == two.kind && one.clock.time != two.clock.time) {
+    return one.clock.time < two.clock.time;
   }
   return job < other;
 }
@@ -109,28 +123,54 @@ double FairShare::part_of(JobNumber job) const {
   return member.priority.weight / static_cast<double>(tiers_.at(tier_of(member)).weight);
 }
 
+void FairShare::forget_leads(const Member& late) {
+  Tier& tier = tiers_.at(tier_of(late));
+  const double time = slot_time(late);
+  const double lag = std::max(0.0, tier.rearmost - time);
+  const double rows = late.clock.time;
+  const double rows_lag =
+      late.kind == WorkKind::kPrediction ? std::max(0.0, tier.rows_served - rows) : 0;
+  if (lag == 0 && rows_lag == 0) {
+    return;
+  }
+  for (auto& [job, member] : members_) {
+    if (tier_of(member) == tier_of(late) && member.kind == WorkKind::kTraining) {
+      member.clock.set_back(time, lag);
+    } else if (tier_of(member) == tier_of(late)) {
+      member.clock.set_back(rows, rows_lag);
+    }
+  }
+  tier.group.set_back(time, lag);
+  tier.served -= lag;
+  tier.rearmost -= lag;
+  tier.rows_served -= rows_lag;
+}
+
 FairShare::Charge FairShare::charge(JobNumber job, const TaskCost& expected) {
-  arrived(job);  // If others have passed it, that was at slots that it could not take.
   Member& member = members_.at(job);
+  forget_leads(member);
   Tier& tier = tiers_.at(tier_of(member));
   const bool is_training = member.kind == WorkKind::kTraining;
-  const double unsettled = is_training ? member.unsettled : tier.group_unsettled;
   const auto weight = static_cast<double>(is_training ? member.priority.weight : tier.group_weight);
-  const double start = slot_time(member) - unsettled;
-  tier.served = std::max(tier.served, start);
-  tier.rearmost = std::max(tier.rearmost, start - expected.seconds / weight / 2);
-  tier.new_in_a_row = member.fresh ? std::min(tier.new_in_a_row + 1, kNewInARow) : 0;
-  member.fresh = false;
-  const Charge charge{job, weight, expected, member.membership};
-  member.unsettled += expected.seconds / weight;
-  if (is_training) {
-    member.time += expected.seconds / weight;
-    return charge;
+  const Charge charge{job, weight, expected, member.membership, member.fresh};
+  if (std::exchange(member.fresh, false)) {
+    tier.new_in_a_row = std::min(tier.new_in_a_row + 1, kNewInARow);
+  } else if (tier.new_in_a_row < kNewInARow || (tier.owed_to_older -= expected.seconds) <= 0) {
+    tier.new_in_a_row = 0;
   }
-  tier.group += expected.seconds / weight;
-  tier.group_unsettled += expected.seconds / weight;
-  tier.rows_served = std::max(tier.rows_served, member.time);
-  member.time += expected.rows / member.priority.weight;
+  const double cost = expected.seconds / weight;
+  Clock& slots = is_training ? member.clock : tier.group;
+  slots.started = slots.time - (is_training ? member.unsettled : tier.group_unsettled);
+  slots.time += cost;
+  member.unsettled += cost;
+  tier.served = std::max(tier.served, slots.started);
+  tier.rearmost = std::max(tier.rearmost, slots.started - cost / 2);
+  if (!is_training) {
+    tier.group_unsettled += cost;
+    member.clock.started = member.clock.time;
+    member.clock.time += expected.rows / member.priority.weight;
+    tier.rows_served = std::max(tier.rows_served, member.clock.started);
+  }
   return charge;
 }
 
@@ -140,16 +180,19 @@ void FairShare::settle(const Charge& charge, const TaskCost& cost) {
     return;
   }
   Member& member = found->second;
+  Tier& tier = tiers_.at(tier_of(member));
+  if (charge.is_first) {
+    tier.owed_to_older = cost.seconds;
+  }
   const double seconds = (cost.seconds - charge.cost.seconds) / charge.weight;
   member.unsettled -= charge.cost.seconds / charge.weight;
   if (member.kind == WorkKind::kTraining) {
-    member.time += seconds;
+    member.clock.time += seconds;
     return;
   }
-  Tier& tier = tiers_.at(tier_of(member));
-  tier.group += seconds;
+  tier.group.time += seconds;
   tier.group_unsettled -= charge.cost.seconds / charge.weight;
-  member.time += (cost.rows - charge.cost.rows) / member.priority.weight;
+  member.clock.time += (cost.rows - charge.cost.rows) / member.priority.weight;
 }
 
 }  // namespace gradmill::coordinator

@@ -33,9 +33,10 @@ struct TaskCost {
 /// equal weight answer queries at equal rates whatever their batches cost.
 ///
 /// A job has a virtual time, what it was given over its weight, and the least is served next. It
-/// neither saves up nor owes what it did not want or could not take: after such a time it goes on
-/// at the virtual time of whoever was served last. Tasks that are out do not count for that, since
-/// what they are expected to cost may be wrong by far, and this time never goes back.
+/// neither saves up nor owes what it did not want: after a time without work it goes on at the
+/// virtual time of whoever was served last. Tasks that are out do not count for that, since what
+/// they are expected to cost may be wrong by far. Nor does it save up what it could not take: when
+/// it is served again, those who passed it are set back by what they gained so.
 ///
 /// A training goes on half a task before that time. One of short rounds that uses less than its
 /// share would else never be ahead of long tasks, and lose its slot to each of them.
@@ -51,12 +52,13 @@ class FairShare {
     JobNumber job = 0;
     double weight = 1;  ///< Over which the slot time went.
     TaskCost cost;
-    std::uint64_t membership =
-        0;  ///< Those made in another pool, or an earlier run, count no more.
+    std::uint64_t membership = 0;  ///< What was charged in another one counts no more.
+    bool is_first = false;         ///< Of the job's tasks.
   };
 
   /// A new or resumed job; the next slot that it can take is its, unless the last
-  /// kNewInARow went to new jobs: else a line of them would leave the others nothing.
+  /// kNewInARow went to new jobs: else a line of them would leave the others nothing. Those then
+  /// have a turn, and as much time as the first task of a new job took last.
   void add(JobNumber job, WorkKind kind, const JobPriority& priority);
   void remove(JobNumber job);
   /// The pool of each job, 0 for those not named. Who changes pools begins anew, as one that is
@@ -78,11 +80,20 @@ class FairShare {
   [[nodiscard]] bool knows(JobNumber job) const { return members_.contains(job); }
 
  private:
+  /// A virtual time.
+  struct Clock {
+    double time = 0;
+    double started = 0;  // where it was last served, or moved up to
+
+    void move_up(double to);
+    /// By what it was served after `to`, but `most` at most.
+    void set_back(double to, double most);
+  };
   struct Member {
     WorkKind kind = WorkKind::kTraining;
     JobPriority priority;
     std::uint64_t pool = 0;
-    double time = 0;               // virtual: of slot time, or, of prediction jobs, of rows
+    Clock clock{};                 // of slot time, or, of prediction jobs, of rows
     double unsettled = 0;          // what its tasks that are out have added to its slot time
     std::uint64_t membership = 0;  // another one each time that it joins a tier
     bool fresh = true;             // nothing was given to it yet
@@ -92,12 +103,13 @@ class FairShare {
   struct Tier {
     double served = 0;    // the virtual time of whoever was served last
     double rearmost = 0;  // half of its task before that
-    double group = 0;     // that of all prediction jobs together
+    Clock group;          // that of all prediction jobs together
     double group_unsettled = 0;
     double rows_served = 0;  // the virtual time, of rows, of the prediction job served last
     std::uint64_t group_weight = 0;
     std::uint64_t weight = 0;  // of all members
     int new_in_a_row = 0;      // of the last that were served, up to kNewInARow
+    double owed_to_older = 0;  // seconds, before a new job is first again
   };
 
   using TierKey = std::pair<std::uint64_t, std::int32_t>;  // pool and priority
@@ -106,6 +118,8 @@ class FairShare {
   }
   void join_tier(Member& member);
   void leave_tier(const Member& member);
+  /// Sets back those who were served while it was the turn of `late`.
+  void forget_leads(const Member& late);
   /// Lower goes first, whatever the virtual times.
   [[nodiscard]] int rank(const Member& member) const;
   [[nodiscard]] double slot_time(const Member& member) const;

@@ -4,6 +4,7 @@
 #include <cmath>
 #include <limits>
 #include <optional>
+#include <tuple>
 #include <utility>
 #include <vector>
 
@@ -25,7 +26,8 @@ class Split {
  public:
   Split(std::span<const NodeDemand> jobs, const Slots& slots) : slots_(slots) {
     for (const NodeDemand& job : jobs) {
-      holders_.push_back({.job = job.job, .demand = demand_of(job), .unfit = &job.unfit});
+      holders_.push_back(
+          {.job = job.job, .demand = demand_of(job), .width = job.width, .unfit = &job.unfit});
     }
     set_quotas();
   }
@@ -38,7 +40,7 @@ class Split {
       });
       give(*neediest_for(largest), largest);
     }
-    while (move_one()) {
+    while (move_one() || exchange_one()) {
     }
     for (Holder& holder : holders_) {
       if (!holder.nodes.empty() && !holder.fits(*holder.nodes.begin())) {
@@ -57,6 +59,7 @@ class Split {
     JobNumber job = 0;
     double demand = 0;
     // In slots.
+    double width = 0;
     double quota = 0;
     double held = 0;
     std::set<NodeId> nodes{};
@@ -68,7 +71,7 @@ class Split {
     [[nodiscard]] std::pair<bool, double> need() const { return {nodes.empty(), lack()}; }
   };
 
-  /// By demand; but each job has a right to the smallest node.
+  /// By demand; but each job has a right to the smallest node, and to no more than it can use.
   void set_quotas() {
     double slots_left = 0;
     double least = std::numeric_limits<double>::max();
@@ -88,14 +91,20 @@ class Split {
       for (Holder* const holder : open) {
         holder->quota = slots_left * holder->demand / demand;
       }
-      const auto small = std::partition(
-          open.begin(), open.end(), [&](const Holder* one) { return one->quota >= least; });
-      again = small != open.end();
-      for (auto one = small; one != open.end(); ++one) {
-        (*one)->quota = least;
-        slots_left -= least;
+      const auto is_wide = [&](const Holder* one) {
+        return one->quota <= std::max(least, one->width);
+      };
+      auto fixed = std::partition(open.begin(), open.end(), is_wide);
+      if (fixed == open.end()) {
+        fixed = std::partition(
+            open.begin(), open.end(), [&](const Holder* one) { return one->quota >= least; });
       }
-      open.erase(small, open.end());
+      again = fixed != open.end();
+      for (auto one = fixed; one != open.end(); ++one) {
+        (*one)->quota = std::max(least, std::min((*one)->quota, (*one)->width));
+        slots_left -= (*one)->quota;
+      }
+      open.erase(fixed, open.end());
     }
   }
 
@@ -180,6 +189,29 @@ class Split {
                                                         std::ranges::any_of(holders_, move_to)));
   }
 
+  /// The neediest gives its smallest node for a larger one, if that gains enough.
+  bool exchange_one() {
+    Holder& needy = *neediest();
+    if (needy.nodes.empty()) {
+      return false;
+    }
+    const NodeId small =
+        std::ranges::min(needy.nodes, {}, [&](NodeId node) { return slots_.at(node); });
+    for (Holder& other : holders_) {
+      const auto large = std::ranges::find_if(other.nodes, [&](NodeId node) {
+        const double gain = static_cast<double>(slots_.at(node)) - slots_.at(small);
+        return gain > 0 && needy.fits(node) &&
+               needy.lack() - other.lack() > gain * (1 + kHysteresis);
+      });
+      if (large != other.nodes.end() && other.fits(small)) {
+        move(*large, other, needy);
+        move(small, needy, other);
+        return true;
+      }
+    }
+    return false;
+  }
+
   /// Exchanges a node that is unfit for `one` with any that suits both it and its holder.
   void trade_first_node(Holder& one) {
     const NodeId unfit = *one.nodes.begin();
@@ -224,7 +256,7 @@ class Crowd {
     for (const NodeDemand& job : homeless) {
       emptiest_for(job)->add(job);
     }
-    while (move_one()) {
+    while (move_one() || exchange_jobs()) {
     }
     NodeShares shares;
     for (const Host& host : hosts_) {
@@ -246,6 +278,10 @@ class Crowd {
       jobs.push_back(job);
       load += demand_of(job) / slots;
     }
+    [[nodiscard]] bool fits(const std::vector<NodeDemand>& others) const {
+      return std::ranges::none_of(others,
+                                  [&](const NodeDemand& job) { return job.unfit.contains(node); });
+    }
   };
 
   [[nodiscard]] Host* host_before(const NodeDemand& job, const NodeShares& before) {
@@ -263,7 +299,7 @@ class Crowd {
 
   [[nodiscard]] Host* emptiest_for(const NodeDemand& job) {
     return &*std::ranges::min_element(hosts_, {}, [&](const Host& one) {
-      return std::pair(job.unfit.contains(one.node), one.load);
+      return std::tuple(job.unfit.contains(one.node), one.load, -one.slots);
     });
   }
 
@@ -298,6 +334,29 @@ class Crowd {
     full->jobs.erase(job);
     full->load -= demand_of(moved) / full->slots;
     empty->add(moved);
+    return true;
+  }
+
+  /// The jobs of the host with the highest load change places with those of a larger one, if they
+  /// can use more slots and that gains enough.
+  bool exchange_jobs() {
+    Host& full = *std::ranges::max_element(hosts_, {}, &Host::load);
+    double width = 0;
+    for (const NodeDemand& job : full.jobs) {
+      width += job.width;
+    }
+    const auto larger = std::ranges::find_if(hosts_, [&](const Host& other) {
+      const double load = std::max(full.load * full.slots / std::min(width, other.slots),
+                                   other.load * other.slots / full.slots);
+      return load * (1 + kHysteresis) < full.load && other.fits(full.jobs) && full.fits(other.jobs);
+    });
+    if (larger == hosts_.end()) {
+      return false;
+    }
+    std::swap(full.jobs, larger->jobs);
+    std::swap(full.load, larger->load);
+    full.load *= larger->slots / full.slots;
+    larger->load *= full.slots / larger->slots;
     return true;
   }
 

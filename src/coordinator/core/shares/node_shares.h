@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <limits>
 #include <map>
 #include <set>
 #include <span>
@@ -17,6 +18,7 @@ struct NodeDemand {
   double cost = 0;           ///< Slot time that it needs, above 0; only ratios count.
   std::uint32_t weight = 1;  ///< At least 1.
   std::set<NodeId> unfit{};  ///< Nodes that are of no use to it.
+  double width = std::numeric_limits<double>::infinity();  ///< Slots that it can use at a time.
 };
 
 /// A node that can be given to a job.
@@ -36,6 +38,9 @@ using NodeShares = std::map<JobNumber, std::set<NodeId>>;
 /// nodes are as equal as simple rules get them. Starts from the shares that held before and changes
 /// what is worth a change: a node moves when that brings its old and its new job nearer to their
 /// proportions by more than half a node. The same input gives the same shares.
+///
+/// No job's proportion is more than its width. Where nodes differ, jobs exchange a small one for a
+/// large one by the same rule.
 ///
 /// A job gets a node that is unfit for it only if that is fit for no job, or no other is to be had.
 /// With fewer nodes than jobs, such a node may stay without a job.
