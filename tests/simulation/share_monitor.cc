@@ -31,10 +31,9 @@ void check_queues(const Scheduler& scheduler) {
   }
 }
 
-bool is_unfit_for_some(const Scheduler& scheduler, NodeId node) {
-  return std::ranges::any_of(scheduler.jobs().running(), [&](const auto& one) {
-    return one.second->unfit_nodes.contains(node);
-  });
+bool is_some_node_unfit(const Scheduler& scheduler) {
+  return std::ranges::any_of(scheduler.jobs().running(),
+                             [](const auto& one) { return !one.second->unfit_nodes.empty(); });
 }
 
 }  // namespace
@@ -80,8 +79,8 @@ void ShareMonitor::after_event(const Scheduler& scheduler, TimePoint now) {
     }
   }
   for (const auto& [node, count] : jobs_on) {
-    const bool is_unused = count == 0 && !is_unfit_for_some(scheduler, node);
-    if (jobs > 0 && (is_unused || (count > 1 && jobs <= jobs_on.size()))) {
+    const bool is_wrong = count == 0 || (count > 1 && jobs <= jobs_on.size());
+    if (jobs > 0 && is_wrong && !is_some_node_unfit(scheduler)) {
       throw Violation("node_has_job",
                       "node " + std::to_string(node) + " has " + std::to_string(count) + " jobs");
     }

@@ -262,10 +262,26 @@ TEST(FairShare, WeightsHoldBesideAJobThatHasSlotsOfItsOwn) {
       serve_task(shares, 3, {5, 5});
       const JobNumber next = shares.first(std::array<JobNumber, 2>{1, 2}).value();
       turns += next == 2 ? 1 : 0;
+      shares.arrived(next);
       serve_task(shares, next, {1, 1});
     }
     EXPECT_NEAR(turns, 20, 2);
   }
+}
+
+TEST(FairShare, TasksOfUnequalLengthShareEquallyBesideAJobThatHasFewSlots) {
+  FairShare shares;
+  for (const JobNumber job : {1U, 2U, 3U}) {
+    shares.add(job, WorkKind::kTraining, {});
+  }
+  std::map<JobNumber, double> seconds;
+  for (int n = 0; n < 10'000; ++n) {
+    const JobNumber next = n % 100 == 0 ? 3 : shares.first(std::array<JobNumber, 2>{1, 2}).value();
+    const double task = next == 1 ? 100 : 0.1;
+    seconds[next] += task;
+    serve_task(shares, next, {task, 1});
+  }
+  EXPECT_NEAR(seconds[1], seconds[2], 100);
 }
 
 TEST(FairShare, ALineOfNewJobsLeavesOneOfShortTasksAFifthOfTheTime) {

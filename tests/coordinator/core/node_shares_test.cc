@@ -135,6 +135,8 @@ TEST(NodeShares, TheLargeNodeGoesToTheJobThatCanUseIt) {
   std::vector<NodeDemand> two = jobs({1, 1});
   two[1].width = 1;
   EXPECT_EQ(share_out(two, unequal, {{1, {0}}, {2, {1}}}), (NodeShares{{1, {1}}, {2, {0}}}));
+  two[0].width = 4;
+  EXPECT_EQ(share_out(two, unequal, {{1, {0}}, {2, {1}}}), (NodeShares{{1, {1}}, {2, {0}}}));
   EXPECT_EQ(counts(share_out(two, nodes(4), {})), (std::vector<std::size_t>{3, 1}));
 
   std::vector<NodeDemand> three = jobs({100, 1, 1});
@@ -142,6 +144,14 @@ TEST(NodeShares, TheLargeNodeGoesToTheJobThatCanUseIt) {
   EXPECT_EQ(share_out(three, unequal, wrong), (NodeShares{{1, {1}}, {2, {0}}, {3, {0}}}));
   three[0].width = 1;
   EXPECT_EQ(share_out(three, unequal, wrong), wrong) << "one slot is all that it can use";
+  EXPECT_EQ(share_out(three, unequal, {{1, {1}}, {2, {0}}, {3, {0}}}), wrong);
+}
+
+TEST(NodeShares, AWidthThatIsNotReachedChangesNothing) {
+  std::vector<NodeDemand> many = jobs(std::vector<double>(42, 0.001));
+  many[0].cost = many[1].cost = 1;
+  many[0].width = 49;
+  EXPECT_EQ(share_out(many, nodes(100), {}).at(1).size(), 30U);
 }
 
 TEST(NodeShares, ANodeThatIsUnfitForSomeStandsInNobodysWay) {

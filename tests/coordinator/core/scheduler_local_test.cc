@@ -65,6 +65,25 @@ TEST(SchedulerLocal, AJobTradesANodeThatIsTooSmallForIt) {
   }
 }
 
+TEST(SchedulerLocal, JobsThatFitOnlyOneNodeShareItFromTheStart) {
+  Cluster cluster("load-balancing", options());
+  const NodeId large = cluster.add_node();
+  const NodeId small = cluster.add_node();
+  const auto run = [&](int steps) {
+    for (; steps > 0; --steps) {
+      while (!cluster.wanted(small).empty()) {
+        cluster.find_too_large(cluster.only(small));
+      }
+      step(cluster);
+    }
+  };
+  cluster.submit("old", 400, 1);
+  run(100);
+  cluster.submit("new", 400, 1);
+  run(100);
+  EXPECT_NEAR(static_cast<double>(cluster.tally("new", large).tasks), 50, 10);
+}
+
 TEST(SchedulerLocal, ANewJobGetsTheIdleNodeAndNotTheOneWithALongTask) {
   std::set<NodeId> busy;
   for (std::uint64_t seed = 1; seed <= 8; ++seed) {

@@ -19,7 +19,7 @@ bool needs_nodes(const Job& job) {
 /// By the time of slots; while nothing was ever measured, in no unit.
 std::vector<NodeDemand> demands_of(const std::map<JobNumber, Job*>& running,
                                    double seconds_per_work,
-                                   const JobNodes::UnfitNodes& unfit_for) {
+                                   const JobNodes::BusyNodes& busy_for) {
   struct Total {
     double weight = 0;
     double cost = 0;
@@ -33,7 +33,7 @@ std::vector<NodeDemand> demands_of(const std::map<JobNumber, Job*>& running,
               ? job->seconds_per_row
               : job->work->work_per_row(*job) * (seconds_per_work > 0 ? seconds_per_work : 1);
       const double cost = cost_of_row * job->work->rows_at_a_time(*job);
-      demands.push_back({number, cost, job->priority.weight, unfit_for(*job)});
+      demands.push_back({number, cost, job->priority.weight, job->unfit_nodes, busy_for(*job)});
       if (job->work->kind() == WorkKind::kTraining) {
         demands.back().width = static_cast<double>(job->shard_rows.size());
       }
@@ -72,7 +72,7 @@ void JobNodes::set_mode(SchedulingMode mode) {
 bool JobNodes::renew(const std::map<JobNumber, Job*>& running,
                      const NodeRegistry& nodes,
                      double seconds_per_work,
-                     const UnfitNodes& unfit_for,
+                     const BusyNodes& busy_for,
                      TimePoint now) {
   if (mode_ == SchedulingMode::kGlobal) {
     return false;
@@ -87,8 +87,7 @@ bool JobNodes::renew(const std::map<JobNumber, Job*>& running,
   if (jobs == shared_among_ && supplies == shared_out_ && now < share_again_) {
     return false;
   }
-  NodeShares shares =
-      share_out(demands_of(running, seconds_per_work, unfit_for), supplies, shares_);
+  NodeShares shares = share_out(demands_of(running, seconds_per_work, busy_for), supplies, shares_);
   shared_among_ = std::move(jobs);
   shared_out_ = std::move(supplies);
   share_again_ = now + kShareAgain;
@@ -129,9 +128,11 @@ bool JobNodes::serves(NodeId node, const Job& job) const {
 }
 
 bool JobNodes::are_rivals(const Job& job, const Job& other) const {
-  const auto own = shares_.find(job.number);
-  return mode_ == SchedulingMode::kGlobal ||
-         (own != shares_.end() && serves(*own->second.begin(), other));
+  const auto is_on_node_of = [&](const Job& one, const Job& two) {
+    const auto own = shares_.find(one.number);
+    return own != shares_.end() && serves(*own->second.begin(), two);
+  };
+  return mode_ == SchedulingMode::kGlobal || is_on_node_of(job, other) || is_on_node_of(other, job);
 }
 
 bool JobNodes::has_displaced(const Job& job) const {

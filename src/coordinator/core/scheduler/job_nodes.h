@@ -20,7 +20,7 @@ namespace gradmill::coordinator {
 class JobNodes {
  public:
   /// The nodes that a job is not to be given if another one can be.
-  using UnfitNodes = std::function<std::set<NodeId>(const Job&)>;
+  using BusyNodes = std::function<std::set<NodeId>(const Job&)>;
 
   explicit JobNodes(SchedulingMode mode) : mode_(mode) {}
 
@@ -33,13 +33,13 @@ class JobNodes {
   bool renew(const std::map<JobNumber, Job*>& running,
              const NodeRegistry& nodes,
              double seconds_per_work,
-             const UnfitNodes& unfit_for,
+             const BusyNodes& busy_for,
              TimePoint now);
 
   /// In local mode, the nodes of each job that has any to do with.
   [[nodiscard]] const NodeShares& shares() const { return shares_; }
   [[nodiscard]] bool serves(NodeId node, const Job& job) const;
-  /// Whether the two have the same nodes.
+  /// Whether the two share a node.
   [[nodiscard]] bool are_rivals(const Job& job, const Job& other) const;
   /// The nodes that a task of the job's current round may go to; null if it may go to all.
   [[nodiscard]] const std::set<NodeId>* open_to(const Job& job, std::uint32_t shard) const;

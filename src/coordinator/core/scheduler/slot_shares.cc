@@ -32,9 +32,16 @@ bool is_held_by_others(const Node& node, const Job& job) {
 
 /// Jobs on the same nodes compete, and no others do.
 std::map<JobNumber, std::uint64_t> pools_of(const NodeShares& shares) {
+  std::map<NodeId, NodeId> first_beside;  // of each node: the first of any job that has it
+  for (const auto& [job, nodes] : shares) {
+    for (const NodeId node : nodes) {
+      NodeId& first = first_beside.try_emplace(node, node).first->second;
+      first = std::min(first, *nodes.begin());
+    }
+  }
   std::map<JobNumber, std::uint64_t> pools;
   for (const auto& [job, nodes] : shares) {
-    pools[job] = std::uint64_t{1} + *nodes.begin();
+    pools[job] = std::uint64_t{1} + first_beside.at(*nodes.begin());
   }
   return pools;
 }
@@ -47,28 +54,28 @@ void SlotShares::set_mode(SchedulingMode mode) {
 }
 
 void SlotShares::share_nodes_out(TimePoint now) {
-  const auto unfit = [&](const Job& job) { return unfit_for(job, now); };
-  if (job_nodes_.renew(jobs_.running(), nodes_, seconds_per_work_, unfit, now)) {
+  const auto busy = [&](const Job& job) { return busy_for(job, now); };
+  if (job_nodes_.renew(jobs_.running(), nodes_, seconds_per_work_, busy, now)) {
     shares_.regroup(pools_of(job_nodes_.shares()));
   }
 }
 
-std::set<NodeId> SlotShares::unfit_for(const Job& job, TimePoint now) const {
+std::set<NodeId> SlotShares::busy_for(const Job& job, TimePoint now) const {
   if (job.seconds_per_task > 0) {
-    return job.unfit_nodes;  // It would else go to and fro between busy nodes, and lose its turns.
+    return {};  // It would else go to and fro between busy nodes, and lose its turns.
   }
-  std::set<NodeId> unfit = job.unfit_nodes;
+  std::set<NodeId> busy;
   bool has_other_choice = false;
-  for (const NodeView& view : nodes_.views({}, {}, now)) {
+  for (const NodeView& view : nodes_.views(job.unfit_nodes, {}, now)) {
     if (is_held_for_long(view.id, job, now)) {
-      unfit.insert(view.id);
-    } else if (job_nodes_.serves(view.id, job) && !unfit.contains(view.id)) {
-      return job.unfit_nodes;
-    } else if (view.in_flight < view.slots && !unfit.contains(view.id)) {
+      busy.insert(view.id);
+    } else if (job_nodes_.serves(view.id, job)) {
+      return {};
+    } else if (view.in_flight < view.slots) {
       has_other_choice = true;
     }
   }
-  return has_other_choice ? unfit : job.unfit_nodes;
+  return has_other_choice ? busy : std::set<NodeId>();
 }
 
 void SlotShares::add(Job& job) {
@@ -101,10 +108,11 @@ void SlotShares::tasks_came(Job& job, TimePoint now) {
   const auto has_stood_back = [&](const auto& one) {
     const Job& other = *one.second;
     return awaits(other, job, pause_began) && !other.round->pending().empty() &&
-           slots_of(other, now).free > 0 && slots_of(job, now).free > 0;
+           slots_of(other, now).free > 0;
   };
   if (nodes_.has_free_slot() &&
-      std::any_of(jobs_.running().begin(), jobs_.running().end(), has_stood_back)) {
+      std::any_of(jobs_.running().begin(), jobs_.running().end(), has_stood_back) &&
+      slots_of(job, now).free > 0) {
     // The slot counts as its own, or short tasks with long pauses would have their turn for ever.
     const TaskCost pause{.seconds = seconds(job.anticipation.slot_was_kept(now))};
     shares_.settle(shares_.charge(job.number, pause), pause);

@@ -7,16 +7,10 @@
 
 namespace gradmill::coordinator {
 
-void FairShare::Clock::move_up(double to) {
+void FairShare::Clock::move_up(double to, double lag) {
   if (time < to) {
-    time = started = to;
+    time = std::clamp(time + lag, to, to + step);
   }
-}
-
-void FairShare::Clock::set_back(double to, double most) {
-  const double lead = std::clamp(started - to, 0.0, most);
-  time -= lead;
-  started -= lead;
 }
 
 void FairShare::add(JobNumber job, WorkKind kind, const JobPriority& priority) {
@@ -50,11 +44,11 @@ void FairShare::join_tier(Member& member) {
   member.unsettled = 0;
   tier.weight += member.priority.weight;
   if (member.kind == WorkKind::kPrediction) {
-    tier.group.move_up(tier.served);
+    tier.group.move_up(tier.served, 0);
     tier.group_weight += member.priority.weight;
-    member.clock = {tier.rows_served, tier.rows_served};
+    member.clock = {tier.rows_served};
   } else {
-    member.clock = {tier.served, tier.served};
+    member.clock = {tier.served};
   }
 }
 
@@ -72,14 +66,25 @@ void FairShare::leave_tier(const Member& member) {
 }
 
 void FairShare::arrived(JobNumber job) {
-  Member& member = members_.at(job);
-  Tier& tier = tiers_.at(tier_of(member));
-  if (member.kind == WorkKind::kTraining) {
-    member.clock.move_up(tier.rearmost);
+  const Member& late = members_.at(job);
+  Tier& tier = tiers_.at(tier_of(late));
+  const double lag = tier.rearmost - slot_time(late);
+  const double rows_lag =
+      late.kind == WorkKind::kPrediction ? tier.rows_served - late.clock.time : 0;
+  if (lag <= 0 && rows_lag <= 0) {
     return;
   }
-  tier.group.move_up(tier.served);
-  member.clock.move_up(tier.rows_served);
+  // Moved up one by one, those who are behind would take equal turns whatever their weights.
+  for (auto& [number, member] : members_) {
+    const bool is_training = member.kind == WorkKind::kTraining;
+    if (tier_of(member) == tier_of(late) && (is_training ? lag : rows_lag) > 0) {
+      member.clock.move_up(is_training ? tier.rearmost : tier.rows_served,
+                           is_training ? lag : rows_lag);
+    }
+  }
+  if (lag > 0) {
+    tier.group.move_up(tier.rearmost, lag);
+  }
 }
 
 int FairShare::rank(const Member& member) const {
@@ -123,53 +128,33 @@ double FairShare::part_of(JobNumber job) const {
   return member.priority.weight / static_cast<double>(tiers_.at(tier_of(member)).weight);
 }
 
-void FairShare::forget_leads(const Member& late) {
-  Tier& tier = tiers_.at(tier_of(late));
-  const double time = slot_time(late);
-  const double lag = std::max(0.0, tier.rearmost - time);
-  const double rows = late.clock.time;
-  const double rows_lag =
-      late.kind == WorkKind::kPrediction ? std::max(0.0, tier.rows_served - rows) : 0;
-  if (lag == 0 && rows_lag == 0) {
-    return;
-  }
-  for (auto& [job, member] : members_) {
-    if (tier_of(member) == tier_of(late) && member.kind == WorkKind::kTraining) {
-      member.clock.set_back(time, lag);
-    } else if (tier_of(member) == tier_of(late)) {
-      member.clock.set_back(rows, rows_lag);
-    }
-  }
-  tier.group.set_back(time, lag);
-  tier.served -= lag;
-  tier.rearmost -= lag;
-  tier.rows_served -= rows_lag;
-}
-
 FairShare::Charge FairShare::charge(JobNumber job, const TaskCost& expected) {
+  arrived(job);  // If others have passed it, that was at slots that it could not take.
   Member& member = members_.at(job);
-  forget_leads(member);
   Tier& tier = tiers_.at(tier_of(member));
   const bool is_training = member.kind == WorkKind::kTraining;
   const auto weight = static_cast<double>(is_training ? member.priority.weight : tier.group_weight);
   const Charge charge{job, weight, expected, member.membership, member.fresh};
   if (std::exchange(member.fresh, false)) {
     tier.new_in_a_row = std::min(tier.new_in_a_row + 1, kNewInARow);
-  } else if (tier.new_in_a_row < kNewInARow || (tier.owed_to_older -= expected.seconds) <= 0) {
+  } else if (tier.new_in_a_row < kNewInARow || tier.owed_to_older <= expected.seconds) {
     tier.new_in_a_row = 0;
+    tier.owed_to_older = 0;
+  } else {
+    tier.owed_to_older -= expected.seconds;
   }
   const double cost = expected.seconds / weight;
   Clock& slots = is_training ? member.clock : tier.group;
-  slots.started = slots.time - (is_training ? member.unsettled : tier.group_unsettled);
+  const double start = slots.time - (is_training ? member.unsettled : tier.group_unsettled);
   slots.time += cost;
   member.unsettled += cost;
-  tier.served = std::max(tier.served, slots.started);
-  tier.rearmost = std::max(tier.rearmost, slots.started - cost / 2);
+  tier.served = std::max(tier.served, start);
+  tier.rearmost = std::max(tier.rearmost, start - cost / 2);
   if (!is_training) {
     tier.group_unsettled += cost;
-    member.clock.started = member.clock.time;
-    member.clock.time += expected.rows / member.priority.weight;
-    tier.rows_served = std::max(tier.rows_served, member.clock.started);
+    tier.rows_served = std::max(tier.rows_served, member.clock.time);
+    member.clock.step = expected.rows / member.priority.weight;
+    member.clock.time += member.clock.step;
   }
   return charge;
 }
@@ -182,17 +167,18 @@ void FairShare::settle(const Charge& charge, const TaskCost& cost) {
   Member& member = found->second;
   Tier& tier = tiers_.at(tier_of(member));
   if (charge.is_first) {
-    tier.owed_to_older = cost.seconds;
+    tier.owed_to_older = std::max(tier.owed_to_older, cost.seconds);
   }
-  const double seconds = (cost.seconds - charge.cost.seconds) / charge.weight;
-  member.unsettled -= charge.cost.seconds / charge.weight;
-  if (member.kind == WorkKind::kTraining) {
-    member.clock.time += seconds;
-    return;
+  const bool is_training = member.kind == WorkKind::kTraining;
+  Clock& slots = is_training ? member.clock : tier.group;
+  const double expected = charge.cost.seconds / charge.weight;
+  slots.step = cost.seconds / charge.weight;
+  slots.time += slots.step - expected;
+  member.unsettled -= expected;
+  if (!is_training) {
+    tier.group_unsettled -= expected;
+    member.clock.time += (cost.rows - charge.cost.rows) / member.priority.weight;
   }
-  tier.group.time += seconds;
-  tier.group_unsettled -= charge.cost.seconds / charge.weight;
-  member.clock.time += (cost.rows - charge.cost.rows) / member.priority.weight;
 }
 
 }  // namespace gradmill::coordinator

@@ -33,10 +33,10 @@ struct TaskCost {
 /// equal weight answer queries at equal rates whatever their batches cost.
 ///
 /// A job has a virtual time, what it was given over its weight, and the least is served next. It
-/// neither saves up nor owes what it did not want: after a time without work it goes on at the
-/// virtual time of whoever was served last. Tasks that are out do not count for that, since what
-/// they are expected to cost may be wrong by far. Nor does it save up what it could not take: when
-/// it is served again, those who passed it are set back by what they gained so.
+/// neither saves up nor owes what it did not want or could not take: after such a time it goes on
+/// at the virtual time of whoever was served last, together with all who fell behind with it. Tasks
+/// that are out do not count for that, since what they are expected to cost may be wrong by far,
+/// and this time never goes back.
 ///
 /// A training goes on half a task before that time. One of short rounds that uses less than its
 /// share would else never be ahead of long tasks, and lose its slot to each of them.
@@ -58,7 +58,7 @@ class FairShare {
 
   /// A new or resumed job; the next slot that it can take is its, unless the last
   /// kNewInARow went to new jobs: else a line of them would leave the others nothing. Those then
-  /// have a turn, and as much time as the first task of a new job took last.
+  /// have a turn, and as much time as the longest first task took.
   void add(JobNumber job, WorkKind kind, const JobPriority& priority);
   void remove(JobNumber job);
   /// The pool of each job, 0 for those not named. Who changes pools begins anew, as one that is
@@ -83,11 +83,10 @@ class FairShare {
   /// A virtual time.
   struct Clock {
     double time = 0;
-    double started = 0;  // where it was last served, or moved up to
+    double step = 0;  // by which the last task moved it on
 
-    void move_up(double to);
-    /// By what it was served after `to`, but `most` at most.
-    void set_back(double to, double most);
+    /// If it is behind `to`, moves it on by `lag`, but not more than a step beyond `to`.
+    void move_up(double to, double lag);
   };
   struct Member {
     WorkKind kind = WorkKind::kTraining;
@@ -118,8 +117,6 @@ class FairShare {
   }
   void join_tier(Member& member);
   void leave_tier(const Member& member);
-  /// Sets back those who were served while it was the turn of `late`.
-  void forget_leads(const Member& late);
   /// Lower goes first, whatever the virtual times.
   [[nodiscard]] int rank(const Member& member) const;
   [[nodiscard]] double slot_time(const Member& member) const;

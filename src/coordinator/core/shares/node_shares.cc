@@ -27,7 +27,7 @@ class Split {
   Split(std::span<const NodeDemand> jobs, const Slots& slots) : slots_(slots) {
     for (const NodeDemand& job : jobs) {
       holders_.push_back(
-          {.job = job.job, .demand = demand_of(job), .width = job.width, .unfit = &job.unfit});
+          {.job = job.job, .demand = demand_of(job), .width = job.width, .wishes = &job});
     }
     set_quotas();
   }
@@ -43,13 +43,17 @@ class Split {
     while (move_one() || exchange_one()) {
     }
     for (Holder& holder : holders_) {
+      while (holder.held > holder.width && give_spare_slots(holder)) {
+      }
+    }
+    for (Holder& holder : holders_) {
       if (!holder.nodes.empty() && !holder.fits(*holder.nodes.begin())) {
         trade_first_node(holder);
       }
     }
     NodeShares shares;
     for (const Holder& holder : holders_) {
-      shares[holder.job] = holder.nodes;
+      shares[holder.job] = nodes_for(holder);
     }
     return shares;
   }
@@ -63,10 +67,12 @@ class Split {
     double quota = 0;
     double held = 0;
     std::set<NodeId> nodes{};
-    const std::set<NodeId>* unfit = nullptr;
+    const NodeDemand* wishes = nullptr;
 
     [[nodiscard]] double lack() const { return quota - held; }
-    [[nodiscard]] bool fits(NodeId node) const { return !unfit->contains(node); }
+    [[nodiscard]] bool fits(NodeId node) const {
+      return !wishes->unfit.contains(node) && !wishes->busy.contains(node);
+    }
     /// Whoever has no node comes first.
     [[nodiscard]] std::pair<bool, double> need() const { return {nodes.empty(), lack()}; }
   };
@@ -79,6 +85,9 @@ class Split {
       slots_left += slots;
       least = std::min(least, static_cast<double>(slots));
     }
+    const auto bounded = [&](const Holder& one) {
+      return std::max(least, std::min(one.quota, one.width));
+    };
     std::vector<Holder*> open;
     for (Holder& holder : holders_) {
       open.push_back(&holder);
@@ -91,17 +100,17 @@ class Split {
       for (Holder* const holder : open) {
         holder->quota = slots_left * holder->demand / demand;
       }
-      const auto is_wide = [&](const Holder* one) {
-        return one->quota <= std::max(least, one->width);
-      };
-      auto fixed = std::partition(open.begin(), open.end(), is_wide);
-      if (fixed == open.end()) {
-        fixed = std::partition(
-            open.begin(), open.end(), [&](const Holder* one) { return one->quota >= least; });
+      // Whichever bound moves more slots is sure to hold in the end.
+      double surplus = 0;
+      for (const Holder* const holder : open) {
+        surplus += holder->quota - bounded(*holder);
       }
+      const auto fixed = std::partition(open.begin(), open.end(), [&](const Holder* one) {
+        return surplus > 0 ? one->quota <= bounded(*one) : one->quota >= bounded(*one);
+      });
       again = fixed != open.end();
       for (auto one = fixed; one != open.end(); ++one) {
-        (*one)->quota = std::max(least, std::min((*one)->quota, (*one)->width));
+        (*one)->quota = bounded(**one);
         slots_left -= (*one)->quota;
       }
       open.erase(fixed, open.end());
@@ -185,8 +194,38 @@ class Split {
       return node.has_value();
     };
     // Who can use none of the nodes must not stand in the way of the others.
-    return rich != nullptr && (move_to(*neediest()) || (!neediest()->unfit->empty() &&
+    return rich != nullptr && (move_to(*neediest()) || (!neediest()->wishes->unfit.empty() &&
                                                         std::ranges::any_of(holders_, move_to)));
+  }
+
+  [[nodiscard]] NodeId smallest_of(const Holder& holder) const {
+    return std::ranges::min(holder.nodes, {}, [&](NodeId node) { return slots_.at(node); });
+  }
+
+  /// Gives a node away, or exchanges it for a smaller one, where only the other job can use the
+  /// difference.
+  bool give_spare_slots(Holder& giver) {
+    for (Holder& taker : holders_) {
+      if (taker.held >= taker.width || taker.nodes.empty()) {
+        continue;
+      }
+      const NodeId small = smallest_of(taker);
+      for (const NodeId node : giver.nodes) {
+        const double left = giver.held - slots_.at(node);
+        const bool is_exchanged = left < giver.width;
+        const bool gains =
+            !is_exchanged || (slots_.at(small) < slots_.at(node) && giver.fits(small) &&
+                              left + slots_.at(small) >= giver.width);
+        if (gains && taker.fits(node)) {
+          move(node, giver, taker);
+          if (is_exchanged) {
+            move(small, taker, giver);
+          }
+          return true;
+        }
+      }
+    }
+    return false;
   }
 
   /// The neediest gives its smallest node for a larger one, if that gains enough.
@@ -195,8 +234,7 @@ class Split {
     if (needy.nodes.empty()) {
       return false;
     }
-    const NodeId small =
-        std::ranges::min(needy.nodes, {}, [&](NodeId node) { return slots_.at(node); });
+    const NodeId small = smallest_of(needy);
     for (Holder& other : holders_) {
       const auto large = std::ranges::find_if(other.nodes, [&](NodeId node) {
         const double gain = static_cast<double>(slots_.at(node)) - slots_.at(small);
@@ -210,6 +248,17 @@ class Split {
       }
     }
     return false;
+  }
+
+  /// Its own; but if they are all too small for it, a node of another job that is not.
+  [[nodiscard]] std::set<NodeId> nodes_for(const Holder& holder) const {
+    const auto fits = [&](NodeId node) { return !holder.wishes->unfit.contains(node); };
+    if (std::ranges::any_of(holder.nodes, fits)) {
+      return holder.nodes;
+    }
+    const auto best = std::ranges::max_element(
+        slots_, {}, [&](const auto& node) { return std::pair(fits(node.first), node.second); });
+    return fits(best->first) && !holder.nodes.empty() ? std::set{best->first} : holder.nodes;
   }
 
   /// Exchanges a node that is unfit for `one` with any that suits both it and its holder.
@@ -254,9 +303,18 @@ class Crowd {
       }
     }
     for (const NodeDemand& job : homeless) {
-      emptiest_for(job)->add(job);
+      emptiest_for(job, job.busy)->add(job);
     }
     while (move_one() || exchange_jobs()) {
+    }
+    for (Host& large : hosts_) {
+      const auto small = std::ranges::find_if(hosts_, [&](const Host& one) {
+        return large.width() <= one.slots && one.slots < std::min(one.width(), large.slots) &&
+               large.fits(one.jobs) && one.fits(large.jobs);
+      });
+      if (small != hosts_.end()) {
+        exchange(large, *small);  // The jobs of the large one lose nothing by it.
+      }
     }
     NodeShares shares;
     for (const Host& host : hosts_) {
@@ -278,6 +336,13 @@ class Crowd {
       jobs.push_back(job);
       load += demand_of(job) / slots;
     }
+    [[nodiscard]] double width() const {
+      double sum = 0;
+      for (const NodeDemand& job : jobs) {
+        sum += job.width;
+      }
+      return sum;
+    }
     [[nodiscard]] bool fits(const std::vector<NodeDemand>& others) const {
       return std::ranges::none_of(others,
                                   [&](const NodeDemand& job) { return job.unfit.contains(node); });
@@ -297,9 +362,10 @@ class Crowd {
     return best;
   }
 
-  [[nodiscard]] Host* emptiest_for(const NodeDemand& job) {
+  [[nodiscard]] Host* emptiest_for(const NodeDemand& job, const std::set<NodeId>& shunned) {
     return &*std::ranges::min_element(hosts_, {}, [&](const Host& one) {
-      return std::tuple(job.unfit.contains(one.node), one.load, -one.slots);
+      return std::tuple(
+          job.unfit.contains(one.node), shunned.contains(one.node), one.load, -one.slots);
     });
   }
 
@@ -322,7 +388,7 @@ class Crowd {
     // Costly jobs come first: the first one that gains enough changes most.
     Host* empty = nullptr;
     const auto job = std::find_if(full->jobs.begin(), full->jobs.end(), [&](const NodeDemand& one) {
-      empty = emptiest_for(one);
+      empty = emptiest_for(one, {});
       return !one.unfit.contains(empty->node) &&
              (empty->jobs.empty() ||
               empty->load + (1 + kHysteresis) * demand_of(one) / empty->slots < full->load);
@@ -337,14 +403,18 @@ class Crowd {
     return true;
   }
 
+  static void exchange(Host& one, Host& two) {
+    std::swap(one.jobs, two.jobs);
+    std::swap(one.load, two.load);
+    one.load *= two.slots / one.slots;
+    two.load *= one.slots / two.slots;
+  }
+
   /// The jobs of the host with the highest load change places with those of a larger one, if they
   /// can use more slots and that gains enough.
   bool exchange_jobs() {
     Host& full = *std::ranges::max_element(hosts_, {}, &Host::load);
-    double width = 0;
-    for (const NodeDemand& job : full.jobs) {
-      width += job.width;
-    }
+    const double width = full.width();
     const auto larger = std::ranges::find_if(hosts_, [&](const Host& other) {
       const double load = std::max(full.load * full.slots / std::min(width, other.slots),
                                    other.load * other.slots / full.slots);
@@ -353,10 +423,7 @@ class Crowd {
     if (larger == hosts_.end()) {
       return false;
     }
-    std::swap(full.jobs, larger->jobs);
-    std::swap(full.load, larger->load);
-    full.load *= larger->slots / full.slots;
-    larger->load *= full.slots / larger->slots;
+    exchange(full, *larger);
     return true;
   }
 

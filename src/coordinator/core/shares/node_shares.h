@@ -17,7 +17,8 @@ struct NodeDemand {
   JobNumber job = 0;
   double cost = 0;           ///< Slot time that it needs, above 0; only ratios count.
   std::uint32_t weight = 1;  ///< At least 1.
-  std::set<NodeId> unfit{};  ///< Nodes that are of no use to it.
+  std::set<NodeId> unfit{};  ///< Nodes that are too small for it.
+  std::set<NodeId> busy{};   ///< Nodes that it would wait for: it gets others, if that can be.
   double width = std::numeric_limits<double>::infinity();  ///< Slots that it can use at a time.
 };
 
@@ -42,8 +43,8 @@ using NodeShares = std::map<JobNumber, std::set<NodeId>>;
 /// No job's proportion is more than its width. Where nodes differ, jobs exchange a small one for a
 /// large one by the same rule.
 ///
-/// A job gets a node that is unfit for it only if that is fit for no job, or no other is to be had.
-/// With fewer nodes than jobs, such a node may stay without a job.
+/// A job that cannot have a fit node for itself shares one with another job, and a node that is
+/// unfit may stay without a job. Only if none is fit for a job does it get such a one alone.
 ///
 /// Jobs and nodes are each named once. Without nodes, no job has any.
 [[nodiscard]] NodeShares share_out(std::span<const NodeDemand> jobs,
