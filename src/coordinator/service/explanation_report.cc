@@ -194,6 +194,9 @@ class Look {
         owners.insert(name_of_job(number));
       }
     }
+    if (owners.empty() && job_.unfit_nodes.contains(id_)) {
+      return Reason{"refused", "it is too small for the job"};
+    }
     return Reason{"other_jobs_node",
                   owners.empty() ? "it is being shared out"
                                  : "it belongs to " + in_words(owners) + " (local scheduling)"};

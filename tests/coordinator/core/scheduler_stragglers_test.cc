@@ -7,6 +7,7 @@
 #include <gtest/gtest.h>
 
 #include "coordinator/core/cluster.h"
+#include "coordinator/core/drive.h"
 #include "coordinator/core/kinds/training.h"
 
 namespace gradmill::coordinator {
@@ -74,6 +75,23 @@ TEST_F(Stragglers, AShortTaskIsNotCopiedBeforeASecondIsOver) {
   EXPECT_THAT(cluster_.wanted(), SizeIs(1));
   cluster_.pass(1ms);
   EXPECT_THAT(cluster_.wanted(), SizeIs(2));
+}
+
+TEST(StragglersBesideOthers, ACopyHasItsTurnThoughAnotherJobWantsEverySlot) {
+  for (const char* policy : kPolicies) {
+    SCOPED_TRACE(policy);
+    Cluster cluster(policy, side_by_side());
+    const NodeId slow = cluster.add_node();
+    const NodeId sound = cluster.add_node();
+    cluster.submit("job", 8);
+    cluster.accept(cluster.only(slow));
+    cluster.submit_prediction("busy", 100'000, 10);
+    for (int steps = 0; steps < 40 && !cluster.has_round_to_advance(); ++steps) {
+      cluster.pass(100ms);
+      cluster.complete(cluster.only(sound));
+    }
+    EXPECT_TRUE(cluster.has_round_to_advance());
+  }
 }
 
 TEST(UnequalShards, ALargeOneHasAsMuchMoreTimeAsItHasRows) {

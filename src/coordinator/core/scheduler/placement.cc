@@ -36,8 +36,7 @@ void Placement::place_tasks(TimePoint now, Actions& actions) {
   drain_for_suspects(now);
   relieve_late_nodes(now, actions);
   for (const auto& [number, job] : jobs_.running()) {
-    if (job->round) {
-      copy_stragglers(*job, now, actions);
+    while (job->round && copy_straggler(*job, now, actions)) {
     }
   }
   for (const auto& [number, job] : jobs_.running()) {
@@ -56,7 +55,9 @@ void Placement::assign_pending(TimePoint now, Actions& actions) {
         !planted("queue-stays-beside-rival")) {
       take_back_queued(*job);
     }
-    if (job->round && !job->round->pending().empty()) {
+    // A copy has its turn as any task, or other jobs would never leave it a slot.
+    if (job->round && (!job->round->pending().empty() ||
+                       (jobs_.running().size() > 1 && !job->round->late(now).empty()))) {
       waiting.push_back({.job = job,
                          .restricted = job->round->restricted().begin(),
                          .has_displaced = slots_.job_nodes().has_displaced(*job)});
@@ -86,7 +87,8 @@ void Placement::assign_by_turns(std::vector<Waiting>& waiting, TimePoint now, Ac
       std::make_heap(waiting.begin(), waiting.end(), is_later);
     }
     std::pop_heap(waiting.begin(), waiting.end(), is_later);
-    if (!assign_next(waiting.back(), now)) {
+    if (!assign_next(waiting.back(), now) &&
+        (queues_ahead() || !copy_straggler(*waiting.back().job, now, actions))) {
       waiting.pop_back();
     } else if (!queues_ahead()) {
       offer_queued(now, actions);  // What it costs decides whose turn is next.
@@ -250,10 +252,10 @@ void Placement::move_queued(NodeId from,
   }
 }
 
-void Placement::copy_stragglers(Job& job, TimePoint now, Actions& actions) {
+bool Placement::copy_straggler(Job& job, TimePoint now, Actions& actions) {
   Round& round = *job.round;
   if (!round.pending().empty() || !nodes_.has_free_slot()) {
-    return;
+    return false;
   }
   for (const std::uint32_t shard : round.late(now)) {
     const Round::Task& task = round.task(shard);
@@ -265,8 +267,10 @@ void Placement::copy_stragglers(Job& job, TimePoint now, Actions& actions) {
       make_offer(job, shard, *node, round.copy(shard, *node, now), now, actions);
       nodes_.copied(*node);
       note_straggler(job, shard, "straggler_copied", late.node, "tries it too, since ", actions);
+      return true;
     }
   }
+  return false;
 }
 
 void Placement::note_straggler(const Job& job,

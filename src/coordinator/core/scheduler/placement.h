@@ -79,7 +79,8 @@ class Placement {
                                   std::uint32_t shard,
                                   const std::set<NodeId>& but,
                                   TimePoint now);
-  void copy_stragglers(Job& job, TimePoint now, Actions& actions);
+  /// Offers one late task of the job to a second node, if none is pending; whether it did.
+  bool copy_straggler(Job& job, TimePoint now, Actions& actions);
   void note_straggler(const Job& job,
                       std::uint32_t shard,
                       const std::string& event,
