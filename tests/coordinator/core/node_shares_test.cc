@@ -169,6 +169,20 @@ TEST(NodeShares, ANodeThatIsUnfitForSomeStandsInNobodysWay) {
   EXPECT_GE(shares.at(3).size(), 4U);
 }
 
+TEST(NodeShares, JobsThatNeedLargeNodesShareThoseEvenlyAndLeaveTheOthers) {
+  std::vector<NodeDemand> two = jobs({1, 1});
+  two[0].unfit = two[1].unfit = {4, 5, 6, 7};
+  EXPECT_EQ(counts(share_out(two, nodes(8), {{1, {0, 1, 2, 3}}, {2, {4, 5, 6, 7}}})),
+            (std::vector<std::size_t>{2, 2}));
+
+  std::vector<NodeDemand> five = jobs({1, 1, 1, 1, 1});
+  five[0].unfit = five[1].unfit = five[2].unfit = five[3].unfit = {2, 3, 4};
+  const NodeShares shares = share_out(five, nodes(5), {});
+  EXPECT_EQ(shares.at(5), (std::set<NodeId>{2, 3, 4}));
+  EXPECT_EQ(std::ranges::count(std::views::values(shares), std::set<NodeId>{0}), 2);
+  EXPECT_EQ(share_out(five, nodes(5), shares), shares);
+}
+
 TEST(NodeShares, AJobGetsTheOnlyNodeThatFitsItFromOneThatCanDoWithAnother) {
   std::vector<NodeDemand> three = jobs({1, 9, 1});
   three[0].unfit = {1, 2};

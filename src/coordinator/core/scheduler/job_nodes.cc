@@ -128,11 +128,9 @@ bool JobNodes::serves(NodeId node, const Job& job) const {
 }
 
 bool JobNodes::are_rivals(const Job& job, const Job& other) const {
-  const auto is_on_node_of = [&](const Job& one, const Job& two) {
-    const auto own = shares_.find(one.number);
-    return own != shares_.end() && serves(*own->second.begin(), two);
-  };
-  return mode_ == SchedulingMode::kGlobal || is_on_node_of(job, other) || is_on_node_of(other, job);
+  const auto own = shares_.find(job.number);
+  return mode_ == SchedulingMode::kGlobal ||
+         (own != shares_.end() && serves(*own->second.begin(), other));
 }
 
 bool JobNodes::has_displaced(const Job& job) const {

@@ -39,7 +39,7 @@ class JobNodes {
   /// In local mode, the nodes of each job that has any to do with.
   [[nodiscard]] const NodeShares& shares() const { return shares_; }
   [[nodiscard]] bool serves(NodeId node, const Job& job) const;
-  /// Whether the two share a node.
+  /// Whether the two have the same nodes.
   [[nodiscard]] bool are_rivals(const Job& job, const Job& other) const;
   /// The nodes that a task of the job's current round may go to; null if it may go to all.
   [[nodiscard]] const std::set<NodeId>* open_to(const Job& job, std::uint32_t shard) const;

@@ -32,16 +32,9 @@ bool is_held_by_others(const Node& node, const Job& job) {
 
 /// Jobs on the same nodes compete, and no others do.
 std::map<JobNumber, std::uint64_t> pools_of(const NodeShares& shares) {
-  std::map<NodeId, NodeId> first_beside;  // of each node: the first of any job that has it
-  for (const auto& [job, nodes] : shares) {
-    for (const NodeId node : nodes) {
-      NodeId& first = first_beside.try_emplace(node, node).first->second;
-      first = std::min(first, *nodes.begin());
-    }
-  }
   std::map<JobNumber, std::uint64_t> pools;
   for (const auto& [job, nodes] : shares) {
-    pools[job] = std::uint64_t{1} + first_beside.at(*nodes.begin());
+    pools[job] = std::uint64_t{1} + *nodes.begin();
   }
   return pools;
 }

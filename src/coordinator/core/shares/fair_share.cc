@@ -44,7 +44,7 @@ void FairShare::join_tier(Member& member) {
   member.unsettled = 0;
   tier.weight += member.priority.weight;
   if (member.kind == WorkKind::kPrediction) {
-    tier.group.move_up(tier.served, 0);
+    tier.group = {std::max(tier.group_weight > 0 ? tier.group.time : 0, tier.served)};
     tier.group_weight += member.priority.weight;
     member.clock = {tier.rows_served};
   } else {

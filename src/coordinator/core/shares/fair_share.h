@@ -38,7 +38,7 @@ struct TaskCost {
 /// that are out do not count for that, since what they are expected to cost may be wrong by far,
 /// and this time never goes back.
 ///
-/// A training goes on half a task before that time. One of short rounds that uses less than its
+/// In slot time a job goes on half a task before that. One of short rounds that uses less than its
 /// share would else never be ahead of long tasks, and lose its slot to each of them.
 ///
 /// Jobs that never want the same slots are kept in pools of their own, so that a job's time does

@@ -4,6 +4,7 @@
 #include <cmath>
 #include <limits>
 #include <optional>
+#include <ranges>
 #include <tuple>
 #include <utility>
 #include <vector>
@@ -51,9 +52,10 @@ class Split {
         trade_first_node(holder);
       }
     }
+    house_misfits();
     NodeShares shares;
     for (const Holder& holder : holders_) {
-      shares[holder.job] = nodes_for(holder);
+      shares[holder.job] = holder.nodes;
     }
     return shares;
   }
@@ -250,15 +252,45 @@ class Split {
     return false;
   }
 
-  /// Its own; but if they are all too small for it, a node of another job that is not.
-  [[nodiscard]] std::set<NodeId> nodes_for(const Holder& holder) const {
-    const auto fits = [&](NodeId node) { return !holder.wishes->unfit.contains(node); };
-    if (std::ranges::any_of(holder.nodes, fits)) {
-      return holder.nodes;
+  /// Whose nodes are all too small gives them up, and gets another from a job that can spare it, or
+  /// else shares one. Jobs that share a node so have no other.
+  void house_misfits() {
+    std::vector<Holder*> misfits;
+    for (Holder& holder : holders_) {
+      const auto is_large = [&](NodeId node) { return !holder.wishes->unfit.contains(node); };
+      if (!holder.nodes.empty() && std::ranges::none_of(holder.nodes, is_large) &&
+          std::ranges::any_of(std::views::keys(slots_), is_large)) {
+        misfits.push_back(&holder);
+      }
     }
-    const auto best = std::ranges::max_element(
-        slots_, {}, [&](const auto& node) { return std::pair(fits(node.first), node.second); });
-    return fits(best->first) && !holder.nodes.empty() ? std::set{best->first} : holder.nodes;
+    for (Holder* const misfit : misfits) {
+      for (const NodeId node : std::exchange(misfit->nodes, {})) {
+        if (Holder& heir = *neediest_for(node); heir.fits(node)) {
+          give(heir, node);
+        }
+      }
+    }
+    for (Holder* const misfit : misfits) {
+      if (misfit->nodes.empty()) {
+        house(*misfit);
+      }
+    }
+  }
+
+  void house(Holder& misfit) {
+    std::map<NodeId, double> jobs_on;
+    for (Holder& other : holders_) {
+      for (const NodeId node : other.nodes) {
+        if (other.nodes.size() > 1 && !misfit.wishes->unfit.contains(node)) {
+          move(node, other, misfit);
+          return;
+        }
+        ++jobs_on[node];
+      }
+    }
+    give(misfit, std::ranges::min(std::views::keys(slots_), {}, [&](NodeId node) {
+           return std::pair(misfit.wishes->unfit.contains(node), jobs_on[node] / slots_.at(node));
+         }));
   }
 
   /// Exchanges a node that is unfit for `one` with any that suits both it and its holder.
@@ -354,7 +386,7 @@ class Crowd {
     Host* best = nullptr;
     for (Host& host : hosts_) {
       const bool was_here = known != before.end() && known->second.contains(host.node);
-      if (was_here && !job.unfit.contains(host.node) &&
+      if (was_here && !job.unfit.contains(host.node) && !job.busy.contains(host.node) &&
           (best == nullptr || host.load < best->load)) {
         best = &host;
       }
@@ -444,6 +476,13 @@ NodeShares share_out(std::span<const NodeDemand> jobs,
     slots[node.node] = std::max(1U, node.slots);
   }
   GRADMILL_CHECK(slots.size() == nodes.size());
+  const auto is_of_no_use = [&](const auto& node) {
+    return std::ranges::all_of(
+        jobs, [&](const NodeDemand& job) { return job.unfit.contains(node.first); });
+  };
+  if (!std::ranges::all_of(slots, is_of_no_use)) {
+    std::erase_if(slots, is_of_no_use);
+  }
   GRADMILL_CHECK(std::all_of(
       jobs.begin(), jobs.end(), [](const NodeDemand& job) { return demand_of(job) > 0; }));
   return jobs.size() <= slots.size() ? Split(jobs, slots).settle(before)
