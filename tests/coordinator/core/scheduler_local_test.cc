@@ -102,6 +102,26 @@ TEST(SchedulerLocal, ANewJobGetsTheIdleNodeAndNotTheOneWithALongTask) {
   EXPECT_EQ(busy.size(), 2U) << "whichever of the two has it";
 }
 
+TEST(SchedulerLocal, AJobGetsTheIdleNodeWhenTheModeBegins) {
+  for (std::uint64_t seed = 1; seed <= 8; ++seed) {
+    SchedulerOptions seeded = options(SchedulingMode::kGlobal);
+    seeded.seed = seed;
+    Cluster cluster("load-balancing", seeded);
+    cluster.add_node();
+    cluster.add_node();
+    cluster.submit("long", 1);
+    const NodeId idle = 1 - cluster.node_of(cluster.only());
+    cluster.accept(cluster.only());
+    cluster.pass(1s);
+    cluster.submit("short", 1, 2);
+    cluster.pass(10ms);
+    cluster.complete(cluster.only(idle));
+    cluster.set_scheduling(SchedulingMode::kLocal);
+    cluster.close_round();
+    EXPECT_EQ(nodes_of(cluster, "short"), std::set<NodeId>{idle}) << seed;
+  }
+}
+
 TEST(SchedulerLocal, EachNodeWorksForOneJob) {
   for (const char* policy : kPolicies) {
     SCOPED_TRACE(policy);

@@ -369,6 +369,29 @@ TEST(SmallNode, IsLeftAsideForLongerAndLongerIfOthersCanDoTheJob) {
   EXPECT_EQ(cluster.scheduler().nodes().at(small).aside_until, cluster.now() + 200ms);
 }
 
+TEST(SmallNode, WorksForOthersWhileItHasNoMemoryForAnUrgentJob) {
+  Cluster cluster("load-balancing", side_by_side());
+  const NodeId small = cluster.add_node();
+  const NodeId large = cluster.add_node();
+  cluster.submit("other", 1000, 1);
+  cluster.set_priority({.level = 1});
+  cluster.submit("urgent", 1000, 1);
+  for (int steps = 0; steps < 200; ++steps) {
+    cluster.pass(50ms);
+    for (const TaskId& task : cluster.wanted()) {
+      if (task.job == "urgent" && cluster.node_of(task) == small) {
+        cluster.lack_memory(task);
+      } else {
+        cluster.complete(task);
+      }
+    }
+  }
+  EXPECT_GT(cluster.tally("other", small).tasks, 150U) << "of 200";
+  cluster.down(large);
+  cluster.complete(cluster.only(small));
+  EXPECT_EQ(cluster.only(small).job, "urgent") << "it may have the memory by now";
+}
+
 TEST(SmallNode, IsAskedAgainAsANewProcess) {
   Cluster cluster("load-balancing", side_by_side(2));
   const NodeId node = cluster.add_node();

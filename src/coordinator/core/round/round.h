@@ -189,6 +189,7 @@ class Round {
   /// Adds the node to too_small(); takes it out, if it is there.
   void close_to(NodeId node, const std::string& why) { too_small_[node] = why; }
   void reopen_to(NodeId node) { too_small_.erase(node); }
+  void reopen_to_all() { too_small_.clear(); }
   /// The node's process goes on: what was lost with it was lost on the way.
   void survived(NodeId node);
   /// That no node was at work on it until now is not for lack of capacity.

@@ -239,6 +239,11 @@ void Scheduler::release_node(NodeId node, LossReason reason, TimePoint now, Acti
     job->unfit_nodes.erase(node);  // Its next process may be larger.
     if (job->round) {
       job->round->reopen_to(node);
+      // What was left to this node must be tried at the others again: their want may have passed.
+      const auto tally = job->tallies.find(node);
+      if (tally != job->tallies.end() && tally->second.tasks > 0) {
+        job->round->reopen_to_all();
+      }
     }
   }
   const std::set<TaskId> offers = nodes_.at(node).offers;

@@ -54,7 +54,7 @@ void SlotShares::share_nodes_out(TimePoint now) {
 }
 
 std::set<NodeId> SlotShares::busy_for(const Job& job, TimePoint now) const {
-  if (job.seconds_per_task > 0) {
+  if (job.anticipation.last_result() && job_nodes_.shares().contains(job.number)) {
     return {};  // It would else go to and fro between busy nodes, and lose its turns.
   }
   std::set<NodeId> busy;

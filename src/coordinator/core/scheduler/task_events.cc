@@ -32,6 +32,18 @@ bool has_a_task_done(const Job& job) {
   });
 }
 
+/// Whether the node keeps saying that it cannot do the job, while another one does it. To set it
+/// aside for that would keep it from all jobs.
+bool is_better_left_to_others(const Job& job, NodeId node, const NodeRegistry& nodes) {
+  constexpr std::uint32_t kFaultsBefore = 3;
+  const auto does_it = [&](const auto& one) {
+    return one.first != node && one.second.tasks > 0 && nodes.at(one.first).reachable() &&
+           !job.unfit_nodes.contains(one.first);
+  };
+  return (job.unfit_nodes.contains(node) || nodes.at(node).faults_in_a_row >= kFaultsBefore) &&
+         std::ranges::any_of(job.tallies, does_it);
+}
+
 }  // namespace
 
 Actions Scheduler::task_taken(const TaskId& task, TimePoint now) {
@@ -122,10 +134,14 @@ Actions Scheduler::task_failed(
     NodeId node, const TaskId& task, LossReason reason, const std::string& why, TimePoint now) {
   slots_.end_offer(node, task, SlotShares::SlotTime::kUsed, now);
   const Job* const holder = holder_of(task);
+  const bool is_too_small =
+      reason == LossReason::kTooLarge ||
+      (reason == LossReason::kNodeError && holder != nullptr && jobs_.running().size() > 1 &&
+       is_better_left_to_others(*holder, node, nodes_));
   if (reason == LossReason::kNodeError && holder != nullptr && !has_a_task_done(*holder)) {
     const auto before = std::ranges::count(holder->round->task(task.shard).failed_on, node);
     nodes_.doubt(node, why, static_cast<std::uint32_t>(before), now);
-  } else if (reason != LossReason::kTooLarge) {
+  } else if (!is_too_small) {
     nodes_.fault(node, why, now);
   }
   nodes_.failed(node);
@@ -133,7 +149,7 @@ Actions Scheduler::task_failed(
   Actions actions;
   note_loss(node, task, reason, why, actions);
   if (Job* const job = holder_of(task)) {
-    if (reason == LossReason::kTooLarge) {
+    if (is_too_small) {
       job->round->give_back(task.shard, task.offer, now);
       job->round->close_to(node, why);
       job->unfit_nodes.insert(node);
