@@ -148,6 +148,15 @@ TEST(SchedulerMixes, TheWaitBehindOneJobIsNotChargedAsASlotThatAnotherKept) {
                  0.6);
 }
 
+TEST(SchedulerMixes, ANodeDoesNotSeemSlowToAJobForWhatAnotherGaveToOthers) {
+  Mix mix = {.policy = "load-balancing",
+             .slots = {1, 1},
+             .jobs = {training("urgent", 64, 0.05, {.level = 1}), training("other", 1, 0.05, {})}};
+  mix.jobs[0].overstated = 20;
+  mix.jobs[0].too_small = 1;
+  EXPECT_GT(play(mix).at(1).slots, 0.8) << "it has a node for itself";
+}
+
 TEST(SchedulerMixes, NoTaskSlipsIntoTheShortPausesOfAJobThatWouldLoseMuchByIt) {
   for (const JobPriority priority : {JobPriority{.level = 1}, JobPriority{.weight = 4}}) {
     expect_service({.policy = "load-balancing",

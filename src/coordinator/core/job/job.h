@@ -61,6 +61,7 @@ struct Job {
   double seconds_per_task = 0;  ///< Measured of a slot: moving average over its tasks; 0: unknown.
   double rows_per_task = 0;     ///< Likewise.
   double seconds_per_row = 0;   ///< The one over the other.
+  std::map<NodeId, double> seconds_per_row_at;  ///< A moving average for each node that did any.
   Anticipation anticipation;
   /// Nodes whose present process was too small for a task of it, in any round, and did none in a
   /// later one.

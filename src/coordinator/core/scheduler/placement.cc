@@ -3,12 +3,30 @@
 #include <algorithm>
 #include <deque>
 #include <iterator>
+#include <ranges>
 
 #include "base/check.h"
 #include "coordinator/core/nodes/backoff.h"
 #include "coordinator/core/planted.h"
 
 namespace gradmill::coordinator {
+namespace {
+
+/// Those that took more than twice as long for the job's rows as the fastest.
+std::set<NodeId> nodes_slow_for(const Job& job) {
+  std::set<NodeId> slow;
+  if (!job.seconds_per_row_at.empty()) {
+    const double least = std::ranges::min(std::views::values(job.seconds_per_row_at));
+    for (const auto& [node, seconds] : job.seconds_per_row_at) {
+      if (seconds > 2 * least) {
+        slow.insert(node);
+      }
+    }
+  }
+  return slow;
+}
+
+}  // namespace
 
 /// What of a job's pending tasks has not been tried yet: first the restricted ones, then the
 /// others.
@@ -155,14 +173,18 @@ std::optional<NodeId> Placement::pick(const Job& job, std::uint32_t shard, TimeP
   if (const std::optional<NodeId> node = ask_policy(); node || jobs_.running().size() < 2) {
     return node;
   }
-  // The policy takes all tasks for alike, and may wait for a node that is not free for long.
+  // The policy takes all tasks for alike. So a node may seem slow for what other jobs gave it, and
+  // the one that it waits for may not be free for long.
+  std::optional<NodeId> node = pick_idle(job, shard, nodes_slow_for(job), now);
   const std::size_t closed_before = closed.size();
-  for (NodeId node = 0; node < nodes_.size(); ++node) {
-    if (slots_.is_held_for_long(node, job, now)) {
-      closed.insert(node);
+  for (NodeId held = 0; !node && held < nodes_.size(); ++held) {
+    if (slots_.is_held_for_long(held, job, now)) {
+      closed.insert(held);
     }
   }
-  const std::optional<NodeId> node = closed.size() > closed_before ? ask_policy() : std::nullopt;
+  if (closed.size() > closed_before) {
+    node = ask_policy();
+  }
   // For a task that has failed it matters more to be tried at another node than soon.
   return node && std::ranges::count(failed_on, *node) == 0 ? node : std::nullopt;
 }

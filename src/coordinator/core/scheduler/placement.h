@@ -64,7 +64,8 @@ class Placement {
   bool assign_next(Waiting& waiting, TimePoint now);
   /// Queues the task at the node that the policy picks, if it picks one.
   bool assign(Job& job, std::uint32_t shard, TimePoint now);
-  /// The node that the policy picks for the shard; it does not wait for far longer tasks.
+  /// The node that the policy picks for the shard. Beside other jobs it does not wait for far
+  /// longer tasks, nor while a node is free that the job has not found slow.
   std::optional<NodeId> pick(const Job& job, std::uint32_t shard, TimePoint now);
   void offer_queued(TimePoint now, Actions& actions);
   /// Gives nodes that would stay idle what waits behind the late tasks of others.

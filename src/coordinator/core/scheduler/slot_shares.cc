@@ -159,6 +159,7 @@ void SlotShares::measure(
   job.seconds_per_task = moved(job.seconds_per_task, seconds(taken));
   job.rows_per_task = moved(job.rows_per_task, rows);
   job.seconds_per_row = job.seconds_per_task / job.rows_per_task;
+  job.seconds_per_row_at[node] = moved(job.seconds_per_row_at[node], seconds(taken) / rows);
   job.anticipation.task_ended(taken, now);
   std::erase_if(awaited_, [&](JobNumber number) {
     const auto other = jobs_.running().find(number);
