@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <cmath>
 #include <random>
-#include <ranges>
 #include <vector>
 
 #include <gtest/gtest.h>
@@ -160,7 +159,7 @@ TEST(NodeShares, ANodeThatIsUnfitForSomeStandsInNobodysWay) {
     job.unfit = {0};
   }
   const NodeShares spread = share_out(crowd, nodes(3), share_out(crowd, nodes(2), {}));
-  EXPECT_EQ(std::ranges::count(std::views::values(spread), std::set<NodeId>{2}), 2);
+  EXPECT_EQ(std::ranges::count(spread, std::set<NodeId>{2}, &NodeShares::value_type::second), 2);
 
   std::vector<NodeDemand> three = jobs({9, 1, 1});
   three[0].unfit = {1, 2, 3, 4, 5, 6, 7, 8, 9};
@@ -179,7 +178,7 @@ TEST(NodeShares, JobsThatNeedLargeNodesShareThoseEvenlyAndLeaveTheOthers) {
   five[0].unfit = five[1].unfit = five[2].unfit = five[3].unfit = {2, 3, 4};
   const NodeShares shares = share_out(five, nodes(5), {});
   EXPECT_EQ(shares.at(5), (std::set<NodeId>{2, 3, 4}));
-  EXPECT_EQ(std::ranges::count(std::views::values(shares), std::set<NodeId>{0}), 2);
+  EXPECT_EQ(std::ranges::count(shares, std::set<NodeId>{0}, &NodeShares::value_type::second), 2);
   EXPECT_EQ(share_out(five, nodes(5), shares), shares);
 }
 

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <deque>
 #include <iterator>
-#include <ranges>
+#include <limits>
 
 #include "base/check.h"
 #include "coordinator/core/nodes/backoff.h"
@@ -14,13 +14,14 @@ namespace {
 
 /// Those that took more than twice as long for the job's rows as the fastest.
 std::set<NodeId> nodes_slow_for(const Job& job) {
+  double least = std::numeric_limits<double>::max();
+  for (const auto& [node, seconds] : job.seconds_per_row_at) {
+    least = std::min(least, seconds);
+  }
   std::set<NodeId> slow;
-  if (!job.seconds_per_row_at.empty()) {
-    const double least = std::ranges::min(std::views::values(job.seconds_per_row_at));
-    for (const auto& [node, seconds] : job.seconds_per_row_at) {
-      if (seconds > 2 * least) {
-        slow.insert(node);
-      }
+  for (const auto& [node, seconds] : job.seconds_per_row_at) {
+    if (seconds > 2 * least) {
+      slow.insert(node);
     }
   }
   return slow;

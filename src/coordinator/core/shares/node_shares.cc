@@ -4,7 +4,6 @@
 #include <cmath>
 #include <limits>
 #include <optional>
-#include <ranges>
 #include <tuple>
 #include <utility>
 #include <vector>
@@ -259,7 +258,7 @@ class Split {
     for (Holder& holder : holders_) {
       const auto is_large = [&](NodeId node) { return !holder.wishes->unfit.contains(node); };
       if (!holder.nodes.empty() && std::ranges::none_of(holder.nodes, is_large) &&
-          std::ranges::any_of(std::views::keys(slots_), is_large)) {
+          std::ranges::any_of(slots_, is_large, &Slots::value_type::first)) {
         misfits.push_back(&holder);
       }
     }
@@ -288,9 +287,11 @@ class Split {
         ++jobs_on[node];
       }
     }
-    give(misfit, std::ranges::min(std::views::keys(slots_), {}, [&](NodeId node) {
-           return std::pair(misfit.wishes->unfit.contains(node), jobs_on[node] / slots_.at(node));
-         }));
+    const auto emptiest = std::ranges::min_element(slots_, {}, [&](const auto& node) {
+      return std::pair(misfit.wishes->unfit.contains(node.first),
+                       jobs_on[node.first] / node.second);
+    });
+    give(misfit, emptiest->first);
   }
 
   /// Exchanges a node that is unfit for `one` with any that suits both it and its holder.
