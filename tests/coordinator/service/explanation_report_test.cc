@@ -229,6 +229,8 @@ TEST(Explanation, TellsOfNodesThatThePolicySpares) {
       cluster.close_round();
     }
   }
+  cluster.cancel("a");  // Beside another job, each finds out for itself which nodes are slow.
+  answer_cancelled(cluster);
   cluster.submit("b", 3);
   const wire::ExplainJobResponse all =
       explain(cluster.scheduler(), cluster.job("b"), cluster.now());

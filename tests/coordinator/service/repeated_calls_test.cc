@@ -29,6 +29,19 @@ class RepeatedCalls : public ServiceTest {
   }
   /// Calls are told apart by the millisecond, and these take less.
   static void let_time_pass() { std::this_thread::sleep_for(milliseconds(1)); }
+  /// As a client does: a round of a cancelled job may still be in the server's hands.
+  void remove_when_settled(const std::string& job) {
+    for (const auto end = std::chrono::steady_clock::now() + seconds(30);; let_time_pass()) {
+      try {
+        coordinator_->removal().remove(job);
+        return;
+      } catch (const Error& error) {
+        if (error.code() != ErrorCode::kUnavailable || std::chrono::steady_clock::now() > end) {
+          throw;
+        }
+      }
+    }
+  }
   void restart() { start_coordinator("load-balancing", {{"node", 1}}); }
   [[nodiscard]] std::uint32_t champion() { return coordinator_->models().resolve("m")->version; }
 };
@@ -123,7 +136,7 @@ TEST_F(RepeatedCalls, LeaveAJobThatOthersHaveResumedSince) {
             wire::JobState::PAUSED);
   coordinator_->jobs().control("job", JobCommand::kCancel, seconds(5), "cancel");
   ASSERT_EQ(finish("job").state, wire::JobState::CANCELLED);
-  coordinator_->removal().remove("job");
+  remove_when_settled("job");
   let_time_pass();
   submit("job", specification_);
   EXPECT_THROW(coordinator_->jobs().control("job", JobCommand::kCancel, milliseconds(0), "cancel"),
