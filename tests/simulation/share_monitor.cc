@@ -31,9 +31,11 @@ void check_queues(const Scheduler& scheduler) {
   }
 }
 
-bool is_some_node_unfit(const Scheduler& scheduler) {
-  return std::ranges::any_of(scheduler.jobs().running(),
-                             [](const auto& one) { return !one.second->unfit_nodes.empty(); });
+/// Whether the node is too small for a job that runs.
+bool is_unfit_for_some(const Scheduler& scheduler, NodeId node) {
+  return std::ranges::any_of(scheduler.jobs().running(), [&](const auto& one) {
+    return one.second->unfit_nodes.contains(node);
+  });
 }
 
 }  // namespace
@@ -79,8 +81,11 @@ void ShareMonitor::after_event(const Scheduler& scheduler, TimePoint now) {
     }
   }
   for (const auto& [node, count] : jobs_on) {
-    const bool is_wrong = count == 0 || (count > 1 && jobs <= jobs_on.size());
-    if (jobs > 0 && is_wrong && !is_some_node_unfit(scheduler)) {
+    const auto is_unfit = [&](const auto& one) { return is_unfit_for_some(scheduler, one.first); };
+    const bool is_unused = count == 0 && !is_unfit_for_some(scheduler, node);
+    const bool is_shared_needlessly =
+        count > 1 && jobs <= jobs_on.size() && std::ranges::none_of(jobs_on, is_unfit);
+    if (jobs > 0 && (is_unused || is_shared_needlessly)) {
       throw Violation("node_has_job",
                       "node " + std::to_string(node) + " has " + std::to_string(count) + " jobs");
     }
