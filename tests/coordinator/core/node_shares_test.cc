@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cmath>
 #include <random>
+#include <utility>
 #include <vector>
 
 #include <gtest/gtest.h>
@@ -54,7 +55,7 @@ std::size_t changed(const NodeShares& before, const NodeShares& after, std::size
   return changes;
 }
 
-TEST(NodeShares, GoByCostAndWeightByLargestRemainders) {
+TEST(NodeShares, GoByCostAndWeight) {
   using Counts = std::vector<std::size_t>;
   EXPECT_EQ(counts(share_out(jobs({1, 1}), nodes(4), {})), Counts({2, 2}));
   EXPECT_EQ(counts(share_out(jobs({3, 1}), nodes(4), {})), Counts({3, 1}));
@@ -197,7 +198,7 @@ TEST(NodeShares, TheFirstJobThatIsOneTooManyDisturbsOneOther) {
 }
 
 /// Each node has a job, each job a node; one job a node or one node a job; and if nodes are alike,
-/// no job is farther from its quota than largest remainders and hysteresis allow.
+/// no job is farther from its quota than rounding and hysteresis allow.
 void check(const std::vector<NodeDemand>& some,
            const std::vector<NodeSupply>& supply,
            const NodeShares& shares) {
@@ -268,6 +269,82 @@ TEST(NodeShares, HoldInRandomLives) {
         return;
       }
       shares = next;
+    }
+  }
+}
+
+/// The slots of each job, if those of a node go in equal parts to the jobs that can use more.
+std::vector<double> slots_by_job(const std::vector<NodeDemand>& some,
+                                 const std::vector<NodeSupply>& supply,
+                                 const NodeShares& shares) {
+  constexpr int kPartsOfSlot = 12;  // Any of up to four jobs get as many.
+  std::vector<int> parts(some.size());
+  for (const NodeSupply& node : supply) {
+    const int all = static_cast<int>(node.slots) * kPartsOfSlot;
+    for (int left = all, turn = 0; turn < all; ++turn) {
+      for (std::size_t n = 0; n < some.size() && left > 0; ++n) {
+        if (shares.at(some[n].job).contains(node.node) && parts[n] < some[n].width * kPartsOfSlot) {
+          ++parts[n];
+          --left;
+        }
+      }
+    }
+  }
+  std::vector<double> slots;
+  for (const int of_job : parts) {
+    slots.push_back(static_cast<double>(of_job) / kPartsOfSlot);
+  }
+  return slots;
+}
+
+/// Each way to give every job one node that fits it.
+std::vector<NodeShares> all_ways(const std::vector<NodeDemand>& some, std::size_t count) {
+  std::vector<NodeShares> ways(1);
+  for (const NodeDemand& job : some) {
+    for (const NodeShares& way : std::exchange(ways, {})) {
+      for (NodeId node = 0; node < count; ++node) {
+        if (!job.unfit.contains(node)) {
+          ways.emplace_back(way)[job.job] = {node};
+        }
+      }
+    }
+  }
+  return ways;
+}
+
+std::size_t jobs_beside_another(const NodeShares& shares) {
+  std::set<NodeId> homes;
+  for (const auto& [job, own] : shares) {
+    homes.insert(*own.begin());
+  }
+  return shares.size() - homes.size();
+}
+
+TEST(NodeShares, NoOtherWayIsFarBetterForEqualJobsOfUnequalWidthAndSize) {
+  std::mt19937_64 dice(1);
+  NodeShares shares;
+  for (int step = 0; step < 3000 && !HasFailure(); ++step) {
+    std::vector<NodeSupply> supply = nodes(1 + uniform_index(dice, 4));
+    for (NodeSupply& node : supply) {
+      node.slots = 1U << uniform_index(dice, 4);
+    }
+    std::vector<NodeDemand> some = jobs(std::vector<double>(1 + uniform_index(dice, 4), 1));
+    for (NodeDemand& job : some) {
+      job.width = 1U << uniform_index(dice, 5);
+      // The memory of the nodes rises with their numbers.
+      const std::size_t size = uniform_index(dice, 2) * uniform_index(dice, supply.size());
+      for (NodeId node = 0; node < size; ++node) {
+        job.unfit.insert(node);
+      }
+    }
+    shares = share_out(some, supply, shares);
+    const double least = std::ranges::min(slots_by_job(some, supply, shares));
+    for (const NodeShares& way : all_ways(some, supply.size())) {
+      // A node for one more may take a change of three jobs at once, which is not looked for.
+      ASSERT_GE(jobs_beside_another(way) + 1, jobs_beside_another(shares)) << step;
+      if (jobs_beside_another(way) <= jobs_beside_another(shares)) {
+        EXPECT_GE(2 * least, std::ranges::min(slots_by_job(some, supply, way))) << step;
+      }
     }
   }
 }

@@ -1,8 +1,8 @@
 #include "coordinator/core/shares/node_shares.h"
 
 #include <algorithm>
-#include <cmath>
-#include <limits>
+#include <array>
+#include <cstddef>
 #include <optional>
 #include <tuple>
 #include <utility>
@@ -14,480 +14,322 @@
 namespace gradmill::coordinator {
 namespace {
 
-// How much a change must gain, in nodes, so that nodes do not go to and fro as costs vary.
-constexpr double kHysteresis = 0.5;
-
-using Slots = std::map<NodeId, std::uint32_t>;
-
 double demand_of(const NodeDemand& job) { return job.cost * job.weight; }
 
-/// At least as many nodes as jobs: each node has one job.
-class Split {
- public:
-  Split(std::span<const NodeDemand> jobs, const Slots& slots) : slots_(slots) {
-    for (const NodeDemand& job : jobs) {
-      holders_.push_back(
-          {.job = job.job, .demand = demand_of(job), .width = job.width, .wishes = &job});
-    }
-    set_quotas();
-  }
+/// Jobs and the nodes that work for them: one job, or one node.
+struct Pool {
+  std::vector<const NodeDemand*> jobs{};  ///< Into one array, and in its order.
+  std::vector<NodeSupply> nodes{};
 
-  [[nodiscard]] NodeShares settle(const NodeShares& before) {
-    give_as_before(before);
-    while (!free_.empty()) {
-      const NodeId largest = *std::ranges::max_element(free_, [this](NodeId a, NodeId b) {
-        return slots_.at(a) != slots_.at(b) ? slots_.at(a) < slots_.at(b) : a > b;
-      });
-      give(*neediest_for(largest), largest);
-    }
-    while (move_one() || exchange_one()) {
-    }
-    for (Holder& holder : holders_) {
-      while (holder.held > holder.width && give_spare_slots(holder)) {
-      }
-    }
-    for (Holder& holder : holders_) {
-      if (!holder.nodes.empty() && !holder.fits(*holder.nodes.begin())) {
-        trade_first_node(holder);
-      }
-    }
-    house_misfits();
-    NodeShares shares;
-    for (const Holder& holder : holders_) {
-      shares[holder.job] = holder.nodes;
-    }
-    return shares;
-  }
-
- private:
-  struct Holder {
-    JobNumber job = 0;
-    double demand = 0;
-    // In slots.
-    double width = 0;
-    double quota = 0;
-    double held = 0;
-    std::set<NodeId> nodes{};
-    const NodeDemand* wishes = nullptr;
-
-    [[nodiscard]] double lack() const { return quota - held; }
-    [[nodiscard]] bool fits(NodeId node) const {
-      return !wishes->unfit.contains(node) && !wishes->busy.contains(node);
-    }
-    /// Whoever has no node comes first.
-    [[nodiscard]] std::pair<bool, double> need() const { return {nodes.empty(), lack()}; }
-  };
-
-  /// By demand; but each job has a right to the smallest node, and to no more than it can use.
-  void set_quotas() {
-    double slots_left = 0;
-    double least = std::numeric_limits<double>::max();
-    for (const auto& [node, slots] : slots_) {
-      slots_left += slots;
-      least = std::min(least, static_cast<double>(slots));
-    }
-    const auto bounded = [&](const Holder& one) {
-      return std::max(least, std::min(one.quota, one.width));
-    };
-    std::vector<Holder*> open;
-    for (Holder& holder : holders_) {
-      open.push_back(&holder);
-    }
-    for (bool again = true; again && !open.empty();) {
-      double demand = 0;
-      for (const Holder* const holder : open) {
-        demand += holder->demand;
-      }
-      for (Holder* const holder : open) {
-        holder->quota = slots_left * holder->demand / demand;
-      }
-      // Whichever bound moves more slots is sure to hold in the end.
-      double surplus = 0;
-      for (const Holder* const holder : open) {
-        surplus += holder->quota - bounded(*holder);
-      }
-      const auto fixed = std::partition(open.begin(), open.end(), [&](const Holder* one) {
-        return surplus > 0 ? one->quota <= bounded(*one) : one->quota >= bounded(*one);
-      });
-      again = fixed != open.end();
-      for (auto one = fixed; one != open.end(); ++one) {
-        (*one)->quota = bounded(**one);
-        slots_left -= (*one)->quota;
-      }
-      open.erase(fixed, open.end());
-    }
-  }
-
-  void give_as_before(const NodeShares& before) {
-    for (const auto& [node, slots] : slots_) {
-      free_.insert(free_.end(), node);
-    }
-    for (Holder& holder : holders_) {
-      const auto known = before.find(holder.job);
-      if (known == before.end()) {
-        continue;
-      }
-      for (const NodeId node : known->second) {
-        if (free_.contains(node) && holder.fits(node)) {
-          give(holder, node);
-        }
-      }
-    }
-  }
-
-  void give(Holder& holder, NodeId node) {
-    free_.erase(node);
-    holder.nodes.insert(node);
-    holder.held += slots_.at(node);
-  }
-
-  [[nodiscard]] Holder* neediest() {
-    return &*std::ranges::max_element(holders_, {}, &Holder::need);
-  }
-
-  [[nodiscard]] Holder* neediest_for(NodeId node) {
-    return &*std::ranges::max_element(
-        holders_, {}, [&](const Holder& one) { return std::pair(one.fits(node), one.need()); });
-  }
-
-  /// Of those that can spare a node.
-  [[nodiscard]] Holder* richest() {
-    Holder* best = nullptr;
-    for (Holder& holder : holders_) {
-      if (holder.nodes.size() > 1 && (best == nullptr || holder.lack() < best->lack())) {
-        best = &holder;
-      }
-    }
-    return best;
-  }
-
-  /// The node whose move from `rich` makes the two most alike, if one gains enough.
-  [[nodiscard]] std::optional<NodeId> worth_moving(const Holder& rich, const Holder& needy) const {
-    const double gap = needy.lack() - rich.lack();
-    std::optional<NodeId> best;
-    std::pair<bool, double> least = {true, std::numeric_limits<double>::max()};
-    for (const NodeId node : rich.nodes) {
-      const double slots = slots_.at(node);
-      const std::pair miss = {!needy.fits(node), std::abs(gap / 2 - slots)};
-      const bool is_worth = (needy.nodes.empty() && !planted("cheap-job-starves")) ||
-                            (needy.fits(node) && gap > slots * (1 + kHysteresis));
-      if (is_worth && miss <= least) {
-        best = node;
-        least = miss;
-      }
-    }
-    return best;
-  }
-
-  void move(NodeId node, Holder& from, Holder& to) {
-    from.nodes.erase(node);
-    from.held -= slots_.at(node);
-    give(to, node);
-  }
-
-  bool move_one() {
-    Holder* const rich = richest();
-    const auto move_to = [&](Holder& needy) {
-      const std::optional<NodeId> node = rich == &needy ? std::nullopt : worth_moving(*rich, needy);
-      if (node) {
-        move(*node, *rich, needy);
-      }
-      return node.has_value();
-    };
-    // Who can use none of the nodes must not stand in the way of the others.
-    return rich != nullptr && (move_to(*neediest()) || (!neediest()->wishes->unfit.empty() &&
-                                                        std::ranges::any_of(holders_, move_to)));
-  }
-
-  [[nodiscard]] NodeId smallest_of(const Holder& holder) const {
-    return std::ranges::min(holder.nodes, {}, [&](NodeId node) { return slots_.at(node); });
-  }
-
-  /// Gives a node away, or exchanges it for a smaller one, where only the other job can use the
-  /// difference.
-  bool give_spare_slots(Holder& giver) {
-    for (Holder& taker : holders_) {
-      if (taker.held >= taker.width || taker.nodes.empty()) {
-        continue;
-      }
-      const NodeId small = smallest_of(taker);
-      for (const NodeId node : giver.nodes) {
-        const double left = giver.held - slots_.at(node);
-        const bool is_exchanged = left < giver.width;
-        const bool gains =
-            !is_exchanged || (slots_.at(small) < slots_.at(node) && giver.fits(small) &&
-                              left + slots_.at(small) >= giver.width);
-        if (gains && taker.fits(node)) {
-          move(node, giver, taker);
-          if (is_exchanged) {
-            move(small, taker, giver);
-          }
-          return true;
-        }
-      }
-    }
-    return false;
-  }
-
-  /// The neediest gives its smallest node for a larger one, if that gains enough.
-  bool exchange_one() {
-    Holder& needy = *neediest();
-    if (needy.nodes.empty()) {
-      return false;
-    }
-    const NodeId small = smallest_of(needy);
-    for (Holder& other : holders_) {
-      const auto large = std::ranges::find_if(other.nodes, [&](NodeId node) {
-        const double gain = static_cast<double>(slots_.at(node)) - slots_.at(small);
-        return gain > 0 && needy.fits(node) &&
-               needy.lack() - other.lack() > gain * (1 + kHysteresis);
-      });
-      if (large != other.nodes.end() && other.fits(small)) {
-        move(*large, other, needy);
-        move(small, needy, other);
-        return true;
-      }
-    }
-    return false;
-  }
-
-  /// Whose nodes are all too small gives them up, and gets another from a job that can spare it, or
-  /// else shares one. Jobs that share a node so have no other.
-  void house_misfits() {
-    std::vector<Holder*> misfits;
-    for (Holder& holder : holders_) {
-      const auto is_large = [&](NodeId node) { return !holder.wishes->unfit.contains(node); };
-      if (!holder.nodes.empty() && std::ranges::none_of(holder.nodes, is_large) &&
-          std::ranges::any_of(slots_, is_large, &Slots::value_type::first)) {
-        misfits.push_back(&holder);
-      }
-    }
-    for (Holder* const misfit : misfits) {
-      for (const NodeId node : std::exchange(misfit->nodes, {})) {
-        if (Holder& heir = *neediest_for(node); heir.fits(node)) {
-          give(heir, node);
-        }
-      }
-    }
-    for (Holder* const misfit : misfits) {
-      if (misfit->nodes.empty()) {
-        house(*misfit);
-      }
-    }
-  }
-
-  void house(Holder& misfit) {
-    std::map<NodeId, double> jobs_on;
-    for (Holder& other : holders_) {
-      for (const NodeId node : other.nodes) {
-        if (other.nodes.size() > 1 && !misfit.wishes->unfit.contains(node)) {
-          move(node, other, misfit);
-          return;
-        }
-        ++jobs_on[node];
-      }
-    }
-    const auto emptiest = std::ranges::min_element(slots_, {}, [&](const auto& node) {
-      return std::pair(misfit.wishes->unfit.contains(node.first),
-                       jobs_on[node.first] / node.second);
-    });
-    give(misfit, emptiest->first);
-  }
-
-  /// Exchanges a node that is unfit for `one` with any that suits both it and its holder.
-  void trade_first_node(Holder& one) {
-    const NodeId unfit = *one.nodes.begin();
-    for (Holder& other : holders_) {
-      const auto fit =
-          std::ranges::find_if(other.nodes, [&](NodeId node) { return one.fits(node); });
-      if (fit != other.nodes.end() && other.fits(unfit)) {
-        move(*fit, other, one);
-        move(unfit, one, other);
-        return;
-      }
-    }
-  }
-
-  const Slots& slots_;
-  std::vector<Holder> holders_;
-  std::set<NodeId> free_;
+  [[nodiscard]] bool can_spare_node() const { return nodes.size() > (jobs.empty() ? 0U : 1U); }
+  [[nodiscard]] bool can_spare_job() const { return jobs.size() > (nodes.empty() ? 0U : 1U); }
 };
 
-/// Fewer nodes than jobs: each job has one node.
-class Crowd {
- public:
-  Crowd(std::span<const NodeDemand> jobs, const Slots& slots) : jobs_(jobs.begin(), jobs.end()) {
-    std::stable_sort(jobs_.begin(), jobs_.end(), [](const NodeDemand& one, const NodeDemand& two) {
-      return demand_of(one) > demand_of(two);
-    });
-    for (const auto& [node, count] : slots) {
-      hosts_.push_back({.node = node, .slots = static_cast<double>(count)});
+Pool with(Pool pool, const NodeSupply& node) {
+  pool.nodes.push_back(node);
+  return pool;
+}
+
+Pool without(Pool pool, const NodeSupply& node) {
+  std::erase(pool.nodes, node);
+  return pool;
+}
+
+Pool with(Pool pool, const NodeDemand* job) {
+  pool.jobs.insert(std::ranges::lower_bound(pool.jobs, job), job);
+  return pool;
+}
+
+Pool without(Pool pool, const NodeDemand* job) {
+  std::erase(pool.jobs, job);
+  return pool;
+}
+
+/// What is wrong with some pools. Each part counts for more than all after it.
+struct Cost {
+  /// Jobs without a node; jobs on a node beside a first one; nodes without a job; jobs whose nodes
+  /// are all busy.
+  std::array<std::ptrdiff_t, 4> faults{};
+  double strain = 0;       ///< The sum over the jobs of demand squared over slots.
+  double spare_slots = 0;  ///< Beyond all widths, squared, so that they are spread.
+
+  /// Adds so many times the other.
+  void add(const Cost& other, int times) {
+    for (std::size_t n = 0; n < faults.size(); ++n) {
+      faults[n] += times * other.faults[n];
+    }
+    strain += times * other.strain;
+    spare_slots += times * other.spare_slots;
+  }
+  friend bool operator<(const Cost& one, const Cost& two) {
+    return std::tie(one.faults, one.strain, one.spare_slots) <
+           std::tie(two.faults, two.strain, two.spare_slots);
+  }
+};
+
+Cost cost_of(const Pool& pool) {
+  const std::ptrdiff_t jobs = std::ssize(pool.jobs);
+  const auto is_stuck = [&](const NodeDemand* job) {
+    return std::ranges::all_of(pool.nodes,
+                               [&](const NodeSupply& one) { return job->busy.contains(one.node); });
+  };
+  Cost cost;
+  if (jobs == 0) {
+    cost.faults = {0, 0, std::ssize(pool.nodes), 0};
+  } else if (!pool.nodes.empty()) {
+    cost.faults = {0, jobs - 1, 0, std::ranges::count_if(pool.jobs, is_stuck)};
+  } else if (!planted("cheap-job-starves")) {
+    cost.faults = {jobs, 0, 0, 0};
+  }
+  double slots = pool.nodes.empty() ? 0.5 : 0;  // So the costliest job is the first to get a node.
+  for (const NodeSupply& node : pool.nodes) {
+    slots += node.slots;
+  }
+  double demand = 0;
+  for (const NodeDemand* const job : pool.jobs) {
+    demand += demand_of(*job);
+  }
+  // Those who reach their widths first come first, and leave the rest of the slots to the others.
+  for (const NodeDemand* const job : pool.jobs) {
+    if (demand_of(*job) * slots <= job->width * demand || slots <= job->width) {
+      cost.strain += demand * demand / slots;
+      return cost;
+    }
+    cost.strain += demand_of(*job) * demand_of(*job) / job->width;
+    demand -= demand_of(*job);
+    slots -= job->width;
+  }
+  cost.spare_slots = slots * slots;
+  return cost;
+}
+
+/// Of each size one node of `from` that fits all of `jobs`; if it can be, one that is not busy.
+std::vector<NodeSupply> choice_of(const Pool& from, std::span<const NodeDemand* const> jobs) {
+  std::vector<NodeSupply> choice;
+  for (const NodeSupply& node : from.nodes) {
+    const auto is_among = [&](const std::set<NodeId> NodeDemand::*nodes) {
+      return std::ranges::any_of(
+          jobs, [&](const NodeDemand* job) { return (job->*nodes).contains(node.node); });
+    };
+    if (is_among(&NodeDemand::unfit)) {
+      continue;
+    }
+    if (const auto like = std::ranges::find(choice, node.slots, &NodeSupply::slots);
+        like == choice.end()) {
+      choice.push_back(node);
+    } else if (!is_among(&NodeDemand::busy)) {
+      *like = node;
     }
   }
+  return choice;
+}
 
-  [[nodiscard]] NodeShares settle(const NodeShares& before) {
-    std::vector<NodeDemand> homeless;
-    for (const NodeDemand& job : jobs_) {
-      Host* const host = host_before(job, before);
-      if (host != nullptr) {
-        host->add(job);
+/// What two pools become.
+struct Outcome {
+  Pool giver;
+  Pool taker;
+  Pool third;  ///< A job that has left the taker, with a node of the giver; or empty.
+};
+
+/// `giver` may give `taker` a node, or a job, or in exchange for a node one that is larger or may
+/// be less busy.
+std::vector<Outcome> outcomes_of(const Pool& giver, const Pool& taker) {
+  std::vector<Outcome> outcomes;
+  // Of equal jobs the older ones stay, where their data are.
+  for (auto job = taker.jobs.rbegin(); job != taker.jobs.rend() && giver.can_spare_node(); ++job) {
+    for (const NodeSupply& node : choice_of(giver, {&*job, 1})) {
+      if (taker.jobs.size() == 1) {
+        outcomes.push_back({without(giver, node), with(taker, node), {}});
       } else {
-        homeless.push_back(job);
+        outcomes.push_back({without(giver, node), without(taker, *job), {{*job}, {node}}});
       }
     }
-    for (const NodeDemand& job : homeless) {
-      emptiest_for(job, job.busy)->add(job);
+  }
+  if (taker.jobs.empty() || taker.nodes.empty()) {
+    return outcomes;
+  }
+  for (const NodeDemand* const job : giver.jobs) {
+    if (giver.can_spare_job() && taker.nodes.size() == 1 &&
+        !job->unfit.contains(taker.nodes.front().node)) {
+      outcomes.push_back({without(giver, job), with(taker, job), {}});
     }
-    while (move_one() || exchange_jobs()) {
-    }
-    for (Host& large : hosts_) {
-      const auto small = std::ranges::find_if(hosts_, [&](const Host& one) {
-        return large.width() <= one.slots && one.slots < std::min(one.width(), large.slots) &&
-               large.fits(one.jobs) && one.fits(large.jobs);
-      });
-      if (small != hosts_.end()) {
-        exchange(large, *small);  // The jobs of the large one lose nothing by it.
+  }
+  const bool may_be_stuck =
+      std::ranges::any_of(taker.jobs, [](const NodeDemand* job) { return !job->busy.empty(); });
+  for (const NodeSupply& given : choice_of(giver, taker.jobs)) {
+    for (const NodeSupply& taken : choice_of(taker, giver.jobs)) {
+      if (given.slots > taken.slots || may_be_stuck) {
+        outcomes.push_back(
+            {with(without(giver, given), taken), with(without(taker, taken), given), {}});
       }
     }
-    NodeShares shares;
-    for (const Host& host : hosts_) {
-      for (const NodeDemand& job : host.jobs) {
-        shares[job.job] = {host.node};
+  }
+  return outcomes;
+}
+
+/// How many times the strain that it adds a change must take away, so that nodes do not go to and
+/// fro as costs vary. Equal jobs that are two nodes apart gain over 1 + 4 / nodes times by a move,
+/// and equal nodes that are two jobs apart 1 + 2 / (jobs - 1) times: those moves must still be
+/// made.
+double hysteresis_of(const Pool& one, const Pool& two) {
+  const auto nodes = static_cast<double>(one.nodes.size() + two.nodes.size());
+  const auto jobs = static_cast<double>(one.jobs.size() + two.jobs.size());
+  return 1 + 3 / std::max(nodes, 2 * (jobs - 1));
+}
+
+/// A local search: changes two pools at a time, while that lowers the cost.
+class Search {
+ public:
+  explicit Search(std::vector<Pool> pools) : pools_(std::move(pools)) {}
+
+  [[nodiscard]] std::vector<Pool> run() && {
+    // Each of these needs a change, which is found without a look at all pairs.
+    for (std::size_t pool = 0; pool < pools_.size(); ++pool) {
+      if (pools_[pool].jobs.empty() != pools_[pool].nodes.empty()) {
+        look_at(pool, 0);
+        make_best();
       }
     }
-    return shares;
+    while (look_at_all()) {
+      // Who gains by one change mostly gains by the next one, too.
+      while (best_) {
+        const std::size_t taker = best_->taker;
+        make_best();
+        look_at(taker, 0);
+      }
+    }
+    return std::move(pools_);
   }
 
  private:
-  struct Host {
-    NodeId node = 0;
-    double slots = 1;
-    double load = 0;  // demand of a slot
-    std::vector<NodeDemand> jobs{};
-
-    void add(const NodeDemand& job) {
-      jobs.push_back(job);
-      load += demand_of(job) / slots;
-    }
-    [[nodiscard]] double width() const {
-      double sum = 0;
-      for (const NodeDemand& job : jobs) {
-        sum += job.width;
-      }
-      return sum;
-    }
-    [[nodiscard]] bool fits(const std::vector<NodeDemand>& others) const {
-      return std::ranges::none_of(others,
-                                  [&](const NodeDemand& job) { return job.unfit.contains(node); });
-    }
+  struct Change {
+    std::size_t giver = 0;
+    std::size_t taker = 0;
+    Outcome outcome;
+    Cost added;
   };
 
-  [[nodiscard]] Host* host_before(const NodeDemand& job, const NodeShares& before) {
-    const auto known = before.find(job.job);
-    Host* best = nullptr;
-    for (Host& host : hosts_) {
-      const bool was_here = known != before.end() && known->second.contains(host.node);
-      if (was_here && !job.unfit.contains(host.node) && !job.busy.contains(host.node) &&
-          (best == nullptr || host.load < best->load)) {
-        best = &host;
+  /// Whether any change is worth making.
+  bool look_at_all() {
+    std::erase_if(pools_, [](const Pool& one) { return one.jobs.empty() && one.nodes.empty(); });
+    for (std::size_t pool = 0; pool < pools_.size(); ++pool) {
+      look_at(pool, pool + 1);
+    }
+    return best_.has_value();
+  }
+
+  /// At the changes between the pool and those from `first` on.
+  void look_at(std::size_t pool, std::size_t first) {
+    for (std::size_t other = first; other < pools_.size(); ++other) {
+      if (other == pool) {
+        continue;
+      }
+      for (const auto& [giver, taker] : {std::pair(pool, other), std::pair(other, pool)}) {
+        for (Outcome& outcome : outcomes_of(pools_[giver], pools_[taker])) {
+          weigh(giver, taker, std::move(outcome));
+        }
       }
     }
-    return best;
   }
 
-  [[nodiscard]] Host* emptiest_for(const NodeDemand& job, const std::set<NodeId>& shunned) {
-    return &*std::ranges::min_element(hosts_, {}, [&](const Host& one) {
-      return std::tuple(
-          job.unfit.contains(one.node), shunned.contains(one.node), one.load, -one.slots);
-    });
+  void weigh(std::size_t giver, std::size_t taker, Outcome outcome) {
+    Cost added = cost_of(outcome.giver);
+    added.add(cost_of(pools_[giver]), -1);
+    Cost to_taker = cost_of(outcome.taker);
+    to_taker.add(cost_of(outcome.third), 1);
+    to_taker.add(cost_of(pools_[taker]), -1);
+    const double gain = -std::min(added.strain, to_taker.strain);
+    const double loss = std::max({added.strain, to_taker.strain, 0.0});
+    added.add(to_taker, 1);
+    const bool is_worth = added.faults == Cost().faults
+                              ? gain > loss * hysteresis_of(pools_[giver], pools_[taker])
+                              : added < Cost();
+    if (is_worth && (!best_ || added < best_->added)) {
+      best_ = {giver, taker, std::move(outcome), added};
+    }
   }
 
-  /// Of those that can spare a job.
-  [[nodiscard]] Host* fullest() {
-    Host* best = nullptr;
-    for (Host& host : hosts_) {
-      if (host.jobs.size() > 1 && (best == nullptr || host.load > best->load)) {
-        best = &host;
+  void make_best() {
+    if (std::optional<Change> change = std::exchange(best_, std::nullopt)) {
+      pools_[change->giver] = std::move(change->outcome.giver);
+      pools_[change->taker] = std::move(change->outcome.taker);
+      if (!change->outcome.third.jobs.empty()) {
+        pools_.push_back(std::move(change->outcome.third));
       }
     }
-    return best;
   }
 
-  bool move_one() {
-    Host* const full = fullest();
-    if (full == nullptr) {
-      return false;
-    }
-    // Costly jobs come first: the first one that gains enough changes most.
-    Host* empty = nullptr;
-    const auto job = std::find_if(full->jobs.begin(), full->jobs.end(), [&](const NodeDemand& one) {
-      empty = emptiest_for(one, {});
-      return !one.unfit.contains(empty->node) &&
-             (empty->jobs.empty() ||
-              empty->load + (1 + kHysteresis) * demand_of(one) / empty->slots < full->load);
-    });
-    if (job == full->jobs.end()) {
-      return false;
-    }
-    const NodeDemand moved = *job;
-    full->jobs.erase(job);
-    full->load -= demand_of(moved) / full->slots;
-    empty->add(moved);
-    return true;
-  }
-
-  static void exchange(Host& one, Host& two) {
-    std::swap(one.jobs, two.jobs);
-    std::swap(one.load, two.load);
-    one.load *= two.slots / one.slots;
-    two.load *= one.slots / two.slots;
-  }
-
-  /// The jobs of the host with the highest load change places with those of a larger one, if they
-  /// can use more slots and that gains enough.
-  bool exchange_jobs() {
-    Host& full = *std::ranges::max_element(hosts_, {}, &Host::load);
-    const double width = full.width();
-    const auto larger = std::ranges::find_if(hosts_, [&](const Host& other) {
-      const double load = std::max(full.load * full.slots / std::min(width, other.slots),
-                                   other.load * other.slots / full.slots);
-      return load * (1 + kHysteresis) < full.load && other.fits(full.jobs) && full.fits(other.jobs);
-    });
-    if (larger == hosts_.end()) {
-      return false;
-    }
-    exchange(full, *larger);
-    return true;
-  }
-
-  std::vector<NodeDemand> jobs_;
-  std::vector<Host> hosts_;
+  std::vector<Pool> pools_;
+  std::optional<Change> best_;  // of those that were looked at since the last one was made
 };
+
+/// A pool for each node that no job can keep, the largest first, and then the pools of the jobs.
+std::vector<Pool> pools_as_before(std::span<const NodeDemand> jobs,
+                                  std::map<NodeId, NodeSupply> free,
+                                  const NodeShares& before) {
+  std::vector<Pool> kept;
+  for (const NodeDemand& job : jobs) {
+    Pool own{.jobs = {&job}};
+    auto shared = kept.end();
+    const auto known = before.find(job.job);
+    for (const NodeId node : known == before.end() ? std::set<NodeId>() : known->second) {
+      if (job.unfit.contains(node)) {
+        continue;
+      }
+      if (const auto taken = free.extract(node)) {
+        own.nodes.push_back(taken.mapped());
+      } else {
+        shared = std::ranges::find_if(kept, [&](const Pool& one) {
+          return one.nodes.size() == 1 && one.nodes.front().node == node;
+        });
+      }
+    }
+    if (own.nodes.empty() && shared != kept.end()) {
+      shared->jobs.push_back(&job);
+    } else {
+      kept.push_back(std::move(own));
+    }
+  }
+  std::ranges::stable_sort(kept, {}, [](const Pool& one) { return -demand_of(*one.jobs.front()); });
+  std::vector<Pool> pools;
+  for (const auto& [id, node] : free) {
+    pools.push_back({.nodes = {node}});
+  }
+  std::ranges::stable_sort(
+      pools, std::greater(), [](const Pool& one) { return one.nodes.front().slots; });
+  pools.insert(pools.end(), kept.begin(), kept.end());
+  return pools;
+}
 
 }  // namespace
 
 NodeShares share_out(std::span<const NodeDemand> jobs,
                      std::span<const NodeSupply> nodes,
                      const NodeShares& before) {
-  if (jobs.empty() || nodes.empty()) {
-    return {};
-  }
-  Slots slots;
+  std::map<NodeId, NodeSupply> supplies;
   for (const NodeSupply& node : nodes) {
-    slots[node.node] = std::max(1U, node.slots);
+    supplies[node.node] = {node.node, std::max(1U, node.slots)};
   }
-  GRADMILL_CHECK(slots.size() == nodes.size());
-  const auto is_of_no_use = [&](const auto& node) {
-    return std::ranges::all_of(
-        jobs, [&](const NodeDemand& job) { return job.unfit.contains(node.first); });
-  };
-  if (!std::ranges::all_of(slots, is_of_no_use)) {
-    std::erase_if(slots, is_of_no_use);
+  GRADMILL_CHECK(supplies.size() == nodes.size());
+  std::vector<NodeDemand> demands(jobs.begin(), jobs.end());
+  for (NodeDemand& job : demands) {
+    GRADMILL_CHECK(demand_of(job) > 0 && job.width > 0);
+    if (std::ranges::all_of(nodes,
+                            [&](const NodeSupply& one) { return job.unfit.contains(one.node); })) {
+      job.unfit.clear();
+    }
   }
-  GRADMILL_CHECK(std::all_of(
-      jobs.begin(), jobs.end(), [](const NodeDemand& job) { return demand_of(job) > 0; }));
-  return jobs.size() <= slots.size() ? Split(jobs, slots).settle(before)
-                                     : Crowd(jobs, slots).settle(before);
+  std::ranges::stable_sort(
+      demands, {}, [](const NodeDemand& job) { return job.width / demand_of(job); });
+  NodeShares shares;
+  for (const Pool& pool : Search(pools_as_before(demands, std::move(supplies), before)).run()) {
+    for (const NodeDemand* const job : pool.jobs) {
+      for (const NodeSupply& node : pool.nodes) {
+        shares[job->job].insert(node.node);
+      }
+    }
+  }
+  return shares;
 }
 
 }  // namespace gradmill::coordinator

@@ -17,7 +17,7 @@ struct NodeDemand {
   JobNumber job = 0;
   double cost = 0;           ///< Slot time that it needs, above 0; only ratios count.
   std::uint32_t weight = 1;  ///< At least 1.
-  std::set<NodeId> unfit{};  ///< Nodes that are too small for it.
+  std::set<NodeId> unfit{};  ///< Nodes that are too small for it, or keep failing at it.
   std::set<NodeId> busy{};   ///< Nodes that it would wait for: it gets others, if that can be.
   double width = std::numeric_limits<double>::infinity();  ///< Slots that it can use at a time.
 };
@@ -33,18 +33,15 @@ struct NodeSupply {
 /// The nodes that each job may use.
 using NodeShares = std::map<JobNumber, std::set<NodeId>>;
 
-/// Shares the nodes out, so that a job's slots are in proportion to its cost times its weight. With
-/// nodes of equal slots that is the method of largest remainders, but no job is without a node, and
-/// each node has one job; with fewer nodes than jobs each job has one node, and the loads of the
-/// nodes are as equal as simple rules get them. Starts from the shares that held before and changes
-/// what is worth a change: a node moves when that brings its old and its new job nearer to their
-/// proportions by more than half a node. The same input gives the same shares.
+/// Shares the nodes out, so that a job's slots are in proportion to its cost times its weight, its
+/// demand. Each job has a node, and a job that shares one has no other. They share only where no
+/// node that fits is to spare; a job gets an unfit one only if all are.
 ///
-/// No job's proportion is more than its width. Where nodes differ, jobs exchange a small one for a
-/// large one by the same rule.
-///
-/// A job that cannot have a fit node for itself shares one with another job, and a node that is
-/// unfit may stay without a job. Only if none is fit for a job does it get such a one alone.
+/// Within these rules it lowers the sum over the jobs of demand squared over slots, where no slot
+/// counts beyond a job's width. With equal nodes that is the method of equal proportions (E. V.
+/// Huntington: "The Apportionment of Representatives in Congress", Trans. AMS 30, 1928). It starts
+/// from the shares that held before and changes two jobs' or two nodes' at a time, as long as that
+/// gains clearly more than it loses. The same input gives the same shares.
 ///
 /// Jobs and nodes are each named once. Without nodes, no job has any.
 [[nodiscard]] NodeShares share_out(std::span<const NodeDemand> jobs,
