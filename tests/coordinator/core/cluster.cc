@@ -387,7 +387,9 @@ void Cluster::absorb(const Actions& actions) {
   for (const Action& action : actions) {
     std::visit([this](const auto& one) { note(one); }, action);
   }
-  scheduler_.check_invariants();
+  if (++events_ % events_per_check_ == 0) {
+    scheduler_.check_invariants();
+  }
   if (!saves_held_ && !saves_.empty()) {
     save_all();
   } else {

@@ -137,6 +137,9 @@ class Cluster {
   [[nodiscard]] const std::vector<Record>& records() const { return records_; }
   [[nodiscard]] const std::vector<Note>& notes() const { return notes_; }
 
+  /// For runs of many thousand events: check_invariants() runs once in so many.
+  void check_every(std::uint64_t events) { events_per_check_ = events; }
+
   /// Lets time pass, with a tick at every wake-up on the way.
   void pass(Duration duration);
   /// A tick that no wake-up asked for, as the coordinator's clock gives them now and then.
@@ -218,6 +221,8 @@ class Cluster {
   std::vector<std::uint64_t> rows_left_out_;
   std::vector<std::string> ended_;
   std::uint64_t ticks_ = 0;
+  std::uint64_t events_ = 0;
+  std::uint64_t events_per_check_ = 1;
   std::deque<Save> saves_;  // not durable yet
   std::uint64_t last_ticket_ = 0;
   std::vector<Record> records_;

@@ -39,8 +39,10 @@ void Cluster::expect_progress(const Job& first) const {
   // A task that no node has turned down stays behind only where no node is idle, or for the moment
   // in which another job is awaited.
   const auto& running = scheduler_.jobs().running();
+  // It may be at work meanwhile on a node that has been set aside, or given to another job.
   const bool stands_back =
-      first.crowded_out && std::any_of(running.begin(), running.end(), [&](const auto& one) {
+      (first.crowded_out || first.round->has_takers()) &&
+      std::any_of(running.begin(), running.end(), [&](const auto& one) {
         return one.second != &first && one.second->anticipation.is_expected(now_);
       });
   if (!stands_back && first.round->pending().size() > first.round->restricted().size()) {

@@ -5,6 +5,7 @@
 #include <chrono>
 #include <map>
 #include <random>
+#include <utility>
 
 #include "coordinator/core/cluster.h"
 #include "coordinator/core/drive.h"
@@ -18,6 +19,8 @@ constexpr std::uint64_t kRowsOfFullTask = 1000;
 // Service is measured over so many times the longest task or pause, and this long at least.
 constexpr double kTasksMeasured = 16;
 constexpr double kSecondsMeasuredMin = 10;
+// A task that is later than this has been copied.
+constexpr double kSlownessWaitedFor = 3;
 
 Duration duration_of(double seconds) {
   return std::chrono::ceil<Duration>(std::chrono::duration<double>(seconds));
@@ -31,8 +34,7 @@ T one_of(std::mt19937_64& generator, std::initializer_list<T> choices) {
 MixedJob draw_job(std::mt19937_64& generator, std::size_t number, std::size_t nodes) {
   MixedJob job;
   job.id = std::string(1, static_cast<char>('a' + number));
-  // Prediction jobs share rows and not time, so that a mix has one at most.
-  job.predicts = number == 0 && one_of(generator, {false, false, true});
+  job.predicts = number < 2 && one_of(generator, {false, false, true});
   job.rows.assign(job.predicts ? 1 : one_of(generator, {1U, 1U, 2U, 3U, 4U, 8U}), kRowsOfFullTask);
   const std::size_t tiny = one_of<std::size_t>(generator, {0, 0, 1, job.rows.size() - 1});
   std::fill_n(job.rows.begin(), std::min(tiny, job.rows.size() - 1), kRowsOfFullTask / 100);
@@ -46,7 +48,9 @@ MixedJob draw_job(std::mt19937_64& generator, std::size_t number, std::size_t no
                   .weight = one_of(generator, {1U, 1U, 1U, 4U})};
   if (nodes > 1 && one_of(generator, {false, false, false, false, true})) {
     job.too_small = static_cast<NodeId>(uniform_index(generator, nodes));
+    job.finds_out_late = one_of(generator, {false, true});
   }
+  job.rounds = one_of(generator, {job.rounds, job.rounds, job.rounds, job.rounds, 1U, 3U});
   job.submitted = one_of(generator, {0.0, 0.3, 2.0, 5.0});
   return job;
 }
@@ -56,21 +60,28 @@ class Play {
  public:
   explicit Play(const Mix& mix)
       : mix_(mix), cluster_(mix.policy, side_by_side()), service_(mix.jobs.size()) {
-    cluster_.set_scheduling(mix.mode);
+    cluster_.check_every(31);
+    const bool begins_local = (mix.mode == SchedulingMode::kLocal) != mix.mode_set_at.has_value();
+    cluster_.set_scheduling(begins_local ? SchedulingMode::kLocal : SchedulingMode::kGlobal);
     for (const std::uint32_t slots : mix.slots) {
       cluster_.add_node(slots);
     }
-    double last_submitted = 0;
+    double last_submitted = mix.mode_set_at.value_or(0);
     double longest = 0;
     for (const MixedJob& job : mix.jobs) {
       to_submit_.emplace(cluster_.now() + duration_of(job.submitted), &job);
       last_submitted = std::max(last_submitted, job.submitted);
-      longest = std::max({longest, job.longest_task(), job.pause});
+      longest = std::max(
+          {longest, job.longest_task() * std::min(mix.slowness, kSlownessWaitedFor), job.pause});
     }
     measured_from_ = cluster_.now() + duration_of(last_submitted + longest);
     seconds_measured_ = std::max(kSecondsMeasuredMin, kTasksMeasured * longest);
     end_ = measured_from_ + duration_of(seconds_measured_);
-    stop_ = mix.stopped_at ? cluster_.now() + duration_of(*mix.stopped_at) : TimePoint::max();
+    const auto time_of = [&](std::optional<double> seconds) {
+      return seconds ? cluster_.now() + duration_of(*seconds) : TimePoint::max();
+    };
+    stop_ = time_of(mix.stopped_at);
+    set_mode_ = time_of(mix.mode_set_at);
   }
 
   std::vector<Service> run() {
@@ -78,14 +89,13 @@ class Play {
       while (do_what_is_due()) {
       }
       const TimePoint from = cluster_.now();
-      const std::vector<std::size_t> at_work = tasks_at_work();
+      const std::vector<double> at_work = slots_at_work();
       if (const Duration wait = next_event() - from; !cluster_.pass_to_wakeup(wait)) {
         cluster_.jump(wait);
       }
       const std::chrono::duration<double> passed = cluster_.now() - std::max(from, measured_from_);
       for (std::size_t job = 0; job < at_work.size() && passed.count() > 0; ++job) {
-        service_[job].slots +=
-            static_cast<double>(at_work[job]) * passed.count() / seconds_measured_;
+        service_[job].slots += at_work[job] * passed.count() / seconds_measured_;
       }
     }
     return service_;
@@ -94,19 +104,19 @@ class Play {
  private:
   struct Begun {
     TimePoint ends_at{};
-    bool is_copy = false;
+    double speed = 1;
   };
-
-  [[nodiscard]] std::size_t index_of(const std::string& job) const {
-    return static_cast<std::size_t>(std::ranges::find(mix_.jobs, job, &MixedJob::id) -
-                                    mix_.jobs.begin());
-  }
 
   /// One thing, since each changes what else is due; false if nothing is.
   bool do_what_is_due() {
     const TimePoint now = cluster_.now();
     if (stop_ <= now) {
       stop();
+      return true;
+    }
+    if (set_mode_ <= now) {
+      set_mode_ = TimePoint::max();
+      cluster_.set_scheduling(mix_.mode);
       return true;
     }
     if (!to_submit_.empty() && to_submit_.begin()->first <= now) {
@@ -120,11 +130,16 @@ class Play {
         return true;
       }
     }
-    for (const MixedJob& job : mix_.jobs) {
-      if (cluster_.has_round_to_close(job.id) &&
-          to_close_.try_emplace(job.id, now + duration_of(job.pause)).first->second <= now) {
-        to_close_.erase(job.id);
-        cluster_.close_round(job.id);
+    for (const std::string& id : cluster_.scheduler().jobs().live()) {
+      const MixedJob& job = mix_.jobs[index_of_.at(id)];
+      if (cluster_.has_round_to_close(id) &&
+          to_close_.try_emplace(id, now + duration_of(job.pause)).first->second <= now) {
+        to_close_.erase(id);
+        cluster_.close_round(id);
+        if (has_ended(cluster_.state(id))) {
+          cluster_.remove(id);
+          to_submit_.emplace(now + duration_of(job.pause), &job);
+        }
         return true;
       }
     }
@@ -132,35 +147,40 @@ class Play {
   }
 
   void submit(const MixedJob& job) {
+    const std::string id = job.id + "-" + std::to_string(index_of_.size());
+    index_of_[id] = static_cast<std::size_t>(&job - mix_.jobs.data());
     cluster_.set_priority(job.priority);
     if (job.predicts) {
-      cluster_.submit_prediction(job.id, std::uint64_t{1} << 30U, 10);
+      cluster_.submit_prediction(id, std::uint64_t{1} << 30U, 10);
       return;
     }
     JobSpecification like;
-    like.training().rounds = 1'000'000;
+    like.training().rounds = job.rounds;
     like.training().rule.epochs =
         static_cast<std::uint32_t>(job.seconds_per_row * job.overstated * 1e6);
-    cluster_.submit(job.id, job.rows, like);
+    cluster_.submit(id, job.rows, like);
   }
 
   void answer(const Cluster::Offer offer) {
     const TaskId& task = offer.task.id;
-    const MixedJob& job = mix_.jobs[index_of(task.job)];
+    const MixedJob& job = mix_.jobs[index_of_.at(task.job)];
     const bool had_begun = begun_.erase(task) > 0;
     if (offer.cancelled) {
       cluster_.lose(task, std::nullopt);
     } else if (had_begun) {
       cluster_.finish(task);
+    } else if (job.too_small == offer.node && job.finds_out_late) {
+      cluster_.lack_memory(task);
     } else if (job.too_small == offer.node) {
       cluster_.find_too_large(task);
     } else {
       const bool is_copy = std::ranges::any_of(begun_, [&](const auto& one) {
         return one.first.job == task.job && one.first.shard == task.shard;
       });
-      service_[index_of(task.job)].copies += is_copy ? 1 : 0;
+      service_[index_of_.at(task.job)].copies += is_copy ? 1 : 0;
       const double seconds = job.seconds_of(job.rows[task.shard % job.rows.size()]);
-      begun_[task] = {cluster_.now() + duration_of(seconds), is_copy};
+      const double slowness = offer.node == mix_.slow_node ? mix_.slowness : 1;
+      begun_[task] = {cluster_.now() + duration_of(seconds * slowness), 1 / slowness};
       cluster_.accept(task);
     }
   }
@@ -174,16 +194,21 @@ class Play {
     end_ += kStop;
   }
 
-  [[nodiscard]] std::vector<std::size_t> tasks_at_work() const {
-    std::vector<std::size_t> tasks(mix_.jobs.size());
+  [[nodiscard]] std::vector<double> slots_at_work() const {
+    std::map<std::pair<std::size_t, std::uint32_t>, double> fastest;  // by job and shard
     for (const auto& [task, begun] : begun_) {
-      tasks[index_of(task.job)] += begun.is_copy ? 0 : 1;
+      double& speed = fastest[{index_of_.at(task.job), task.shard}];
+      speed = std::max(speed, begun.speed);
     }
-    return tasks;
+    std::vector<double> slots(mix_.jobs.size());
+    for (const auto& [task, speed] : fastest) {
+      slots[task.first] += speed;
+    }
+    return slots;
   }
 
   [[nodiscard]] TimePoint next_event() const {
-    TimePoint next = std::min(end_, stop_);
+    TimePoint next = std::min({end_, stop_, set_mode_});
     for (const auto& [time, job] : to_submit_) {
       next = std::min(next, time);
     }
@@ -202,7 +227,9 @@ class Play {
   std::multimap<TimePoint, const MixedJob*> to_submit_;
   std::map<TaskId, Begun> begun_;
   std::map<std::string, TimePoint> to_close_;
+  std::map<std::string, std::size_t> index_of_;  // of the mix's job, for each that was submitted
   TimePoint stop_{};
+  TimePoint set_mode_{};
   TimePoint measured_from_{};
   double seconds_measured_ = 0;
   TimePoint end_{};
@@ -232,6 +259,13 @@ Mix draw_mix(std::uint64_t seed) {
   if (one_of(generator, {false, false, false, true})) {
     mix.stopped_at = 5.001;
   }
+  if (one_of(generator, {false, false, false, true})) {
+    mix.mode_set_at = 3;
+  }
+  if (mix.slots.size() > 1 && one_of(generator, {false, false, true})) {
+    mix.slow_node = static_cast<NodeId>(uniform_index(generator, mix.slots.size()));
+    mix.slowness = one_of(generator, {1.5, 3.0, 30.0});
+  }
   return mix;
 }
 
@@ -240,13 +274,23 @@ std::vector<Service> play(const Mix& mix) { return Play(mix).run(); }
 std::ostream& operator<<(std::ostream& out, const Mix& mix) {
   out << mix.policy << ", " << name_of(mix.mode) << (mix.stopped_at ? ", stopped" : "")
       << ", slots " << testing::PrintToString(mix.slots);
+  if (mix.mode_set_at) {
+    out << ", in that mode from " << *mix.mode_set_at << " s";
+  }
+  if (mix.slow_node) {
+    out << ", node " << *mix.slow_node << " takes x" << mix.slowness;
+  }
   for (const MixedJob& job : mix.jobs) {
     out << "\n  " << job.id << (job.predicts ? " predicts" : " trains") << " from " << job.submitted
         << " s: rows " << testing::PrintToString(job.rows) << ", up to " << job.longest_task()
         << " s, stated x" << job.overstated << ", pause " << job.pause << " s, priority "
         << job.priority.level << ", weight " << job.priority.weight;
     if (job.too_small) {
-      out << ", node " << *job.too_small << " is too small";
+      out << ", node " << *job.too_small
+          << (job.finds_out_late ? " has no memory" : " is too small");
+    }
+    if (!job.predicts && job.rounds < MixedJob().rounds) {
+      out << ", anew after " << job.rounds << " rounds";
     }
   }
   return out;

@@ -11,7 +11,7 @@
 
 namespace gradmill::coordinator {
 
-/// A job that never ends.
+/// A job that never ends, or is followed by one like it.
 struct MixedJob {
   std::string id;
   bool predicts = false;            ///< Then its batches have the rows of the first task.
@@ -21,24 +21,29 @@ struct MixedJob {
   double pause = 0;                 ///< Seconds between its rounds.
   JobPriority priority;
   std::optional<NodeId> too_small{};
-  double submitted = 0;  ///< Seconds from the start.
+  bool finds_out_late = false;       ///< That node says each time that it has no memory at present.
+  double submitted = 0;              ///< Seconds from the start.
+  std::uint32_t rounds = 1'000'000;  ///< After these and a pause the next job comes.
 
   [[nodiscard]] double seconds_of(std::uint64_t task_rows) const;
   [[nodiscard]] double longest_task() const;
 };
 
-/// Healthy nodes of one speed, and what they are given to do.
+/// Healthy nodes, and what they are given to do.
 struct Mix {
   std::string policy;
   SchedulingMode mode = SchedulingMode::kGlobal;
   std::vector<std::uint32_t> slots;  ///< By node.
   std::vector<MixedJob> jobs;
-  std::optional<double> stopped_at{};  ///< Then the coordinator does not run for a minute.
+  std::optional<double> stopped_at{};   ///< Then the coordinator does not run for a minute.
+  std::optional<double> mode_set_at{};  ///< Until then it is the other mode.
+  std::optional<NodeId> slow_node{};
+  double slowness = 1;  ///< So many times as long as others that node takes.
 };
 
 /// What a job got, once all jobs had been submitted and the tasks from before had ended.
 struct Service {
-  double slots = 0;  ///< That worked for it, on average; copies do not count.
+  double slots = 0;  ///< That worked for it, on average, by their speed; a task counts once.
   int copies = 0;    ///< Of its tasks.
 };
 

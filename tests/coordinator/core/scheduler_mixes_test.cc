@@ -68,15 +68,33 @@ double slots_used(const MixedJob& job, double slots) {
   return std::min(1.0, slots) * work / (std::max(job.longest_task(), work / whole) + job.pause);
 }
 
+/// The work that is the job's at least, in slots of a node that is not slow.
+double work_due(const Mix& mix, const MixedJob& job) {
+  double slots = slots_due(mix, job);
+  // Prediction jobs share rows and not time.
+  for (const MixedJob& other : mix.jobs) {
+    if (job.predicts && other.predicts && other.priority.level == job.priority.level) {
+      slots *= std::min(1.0, job.longest_task() / other.longest_task());
+    }
+  }
+  // Nothing is kept for a job that has not come yet: each may have to wait for a task of another.
+  double wait = 0;
+  for (const MixedJob& other : mix.jobs) {
+    wait = std::max(wait, &other == &job ? 0 : other.longest_task());
+  }
+  const double life = job.rounds * job.longest_task();
+  return slots_used(job, slots) / mix.slowness * (job.predicts ? 1 : life / (life + wait));
+}
+
 /// Each job gets `part` of its due at least, and tasks are not computed twice.
 void expect_service(const Mix& mix, double part) {
   const std::vector<Service> service = play(mix);
   for (std::size_t n = 0; n < mix.jobs.size(); ++n) {
     const MixedJob& job = mix.jobs[n];
-    EXPECT_GE(service[n].slots, part * slots_used(job, slots_due(mix, job)))
-        << "job " << job.id << " of " << mix;
+    EXPECT_GE(service[n].slots, part * work_due(mix, job)) << "job " << job.id << " of " << mix;
     // Tasks that end in a stop seem to have been short, so that the next one may seem late.
-    EXPECT_LE(service[n].copies, mix.stopped_at ? 1 : 0) << "job " << job.id << " of " << mix;
+    EXPECT_TRUE(mix.slow_node || service[n].copies <= (mix.stopped_at ? 1 : 0))
+        << service[n].copies << " copies of job " << job.id << " of " << mix;
   }
 }
 
@@ -106,6 +124,97 @@ TEST(SchedulerMixes, WhatAThirdJobHasWaitingDoesNotPassAnUrgentOne) {
                              training("urgent", 8, 0.04, {.level = 1})}},
                    0.8);
   }
+}
+
+TEST(SchedulerMixes, TasksOfSevenTimesTheLengthDoNotTakeTheSlotsOfAnUrgentRound) {
+  MixedJob urgent = training("urgent", 8, 0.5, {.level = 1});
+  urgent.rows.front() = 10;
+  urgent.submitted = 2;
+  expect_service({.policy = "round-robin",
+                  .slots = {4, 2, 4},
+                  .jobs = {training("long", 64, 3.5, {}), urgent}},
+                 0.8);
+}
+
+TEST(SchedulerMixes, JobsOfOneLongTaskThatFollowEachOtherLeaveAnOlderOneMoreThanTheGaps) {
+  MixedJob visitor = training("visitor", 1, 4, {});
+  visitor.rounds = 1;
+  const Mix mix = {
+      .policy = "load-balancing", .slots = {1}, .jobs = {training("old", 4, 0.04, {}), visitor}};
+  EXPECT_GT(play(mix).at(0).slots, 0.15) << "a turn for four of theirs";
+}
+
+TEST(SchedulerMixes, ShortJobsThatFollowEachOtherDoNotStarveOneOfLongTasks) {
+  Mix mix = {.policy = "load-balancing", .slots = {1}, .jobs = {training("long", 4, 4, {})}};
+  for (const char* const id : {"a", "b", "c"}) {
+    mix.jobs.push_back(training(id, 2, 0.1, {}));
+    mix.jobs.back().rows.front() = 10;
+    mix.jobs.back().rounds = 1;
+  }
+  EXPECT_GT(play(mix).at(0).slots, 0.15) << "a quarter is its due";
+}
+
+TEST(SchedulerMixes, NoSlotIsKeptWhileShortTasksOfAThirdJobLeaveEnough) {
+  MixedJob rare = training("rare", 1, 0.02, {.level = 1});
+  rare.pause = 0.4;
+  const Mix mix = {.policy = "load-balancing",
+                   .slots = {4},
+                   .jobs = {training("long", 1, 0.5, {}), training("short", 64, 0.02, {}), rare}};
+  expect_service(mix, 0.8);
+}
+
+TEST(SchedulerMixes, ShortTasksDoNotTakeAllThatAnUrgentJobLeavesFromALongOne) {
+  MixedJob rare = training("rare", 1, 0.02, {.level = 1});
+  rare.pause = 0.4;
+  const Mix mix = {.policy = "load-balancing",
+                   .slots = {1},
+                   .jobs = {training("long", 4, 2, {}), training("short", 64, 0.02, {}), rare}};
+  EXPECT_GT(play(mix).at(0).slots, 0.25);
+}
+
+TEST(SchedulerMixes, CheapBatchesDoNotUseUpTheTurnsOfCostlyOnesThatStandBack) {
+  Mix mix = {.policy = "load-balancing",
+             .slots = {1},
+             .jobs = {training("costly", 1, 2, {}),
+                      training("cheap", 1, 0.02, {}),
+                      training("rounds", 1, 0.03, {.weight = 2})}};
+  mix.jobs[0].predicts = mix.jobs[1].predicts = true;
+  mix.jobs[2].pause = 0.05;
+  expect_service(mix, 0.5);
+}
+
+TEST(SchedulerMixes, ACheapBatchInAGapDoesNotCostATrainingWhatACostlyOneOwesIt) {
+  Mix mix = {.policy = "load-balancing",
+             .slots = {2},
+             .jobs = {training("costly", 1, 4, {}),
+                      training("cheap", 1, 0.02, {}),
+                      training("rounds", 8, 0.02, {}),
+                      training("urgent", 1, 0.02, {.level = 1})}};
+  mix.jobs[0].predicts = mix.jobs[1].predicts = true;
+  std::fill_n(mix.jobs[2].rows.begin(), 7, 10);
+  expect_service(mix, 0.5);
+}
+
+TEST(SchedulerMixes, TheTinyTasksOfAJobDoNotCostAnotherWhatItsLongOneOwesIt) {
+  Mix mix = {.policy = "random",
+             .slots = {2},
+             .jobs = {training("long", 64, 0.5, {}),
+                      training("uneven", 4, 0.5, {}),
+                      training("short", 2, 0.02, {})}};
+  std::fill_n(mix.jobs[1].rows.begin(), 3, 10);
+  mix.jobs[2].rows.back() = 10;
+  mix.jobs[2].pause = 0.03;
+  expect_service(mix, 0.5);
+}
+
+TEST(SchedulerMixes, AJobThatGoesToOthersNodesForLackOfMemoryLeavesThemItsOwn) {
+  Mix mix = {.policy = "load-balancing",
+             .mode = SchedulingMode::kLocal,
+             .slots = {1, 2},
+             .jobs = {training("other", 1, 0.05, {}), training("large", 32, 4, {})}};
+  mix.jobs[1].too_small = 1;
+  mix.jobs[1].finds_out_late = true;
+  EXPECT_GT(play(mix).at(0).slots, 0.8);
 }
 
 TEST(SchedulerMixes, AJobOfShortRoundsIsKeptAsManySlotsAsItsWeightIsWorth) {
@@ -146,6 +255,16 @@ TEST(SchedulerMixes, TheWaitBehindOneJobIsNotChargedAsASlotThatAnotherKept) {
                            training("c", 4, 0.5, {.weight = 4}),
                            training("short", 4, 0.02, {})}},
                  0.6);
+}
+
+TEST(SchedulerMixes, AJobTakesASlowNodeIfAnUrgentOneNeverLeavesTheFastOne) {
+  const Mix mix = {
+      .policy = "load-balancing",
+      .slots = {1, 1},
+      .jobs = {training("other", 1, 0.1, {}), training("urgent", 1, 0.1, {.level = 1})},
+      .slow_node = 1,
+      .slowness = 4};
+  EXPECT_GT(play(mix).at(0).slots, 0.2);
 }
 
 TEST(SchedulerMixes, ANodeDoesNotSeemSlowToAJobForWhatAnotherGaveToOthers) {

@@ -392,6 +392,26 @@ TEST(SmallNode, WorksForOthersWhileItHasNoMemoryForAnUrgentJob) {
   EXPECT_EQ(cluster.only(small).job, "urgent") << "it may have the memory by now";
 }
 
+TEST(SmallNode, IsAskedAgainByAJobWithoutRoundsIfItOnlyLackedMemoryForAWhile) {
+  Cluster cluster("load-balancing", side_by_side());
+  const NodeId tight = cluster.add_node();
+  cluster.add_node();
+  cluster.submit("other", 1, 1);
+  cluster.set_priority({.level = 1});
+  cluster.submit_prediction("rows", 1'000'000, 10);
+  for (int seconds = 0; seconds < 60; ++seconds) {
+    cluster.pass(1s);
+    for (const TaskId& task : cluster.wanted()) {
+      if (task.job == "rows" && cluster.node_of(task) == tight && seconds < 20) {
+        cluster.lack_memory(task);
+      } else {
+        cluster.complete(task);
+      }
+    }
+  }
+  EXPECT_GT(cluster.tally("rows", tight).tasks, 10U);
+}
+
 TEST(SmallNode, IsAskedAgainAsANewProcess) {
   Cluster cluster("load-balancing", side_by_side(2));
   const NodeId node = cluster.add_node();
@@ -401,6 +421,31 @@ TEST(SmallNode, IsAskedAgainAsANewProcess) {
   EXPECT_THAT(cluster.wanted(), testing::IsEmpty());
   cluster.restart(node);
   EXPECT_EQ(cluster.only().job, "large");
+}
+
+TEST(SmallNode, IsTriedAgainInLocalModeIfItOnlyLackedMemoryForAWhile) {
+  Cluster cluster("load-balancing", side_by_side(2));
+  cluster.set_scheduling(SchedulingMode::kLocal);
+  cluster.add_node();
+  const NodeId tight = cluster.add_node();
+  cluster.submit("large", 8, 1000);
+  while (!cluster.job("large").unfit_nodes.contains(tight)) {
+    ASSERT_LT(cluster.offers_made(), 100U);
+    for (const TaskId& task : cluster.wanted(tight)) {
+      cluster.lack_memory(task);
+    }
+    if (cluster.wanted(tight).empty()) {
+      cluster.complete(cluster.only());
+    }
+    if (cluster.has_round_to_advance()) {
+      cluster.close_round();
+    }
+    cluster.pass(1s);
+  }
+  for (int step = 0; step < 70; ++step) {
+    share_step(cluster, 1s);
+  }
+  EXPECT_GT(cluster.tally("large", tight).tasks, 0U);
 }
 
 TEST(SmallNode, LeavesItsJobToTheNodesOfOthers) {

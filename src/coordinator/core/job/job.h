@@ -63,9 +63,11 @@ struct Job {
   double seconds_per_row = 0;   ///< The one over the other.
   std::map<NodeId, double> seconds_per_row_at;  ///< A moving average for each node that did any.
   Anticipation anticipation;
-  /// Nodes whose present process was too small for a task of it, in any round, and did none in a
-  /// later one.
+  /// Nodes whose present process was too small for a task of it, or kept failing at them, in any
+  /// round, and did none in a later one.
   std::set<NodeId> unfit_nodes;
+  /// Those of them that kept failing, which may pass: when each is to be tried again.
+  std::map<NodeId, TimePoint> unfit_until;
   JobState state = JobState::kPending;
   std::uint64_t version = 1;  ///< Rises with every change that a follower may see.
   std::int64_t submitted_ms = 0;

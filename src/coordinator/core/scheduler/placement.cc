@@ -12,11 +12,13 @@
 namespace gradmill::coordinator {
 namespace {
 
-/// Those that took more than twice as long for the job's rows as the fastest.
-std::set<NodeId> nodes_slow_for(const Job& job) {
+/// Those that took more than twice as long for the job's rows as the fastest that it can have.
+std::set<NodeId> nodes_slow_for(const Job& job, const NodeRegistry& nodes, const JobNodes& owners) {
   double least = std::numeric_limits<double>::max();
   for (const auto& [node, seconds] : job.seconds_per_row_at) {
-    least = std::min(least, seconds);
+    if (nodes.at(node).reachable() && owners.serves(node, job)) {
+      least = std::min(least, seconds);
+    }
   }
   std::set<NodeId> slow;
   for (const auto& [node, seconds] : job.seconds_per_row_at) {
@@ -49,6 +51,7 @@ void Placement::set_policy(std::unique_ptr<Policy> policy) {
 }
 
 void Placement::place_tasks(TimePoint now, Actions& actions) {
+  slots_.forget_failures(now);
   slots_.share_nodes_out(now);
   undrain_needless(now);
   assign_pending(now, actions);
@@ -176,7 +179,8 @@ std::optional<NodeId> Placement::pick(const Job& job, std::uint32_t shard, TimeP
   }
   // The policy takes all tasks for alike. So a node may seem slow for what other jobs gave it, and
   // the one that it waits for may not be free for long.
-  std::optional<NodeId> node = pick_idle(job, shard, nodes_slow_for(job), now);
+  std::optional<NodeId> node =
+      pick_idle(job, shard, nodes_slow_for(job, nodes_, slots_.job_nodes()), now);
   const std::size_t closed_before = closed.size();
   for (NodeId held = 0; !node && held < nodes_.size(); ++held) {
     if (slots_.is_held_for_long(held, job, now)) {

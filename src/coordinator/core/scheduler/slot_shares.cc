@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <chrono>
 #include <cmath>
+#include <limits>
 #include <map>
 
 #include "base/check.h"
@@ -13,11 +14,12 @@ namespace {
 
 // What a task is thought to cost while none was ever measured.
 constexpr double kSecondsGuessed = 0.1;
-// Tasks that take more than so many times as long as others are far longer.
+// Tasks that take more than so many times as long as others, or as a pause, are far longer.
 constexpr double kTimesOfFarLonger = 4;
-// A task waits for the next round of a job if it takes so many times as long as that job's tasks,
-// or as the pause before that round.
-constexpr double kTimesOfLongTask = 8;
+// A node is unfit for a job if it has failed so often at tasks that others can do, and did none.
+constexpr std::uint64_t kFailuresOfUnfit = 3;
+// Only another try tells whether such a node has recovered.
+constexpr std::chrono::seconds kUnfitByFailures{30};
 
 double seconds(Duration duration) { return std::chrono::duration<double>(duration).count(); }
 
@@ -44,6 +46,26 @@ std::map<JobNumber, std::uint64_t> pools_of(const NodeShares& shares) {
 void SlotShares::set_mode(SchedulingMode mode) {
   job_nodes_.set_mode(mode);
   shares_.regroup({});
+}
+
+void SlotShares::keeps_failing(Job& job, NodeId node, TimePoint now) {
+  if (job.unfit_nodes.insert(node).second || job.unfit_until.contains(node)) {
+    job.unfit_until[node] = now + kUnfitByFailures;
+  }
+}
+
+void SlotShares::forget_failures(TimePoint now) {
+  for (const auto& [number, job] : jobs_.running()) {
+    for (auto next = job->unfit_until.begin(); next != job->unfit_until.end();) {
+      const auto [node, until] = *next++;
+      if (until <= now && job->unfit_nodes.erase(node) > 0 && job->round) {
+        job->round->reopen_to(node);
+      }
+      if (!job->unfit_nodes.contains(node)) {
+        job->unfit_until.erase(node);
+      }
+    }
+  }
 }
 
 void SlotShares::share_nodes_out(TimePoint now) {
@@ -98,17 +120,23 @@ double SlotShares::seconds_of_largest_task(const Job& job) const {
 
 void SlotShares::tasks_came(Job& job, TimePoint now) {
   const TimePoint pause_began = job.anticipation.last_result().value_or(now);
-  const auto has_stood_back = [&](const auto& one) {
-    const Job& other = *one.second;
-    return awaits(other, job, pause_began) && !other.round->pending().empty() &&
-           slots_of(other, now).free > 0;
+  const auto has_stood_back = [&](const Job& other) {
+    return awaits(other, job, pause_began) && !other.round->pending().empty();
   };
-  if (nodes_.has_free_slot() &&
-      std::any_of(jobs_.running().begin(), jobs_.running().end(), has_stood_back) &&
+  const auto has_left_slot_empty = [&](const auto& one) {
+    return has_stood_back(*one.second) && slots_of(*one.second, now).free > 0;
+  };
+  const auto was_passed = [&](const auto& one) {
+    return has_stood_back(*one.second) &&
+           slots_filled(job, *one.second, std::numeric_limits<double>::max(), now) > 0;
+  };
+  if (nodes_.has_free_slot() && std::ranges::any_of(jobs_.running(), has_left_slot_empty) &&
       slots_of(job, now).free > 0) {
     // The slot counts as its own, or short tasks with long pauses would have their turn for ever.
     const TaskCost pause{.seconds = seconds(job.anticipation.slot_was_kept(now))};
     shares_.settle(shares_.charge(job.number, pause), pause);
+  } else if (std::ranges::any_of(jobs_.running(), was_passed)) {
+    job.anticipation.slot_was_kept(now);  // Short tasks used it, but the long one must get on too.
   }
   job.anticipation.tasks_came(now);
   shares_.arrived(job.number);
@@ -155,6 +183,12 @@ void SlotShares::measure(
   if (!job.round->too_small().contains(node)) {
     job.unfit_nodes.erase(node);
   }
+  for (const NodeId other : job.round->task(shard).failed_on) {
+    const NodeTally& tally = job.tallies[other];
+    if (other != node && tally.tasks == 0 && tally.failed >= kFailuresOfUnfit) {
+      keeps_failing(job, other, now);
+    }
+  }
   // A task of a few rows is mostly overhead, so each task counts by its rows.
   job.seconds_per_task = moved(job.seconds_per_task, seconds(taken));
   job.rows_per_task = moved(job.rows_per_task, rows);
@@ -188,7 +222,7 @@ bool SlotShares::is_worth_a_wait(const Job& other, const Job& job, TimePoint now
   if (!other.round || other.round->offered() == 0) {
     brief = std::min(brief, seconds(other.anticipation.pause(now)));
   }
-  return task > kTimesOfLongTask * brief && other.anticipation.may_put_off(task, now);
+  return task > kTimesOfFarLonger * brief && other.anticipation.may_put_off(task, now);
 }
 
 SlotShares::Slots SlotShares::slots_of(const Job& job, TimePoint now) const {
@@ -212,19 +246,66 @@ std::size_t SlotShares::claim_of(const Job& other, const Job& job, std::size_t s
       std::max(1.0, std::min(at_work, part * static_cast<double>(slots))));
 }
 
+double SlotShares::seconds_of(const TaskCharge& offer, TimePoint now) {
+  return std::max(offer.charge.cost.seconds, seconds(now - offer.offered_at));
+}
+
+std::size_t SlotShares::slots_filled(const Job& other,
+                                     const Job& job,
+                                     double seconds_max,
+                                     TimePoint now) const {
+  const double brief = std::min(seconds_max, seconds_of_largest_task(job) / kTimesOfFarLonger);
+  const auto fills = [&](const TaskId& task) {
+    const TaskCharge& offer = charges_.at(task);
+    return task.job != job.id && seconds_of(offer, now) < brief &&
+           shares_.knows(offer.charge.job) && shares_.precedes(job.number, offer.charge.job);
+  };
+  std::size_t slots = 0;
+  for (const NodeView& view : nodes_.views(other.unfit_nodes, {}, now)) {
+    if (job_nodes_.serves(view.id, other)) {
+      slots += static_cast<std::size_t>(std::ranges::count_if(nodes_.at(view.id).offers, fills));
+    }
+  }
+  return slots;
+}
+
+const Job& SlotShares::longest_of_group(const Job& job) const {
+  const Job* longest = &job;
+  if (job.work->kind() == WorkKind::kPrediction) {
+    for (const auto& [number, one] : jobs_.running()) {
+      if (one->work->kind() == WorkKind::kPrediction && one->priority.level == job.priority.level &&
+          one->round && !one->round->pending().empty() && job_nodes_.are_rivals(job, *one) &&
+          seconds_of_largest_task(*one) > seconds_of_largest_task(*longest)) {
+        longest = one;
+      }
+    }
+  }
+  return *longest;
+}
+
 SlotShares::KeptSlots SlotShares::kept_from(const Job& job, TimePoint now) const {
   KeptSlots kept;
   std::size_t wanted = 0;  // of the free slots, by the awaited jobs so far
+  const Job& longest = longest_of_group(job);
   for (auto next = awaited_.begin(); next != awaited_.end() && !kept.are_everywhere(); ++next) {
     const auto found = jobs_.running().find(*next);
-    if (found == jobs_.running().end() || !awaits(job, *found->second, now)) {
+    if (found == jobs_.running().end()) {
       continue;
     }
     const Job& other = *found->second;
+    const bool follows = &longest != &job && other.work->kind() == WorkKind::kTraining &&
+                         other.priority.level == job.priority.level &&
+                         shares_.precedes(other.number, job.number) && awaits(longest, other, now);
+    if (!follows && !awaits(job, other, now)) {
+      continue;
+    }
     const Slots slots = slots_of(other, now);
     const std::size_t claim = claim_of(other, job, slots.all);
     wanted += claim - std::min(claim, slots.own);
-    if (claim > slots.own && wanted >= slots.free) {
+    // A slot with a short task of a job whose turn comes later is as good as a free one.
+    const double soon = kTimesOfFarLonger * seconds_of_largest_task(other);
+    if (claim > slots.own && wanted >= slots.free &&
+        wanted >= slots.free + slots_filled(other, follows ? longest : job, soon, now)) {
       if (kept.for_job == nullptr) {
         kept = {.for_job = &other, .not_at = other.unfit_nodes};
       }
@@ -241,9 +322,7 @@ bool SlotShares::is_held_for_long(NodeId node, const Job& job, TimePoint now) co
     }
     const double own =
         job.seconds_per_task > 0 ? job.seconds_per_task : seconds_of_largest_task(job);
-    const TaskCharge& other = charges_.at(task);
-    return std::max(other.charge.cost.seconds, seconds(now - other.offered_at)) >
-           kTimesOfFarLonger * own;
+    return seconds_of(charges_.at(task), now) > kTimesOfFarLonger * own;
   };
   const std::set<TaskId>& offers = nodes_.at(node).offers;
   return offers.size() >= nodes_.at(node).open_slots() && std::ranges::all_of(offers, is_long);

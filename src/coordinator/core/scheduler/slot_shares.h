@@ -43,6 +43,10 @@ class SlotShares {
   [[nodiscard]] const JobNodes& job_nodes() const { return job_nodes_; }
   /// No job has nodes of its own until share_nodes_out().
   void set_mode(SchedulingMode mode);
+  /// The node is unfit for the job for some time.
+  static void keeps_failing(Job& job, NodeId node, TimePoint now);
+  /// Nodes for which that time is over are open to their jobs again.
+  void forget_failures(TimePoint now);
   /// In local mode, gives jobs other nodes when it is time.
   void share_nodes_out(TimePoint now);
 
@@ -88,6 +92,8 @@ class SlotShares {
     }
   };
 
+  /// What it was expected to take, or what it has taken so far if that is more.
+  [[nodiscard]] static double seconds_of(const TaskCharge& offer, TimePoint now);
   [[nodiscard]] TaskCost expected_cost(const Job& job, std::uint64_t task_rows) const;
   [[nodiscard]] double seconds_of_largest_task(const Job& job) const;
   /// Whether it is the turn of `other`, which will have more tasks soon, and would lose much if one
@@ -104,6 +110,15 @@ class SlotShares {
     std::size_t own = 0;  ///< With a task of the job.
   };
   [[nodiscard]] Slots slots_of(const Job& job, TimePoint now) const;
+  /// The slots at the nodes of `other` that jobs whose turn comes after that of `job` have filled
+  /// with tasks far shorter than its own, and shorter than `seconds_max`.
+  [[nodiscard]] std::size_t slots_filled(const Job& other,
+                                         const Job& job,
+                                         double seconds_max,
+                                         TimePoint now) const;
+  /// Of `job` and the waiting prediction jobs that share one slot time with it, the one with the
+  /// longest tasks. While it stands back for an equal all do, or they would use up its turns.
+  [[nodiscard]] const Job& longest_of_group(const Job& job) const;
   /// How many of `slots` are kept from `job` for `other`: as many as a round of it keeps at work,
   /// but from an equal no more than its weight is worth; one at least.
   [[nodiscard]] std::size_t claim_of(const Job& other, const Job& job, std::size_t slots) const;

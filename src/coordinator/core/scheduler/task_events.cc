@@ -152,7 +152,12 @@ Actions Scheduler::task_failed(
     if (is_too_small) {
       job->round->give_back(task.shard, task.offer, now);
       job->round->close_to(node, why);
-      job->unfit_nodes.insert(node);
+      if (reason == LossReason::kTooLarge) {
+        job->unfit_nodes.insert(node);
+        job->unfit_until.erase(node);
+      } else {
+        SlotShares::keeps_failing(*job, node, now);
+      }
       life_.end_if_diverged(*job, task.shard, now, actions);
     } else {
       job->round->fail(task.shard, task.offer, nodes_.at(node).address.text() + ": " + why, now);

@@ -21,8 +21,8 @@ class Anticipation {
   using TimePoint = std::chrono::steady_clock::time_point;
   using Duration = std::chrono::steady_clock::duration;
 
-  /// A slot has stood empty for the job from its last result until now, or for as long as one is
-  /// kept. Returns that time.
+  /// A slot was kept from a long task for the job from its last result until now, or for as long as
+  /// one is kept. Returns that time.
   Duration slot_was_kept(TimePoint now);
   /// The job had no task that waits, and has some now.
   void tasks_came(TimePoint now);

@@ -6,6 +6,12 @@
 #include "base/check.h"
 
 namespace gradmill::coordinator {
+namespace {
+
+// So much of a job's longest task is remembered after each shorter one.
+constexpr double kLongestTaskKept = 0.9;
+
+}  // namespace
 
 void FairShare::Clock::move_up(double to, double lag) {
   if (time < to) {
@@ -23,6 +29,7 @@ void FairShare::add(JobNumber job, WorkKind kind, const JobPriority& priority) {
 void FairShare::remove(JobNumber job) {
   const auto found = members_.find(job);
   GRADMILL_CHECK(found != members_.end());
+  pass_lead_on(found->second);
   leave_tier(found->second);
   members_.erase(found);
 }
@@ -31,6 +38,7 @@ void FairShare::regroup(const std::map<JobNumber, std::uint64_t>& pools) {
   for (auto& [job, member] : members_) {
     const auto named = pools.find(job);
     if (const std::uint64_t pool = named == pools.end() ? 0 : named->second; pool != member.pool) {
+      pass_lead_on(member);
       leave_tier(member);
       member.pool = pool;
       join_tier(member);
@@ -42,6 +50,7 @@ void FairShare::join_tier(Member& member) {
   Tier& tier = tiers_[tier_of(member)];
   member.membership = ++memberships_;
   member.unsettled = 0;
+  member.longest_task = 0;
   tier.weight += member.priority.weight;
   if (member.kind == WorkKind::kPrediction) {
     tier.group = {std::max(tier.group_weight > 0 ? tier.group.time : 0, tier.served)};
@@ -49,6 +58,30 @@ void FairShare::join_tier(Member& member) {
     member.clock = {tier.rows_served};
   } else {
     member.clock = {tier.served};
+  }
+}
+
+void FairShare::pass_lead_on(const Member& leaver) {
+  Tier& tier = tiers_.at(tier_of(leaver));
+  double foremost = 0;
+  double foremost_by_rows = 0;
+  for (const auto& [number, other] : members_) {
+    if (&other != &leaver && tier_of(other) == tier_of(leaver)) {
+      foremost = std::max(foremost, settled_slot_time(other));
+      if (other.kind == WorkKind::kPrediction) {
+        foremost_by_rows = std::max(foremost_by_rows, other.clock.time);
+      }
+    }
+  }
+  const auto pass_on = [&](double& served, double time, double limit, std::uint64_t weights) {
+    const double lead = (time - served) * leaver.priority.weight / static_cast<double>(weights);
+    served = std::max(served, std::min(served + lead, limit));
+  };
+  if (leaver.kind == WorkKind::kPrediction) {
+    pass_on(tier.rows_served, leaver.clock.time, foremost_by_rows, tier.group_weight);
+  }
+  if (leaver.kind == WorkKind::kTraining || tier.group_weight == leaver.priority.weight) {
+    pass_on(tier.served, settled_slot_time(leaver), foremost, tier.weight);
   }
 }
 
@@ -91,12 +124,31 @@ int FairShare::rank(const Member& member) const {
   if (!member.fresh) {
     return 0;
   }
-  return tiers_.at(tier_of(member)).new_in_a_row < kNewInARow ? -1 : 1;
+  return tiers_.at(tier_of(member)).new_since_turn < kNewPerTurn ? -1 : 1;
 }
 
 double FairShare::slot_time(const Member& member) const {
   return member.kind == WorkKind::kPrediction ? tiers_.at(tier_of(member)).group.time
                                               : member.clock.time;
+}
+
+double FairShare::settled_slot_time(const Member& member) const {
+  const Tier& tier = tiers_.at(tier_of(member));
+  return slot_time(member) -
+         (member.kind == WorkKind::kPrediction ? tier.group_unsettled : member.unsettled);
+}
+
+double FairShare::longest_task(const Member& member) const {
+  if (member.kind == WorkKind::kTraining) {
+    return member.longest_task;
+  }
+  double longest = 0;
+  for (const auto& [number, other] : members_) {
+    if (other.kind == WorkKind::kPrediction && tier_of(other) == tier_of(member)) {
+      longest = std::max(longest, other.longest_task);
+    }
+  }
+  return longest;
 }
 
 bool FairShare::precedes(JobNumber job, JobNumber other) const {
@@ -136,20 +188,20 @@ FairShare::Charge FairShare::charge(JobNumber job, const TaskCost& expected) {
   const auto weight = static_cast<double>(is_training ? member.priority.weight : tier.group_weight);
   const Charge charge{job, weight, expected, member.membership, member.fresh};
   if (std::exchange(member.fresh, false)) {
-    tier.new_in_a_row = std::min(tier.new_in_a_row + 1, kNewInARow);
-  } else if (tier.new_in_a_row < kNewInARow || tier.owed_to_older <= expected.seconds) {
-    tier.new_in_a_row = 0;
+    tier.new_since_turn = std::min(tier.new_since_turn + 1, kNewPerTurn);
+  } else if (tier.owed_to_older <= expected.seconds) {
+    tier.new_since_turn = 0;
     tier.owed_to_older = 0;
   } else {
     tier.owed_to_older -= expected.seconds;
   }
   const double cost = expected.seconds / weight;
   Clock& slots = is_training ? member.clock : tier.group;
-  const double start = slots.time - (is_training ? member.unsettled : tier.group_unsettled);
+  const double start = settled_slot_time(member);
   slots.time += cost;
   member.unsettled += cost;
   tier.served = std::max(tier.served, start);
-  tier.rearmost = std::max(tier.rearmost, start - cost / 2);
+  tier.rearmost = std::max(tier.rearmost, start - std::max(cost, longest_task(member)) / 2);
   if (!is_training) {
     tier.group_unsettled += cost;
     tier.rows_served = std::max(tier.rows_served, member.clock.time);
@@ -174,6 +226,7 @@ void FairShare::settle(const Charge& charge, const TaskCost& cost) {
   const double expected = charge.cost.seconds / charge.weight;
   slots.step = cost.seconds / charge.weight;
   slots.time += slots.step - expected;
+  member.longest_task = std::max(slots.step, kLongestTaskKept * member.longest_task);
   member.unsettled -= expected;
   if (!is_training) {
     tier.group_unsettled -= expected;

@@ -38,14 +38,15 @@ struct TaskCost {
 /// that are out do not count for that, since what they are expected to cost may be wrong by far,
 /// and this time never goes back.
 ///
-/// In slot time a job goes on half a task before that. One of short rounds that uses less than its
-/// share would else never be ahead of long tasks, and lose its slot to each of them.
+/// In slot time a job goes on before that, by half of the longest recent task of whoever was
+/// served. One of short rounds that uses less than its share would else never be ahead of long
+/// tasks, and lose its slot to each of them.
 ///
 /// Jobs that never want the same slots are kept in pools of their own, so that a job's time does
 /// not depend on what others are given elsewhere. Without a word from regroup() all share one.
 class FairShare {
  public:
-  static constexpr int kNewInARow = 4;
+  static constexpr int kNewPerTurn = 4;
 
   /// What a task was charged, for settle().
   struct Charge {
@@ -56,9 +57,9 @@ class FairShare {
     bool is_first = false;         ///< Of the job's tasks.
   };
 
-  /// A new or resumed job; the next slot that it can take is its, unless the last
-  /// kNewInARow went to new jobs: else a line of them would leave the others nothing. Those then
-  /// have a turn, and as much time as the longest first task took.
+  /// A new or resumed job; the next slot that it can take is its, unless kNewPerTurn
+  /// have gone to new jobs since the older ones last had as much time as the longest of these first
+  /// tasks took: else a line of new jobs would leave them nothing.
   void add(JobNumber job, WorkKind kind, const JobPriority& priority);
   void remove(JobNumber job);
   /// The pool of each job, 0 for those not named. Who changes pools begins anew, as one that is
@@ -94,6 +95,7 @@ class FairShare {
     std::uint64_t pool = 0;
     Clock clock{};                 // of slot time, or, of prediction jobs, of rows
     double unsettled = 0;          // what its tasks that are out have added to its slot time
+    double longest_task = 0;       // the most that a recent task has added to it
     std::uint64_t membership = 0;  // another one each time that it joins a tier
     bool fresh = true;             // nothing was given to it yet
   };
@@ -101,13 +103,13 @@ class FairShare {
   /// them, so that their virtual times say nothing of each other.
   struct Tier {
     double served = 0;    // the virtual time of whoever was served last
-    double rearmost = 0;  // half of its task before that
+    double rearmost = 0;  // half of its longest task before that
     Clock group;          // that of all prediction jobs together
     double group_unsettled = 0;
     double rows_served = 0;  // the virtual time, of rows, of the prediction job served last
     std::uint64_t group_weight = 0;
     std::uint64_t weight = 0;  // of all members
-    int new_in_a_row = 0;      // of the last that were served, up to kNewInARow
+    int new_since_turn = 0;    // since nothing was owed to older jobs, up to kNewPerTurn
     double owed_to_older = 0;  // seconds, before a new job is first again
   };
 
@@ -116,10 +118,18 @@ class FairShare {
     return {member.pool, member.priority.level};
   }
   void join_tier(Member& member);
+  /// What a job that leaves has had beyond its turn moves on the time at which new ones begin, up
+  /// to that of the foremost job. Else short jobs that follow each other would starve those that
+  /// stay.
+  void pass_lead_on(const Member& leaver);
   void leave_tier(const Member& member);
   /// Lower goes first, whatever the virtual times.
   [[nodiscard]] int rank(const Member& member) const;
   [[nodiscard]] double slot_time(const Member& member) const;
+  /// Of all jobs that have the member's slot time.
+  [[nodiscard]] double longest_task(const Member& member) const;
+  /// Without the tasks that are out.
+  [[nodiscard]] double settled_slot_time(const Member& member) const;
 
   std::map<JobNumber, Member> members_;
   std::map<TierKey, Tier> tiers_;
