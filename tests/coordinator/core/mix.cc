@@ -169,6 +169,8 @@ class Play {
       cluster_.lose(task, std::nullopt);
     } else if (had_begun) {
       cluster_.finish(task);
+    } else if (uniform_index(dice_, 100) < mix_.percent_refused) {
+      cluster_.refuse(task);
     } else if (job.too_small == offer.node && job.finds_out_late) {
       cluster_.lack_memory(task);
     } else if (job.too_small == offer.node) {
@@ -223,6 +225,7 @@ class Play {
 
   const Mix& mix_;
   Cluster cluster_;
+  std::mt19937_64 dice_{1};
   std::vector<Service> service_;
   std::multimap<TimePoint, const MixedJob*> to_submit_;
   std::map<TaskId, Begun> begun_;
@@ -266,6 +269,7 @@ Mix draw_mix(std::uint64_t seed) {
     mix.slow_node = static_cast<NodeId>(uniform_index(generator, mix.slots.size()));
     mix.slowness = one_of(generator, {1.5, 3.0, 30.0});
   }
+  mix.percent_refused = one_of(generator, {0U, 0U, 0U, 40U});
   return mix;
 }
 
@@ -276,6 +280,9 @@ std::ostream& operator<<(std::ostream& out, const Mix& mix) {
       << ", slots " << testing::PrintToString(mix.slots);
   if (mix.mode_set_at) {
     out << ", in that mode from " << *mix.mode_set_at << " s";
+  }
+  if (mix.percent_refused > 0) {
+    out << ", " << mix.percent_refused << " % refused";
   }
   if (mix.slow_node) {
     out << ", node " << *mix.slow_node << " takes x" << mix.slowness;

@@ -386,6 +386,23 @@ TEST(SchedulerLocal, RefusalsByAllNodesOfAJobLetItAskTheOthers) {
   EXPECT_EQ(cluster.state("refused"), JobState::kSucceeded);
 }
 
+TEST(SchedulerLocal, AJobWhoseNodeRefusesAllGetsHalfOfAnothersSlot) {
+  Cluster cluster("load-balancing", options());
+  cluster.add_node();
+  cluster.add_node();
+  cluster.submit("host", 1000, 1);
+  cluster.submit("guest", 200, 1);
+  const NodeId own = *cluster.scheduler().job_nodes().shares().at(2).begin();
+  for (int steps = 0; steps < 200; ++steps) {
+    step(cluster);
+    while (!cluster.wanted(own).empty() && cluster.only(own).job == "guest") {
+      cluster.refuse(cluster.only(own));
+    }
+  }
+  EXPECT_GT(cluster.tally("host", 1 - own).tasks, 90U);
+  EXPECT_GT(cluster.tally("guest", 1 - own).tasks, 80U);
+}
+
 TEST(SchedulerLocal, NodesOfOthersAreNoLackOfCapacity) {
   Cluster cluster("load-balancing", options());
   cluster.add_node();

@@ -1,5 +1,6 @@
 // Whatever jobs meet on whatever nodes, none gets much less than its due.
 #include <algorithm>
+#include <chrono>
 #include <cstdint>
 #include <string>
 #include <vector>
@@ -46,7 +47,7 @@ double slots_due(const Mix& mix, const MixedJob& job) {
       equals, {}, [&](const MixedJob* one) { return width_of(*one, all) / one->priority.weight; });
   for (const MixedJob* const one : equals) {
     const double due = std::min(width_of(*one, all), left * one->priority.weight / weights);
-    if (one == &job) {
+    if (one->id == job.id) {
       return due;
     }
     left -= due;
@@ -69,8 +70,9 @@ double slots_used(const MixedJob& job, double slots) {
 }
 
 /// The work that is the job's at least, in slots of a node that is not slow.
-double work_due(const Mix& mix, const MixedJob& job) {
+double work_due(const Mix& mix, MixedJob job) {
   double slots = slots_due(mix, job);
+  job.pause += mix.percent_refused > 0 ? 0.5 : 0;  // A round waits for the task refused most often.
   // Prediction jobs share rows and not time.
   for (const MixedJob& other : mix.jobs) {
     if (job.predicts && other.predicts && other.priority.level == job.priority.level) {
@@ -80,7 +82,7 @@ double work_due(const Mix& mix, const MixedJob& job) {
   // Nothing is kept for a job that has not come yet: each may have to wait for a task of another.
   double wait = 0;
   for (const MixedJob& other : mix.jobs) {
-    wait = std::max(wait, &other == &job ? 0 : other.longest_task());
+    wait = std::max(wait, other.id == job.id ? 0 : other.longest_task());
   }
   const double life = job.rounds * job.longest_task();
   return slots_used(job, slots) / mix.slowness * (job.predicts ? 1 : life / (life + wait));
@@ -137,11 +139,14 @@ TEST(SchedulerMixes, TasksOfSevenTimesTheLengthDoNotTakeTheSlotsOfAnUrgentRound)
 }
 
 TEST(SchedulerMixes, JobsOfOneLongTaskThatFollowEachOtherLeaveAnOlderOneMoreThanTheGaps) {
-  MixedJob visitor = training("visitor", 1, 4, {});
-  visitor.rounds = 1;
-  const Mix mix = {
-      .policy = "load-balancing", .slots = {1}, .jobs = {training("old", 4, 0.04, {}), visitor}};
-  EXPECT_GT(play(mix).at(0).slots, 0.15) << "a turn for four of theirs";
+  for (const std::vector<std::uint64_t>& rows : {std::vector<std::uint64_t>{1000}, {10, 1000}}) {
+    MixedJob visitor = training("visitor", 1, 4, {});
+    visitor.rows = rows;
+    visitor.rounds = 1;
+    const Mix mix = {
+        .policy = "load-balancing", .slots = {1}, .jobs = {training("old", 4, 0.04, {}), visitor}};
+    EXPECT_GT(play(mix).at(0).slots, 0.15) << "a turn for four of theirs in " << mix;
+  }
 }
 
 TEST(SchedulerMixes, ShortJobsThatFollowEachOtherDoNotStarveOneOfLongTasks) {
@@ -205,6 +210,46 @@ TEST(SchedulerMixes, TheTinyTasksOfAJobDoNotCostAnotherWhatItsLongOneOwesIt) {
   mix.jobs[2].rows.back() = 10;
   mix.jobs[2].pause = 0.03;
   expect_service(mix, 0.5);
+}
+
+TEST(SchedulerMixes, ACheapJobThatIsBehindInRowsFillsThePausesInWhichACostlyOneStandsBack) {
+  Cluster cluster("load-balancing", side_by_side());
+  cluster.add_node(2);
+  cluster.submit("rounds", 1, 1000);
+  cluster.submit_prediction("costly", 1'000'000, 10'000);
+  const auto finish = [&](const std::string& job) {
+    for (const TaskId& task : cluster.wanted()) {
+      if (task.job == job) {
+        cluster.complete(task);
+      }
+    }
+  };
+  cluster.pass(std::chrono::milliseconds(5));
+  finish("rounds");
+  cluster.pass(std::chrono::seconds(20));
+  cluster.close_round("rounds");
+  finish("costly");
+  cluster.submit_prediction("cheap", 200, 10);
+  for (int step = 1; step <= 600; ++step) {
+    cluster.pass(std::chrono::milliseconds(5));
+    finish("rounds");
+    finish("cheap");
+    if (step % 100 == 0 && cluster.has_round_to_close("rounds")) {
+      cluster.close_round("rounds");
+    }
+  }
+  EXPECT_EQ(cluster.state("cheap"), JobState::kSucceeded);
+}
+
+TEST(SchedulerMixes, TasksThatWereRefusedOftenDoNotPutTheirJobBeforeAnother) {
+  Mix mix = {.policy = "load-balancing",
+             .mode = SchedulingMode::kLocal,
+             .slots = {4},
+             .jobs = {training("rows", 1, 0.002, {}), training("other", 11, 0.05, {})},
+             .percent_refused = 40};
+  mix.jobs[0].predicts = true;
+  mix.jobs[1].submitted = 3;
+  EXPECT_GT(play(mix).at(1).slots, 0.6);
 }
 
 TEST(SchedulerMixes, AJobThatGoesToOthersNodesForLackOfMemoryLeavesThemItsOwn) {

@@ -412,6 +412,26 @@ TEST(SmallNode, IsAskedAgainByAJobWithoutRoundsIfItOnlyLackedMemoryForAWhile) {
   EXPECT_GT(cluster.tally("rows", tight).tasks, 10U);
 }
 
+TEST(SmallNode, IsNotAskedAgainAndAgainWhileTheJobWaitsForABusyOne) {
+  Cluster cluster("load-balancing", side_by_side());
+  const NodeId tight = cluster.add_node();
+  const NodeId large = cluster.add_node();
+  cluster.submit("other", 1, 1);
+  cluster.submit_prediction("rows", 1'000'000, 10);
+  for (int seconds = 0; seconds < 1200; ++seconds) {
+    cluster.pass(1s);
+    for (const TaskId& task : cluster.wanted()) {
+      cluster.accept(task);
+      if (task.job == "rows" && cluster.node_of(task) == tight) {
+        cluster.lack_memory(task);
+      } else if (cluster.node_of(task) != large || seconds < 20) {
+        cluster.complete(task);
+      }
+    }
+  }
+  EXPECT_EQ(cluster.state("rows"), JobState::kRunning) << cluster.job("rows").end.message;
+}
+
 TEST(SmallNode, IsAskedAgainAsANewProcess) {
   Cluster cluster("load-balancing", side_by_side(2));
   const NodeId node = cluster.add_node();

@@ -133,12 +133,16 @@ bool JobNodes::are_rivals(const Job& job, const Job& other) const {
          (own != shares_.end() && serves(*own->second.begin(), other));
 }
 
+bool JobNodes::is_displaced(const Job& job, std::uint32_t shard) const {
+  return mode_ == SchedulingMode::kLocal && open_to(job, shard) == nullptr;
+}
+
 bool JobNodes::has_displaced(const Job& job) const {
   // What displaced them restricted them, too.
   const std::set<std::uint32_t>& restricted = job.round->restricted();
   return mode_ == SchedulingMode::kLocal &&
          std::any_of(restricted.begin(), restricted.end(), [&](std::uint32_t shard) {
-           return open_to(job, shard) == nullptr;
+           return is_displaced(job, shard);
          });
 }
 

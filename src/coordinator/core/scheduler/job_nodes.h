@@ -44,8 +44,9 @@ class JobNodes {
   /// The nodes that a task of the job's current round may go to; null if it may go to all.
   [[nodiscard]] const std::set<NodeId>* open_to(const Job& job, std::uint32_t shard) const;
   [[nodiscard]] bool is_open_to(const Job& job, std::uint32_t shard, NodeId node) const;
-  /// Whether a pending task of the job, whose round is under way, is displaced: in local mode it
-  /// may go to all nodes, since those of its job would not do.
+  /// Whether the task may go to all nodes in local mode, since those of its job would not do.
+  [[nodiscard]] bool is_displaced(const Job& job, std::uint32_t shard) const;
+  /// Whether a pending task of the job, whose round is under way, is.
   [[nodiscard]] bool has_displaced(const Job& job) const;
 
  private:

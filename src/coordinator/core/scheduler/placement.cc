@@ -32,15 +32,11 @@ std::set<NodeId> nodes_slow_for(const Job& job, const NodeRegistry& nodes, const
 }  // namespace
 
 /// What of a job's pending tasks has not been tried yet: first the restricted ones, then the
-/// others.
+/// others. Displaced ones are left out.
 struct Placement::Waiting {
   Job* job = nullptr;
   std::set<std::uint32_t>::const_iterator restricted;
   std::optional<std::set<std::uint32_t>::const_iterator> alike{};  ///< Once those are through.
-  bool has_displaced = false;
-
-  /// Displaced tasks are for nodes where the turns of their job say nothing, so they come first.
-  [[nodiscard]] bool comes_first() const { return has_displaced && !alike; }
 };
 
 void Placement::set_policy(std::unique_ptr<Policy> policy) {
@@ -71,18 +67,31 @@ bool Placement::queues_ahead() const {
 }
 
 void Placement::assign_pending(TimePoint now, Actions& actions) {
-  std::vector<Waiting> waiting;
+  std::vector<Job*> guests;
   for (const auto& [number, job] : jobs_.running()) {
     if (job->round && job->round->queued() > 0 && jobs_.running().size() > 1 &&
         !planted("queue-stays-beside-rival")) {
       take_back_queued(*job);
     }
+    if (job->round && slots_.job_nodes().has_displaced(*job)) {
+      guests.push_back(job);
+    } else {
+      job->guest_from = std::max(job->guest_from, now);
+    }
+  }
+  // Displaced tasks are for nodes where the turns of their job say nothing. They come first for
+  // half of the time of a slot, and else last.
+  for (Job* const guest : guests) {
+    if (guest->guest_from <= now) {
+      assign_displaced(*guest, now, actions);
+    }
+  }
+  std::vector<Waiting> waiting;
+  for (const auto& [number, job] : jobs_.running()) {
     // A copy has its turn as any task, or other jobs would never leave it a slot.
     if (job->round && (!job->round->pending().empty() ||
                        (jobs_.running().size() > 1 && !job->round->late(now).empty()))) {
-      waiting.push_back({.job = job,
-                         .restricted = job->round->restricted().begin(),
-                         .has_displaced = slots_.job_nodes().has_displaced(*job)});
+      waiting.push_back({.job = job, .restricted = job->round->restricted().begin()});
     }
   }
   assign_by_turns(waiting, now, actions);
@@ -91,16 +100,25 @@ void Placement::assign_pending(TimePoint now, Actions& actions) {
     while (assign_next(one, now)) {
     }
   }
+  for (Job* const guest : guests) {
+    assign_displaced(*guest, now, actions);
+  }
   offer_queued(now, actions);
+}
+
+void Placement::assign_displaced(Job& job, TimePoint now, Actions& actions) {
+  const std::set<std::uint32_t>& restricted = job.round->restricted();
+  for (auto next = restricted.begin(); next != restricted.end();) {
+    const std::uint32_t shard = *next++;
+    if (slots_.job_nodes().is_displaced(job, shard) && assign_restricted(job, shard, now)) {
+      offer_queued(now, actions);
+    }
+  }
 }
 
 void Placement::assign_by_turns(std::vector<Waiting>& waiting, TimePoint now, Actions& actions) {
   const auto is_later = [&](const Waiting& one, const Waiting& other) {
-    if (one.comes_first() != other.comes_first()) {
-      return other.comes_first();
-    }
-    return one.comes_first() ? one.job->number > other.job->number
-                             : slots_.shares().precedes(other.job->number, one.job->number);
+    return slots_.shares().precedes(other.job->number, one.job->number);
   };
   // A heap, so that hundreds of jobs that find no node do not cost a look at all others each.
   bool is_heap = false;
@@ -124,14 +142,8 @@ bool Placement::assign_next(Waiting& waiting, TimePoint now) {
   Round& round = *job.round;
   while (waiting.restricted != round.restricted().end()) {
     const std::uint32_t shard = *waiting.restricted++;
-    if (round.task(shard).retry_at.value_or(TimePoint::max()) <= now) {
-      round.forgive(shard);
-    }
-    if (assign(job, shard, now)) {
+    if (!slots_.job_nodes().is_displaced(job, shard) && assign_restricted(job, shard, now)) {
       return true;
-    }
-    if (!round.task(shard).refused_by.empty() && !round.task(shard).retry_at) {
-      round.back_off(shard, now + backoff(round.task(shard).backoffs, jitter_));
     }
   }
   auto& next = waiting.alike ? *waiting.alike : waiting.alike.emplace(round.pending().begin());
@@ -145,6 +157,20 @@ bool Placement::assign_next(Waiting& waiting, TimePoint now) {
     }
     // Nothing stood in this task's way, so the others will not find a node either.
     next = round.pending().end();
+  }
+  return false;
+}
+
+bool Placement::assign_restricted(Job& job, std::uint32_t shard, TimePoint now) {
+  Round& round = *job.round;
+  if (round.task(shard).retry_at.value_or(TimePoint::max()) <= now) {
+    round.forgive(shard);
+  }
+  if (assign(job, shard, now)) {
+    return true;
+  }
+  if (!round.task(shard).refused_by.empty() && !round.task(shard).retry_at) {
+    round.back_off(shard, now + backoff(round.task(shard).backoffs, jitter_));
   }
   return false;
 }

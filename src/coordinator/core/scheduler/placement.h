@@ -58,10 +58,13 @@ class Placement {
   /// Whether the policy's pick stands if that node has no free slot.
   [[nodiscard]] bool queues_ahead() const;
   void assign_pending(TimePoint now, Actions& actions);
+  void assign_displaced(Job& job, TimePoint now, Actions& actions);
   /// As long as there is a choice; leaves those who have not been tried to their end.
   void assign_by_turns(std::vector<Waiting>& waiting, TimePoint now, Actions& actions);
   /// Assigns one more task of a job; false if none can go anywhere.
   bool assign_next(Waiting& waiting, TimePoint now);
+  /// As assign(); a task that some node has refused, and that finds no other, pauses.
+  bool assign_restricted(Job& job, std::uint32_t shard, TimePoint now);
   /// Queues the task at the node that the policy picks, if it picks one.
   bool assign(Job& job, std::uint32_t shard, TimePoint now);
   /// The node that the policy picks for the shard. Beside other jobs it does not wait for far

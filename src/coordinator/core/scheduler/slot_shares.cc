@@ -16,7 +16,8 @@ namespace {
 constexpr double kSecondsGuessed = 0.1;
 // Tasks that take more than so many times as long as others, or as a pause, are far longer.
 constexpr double kTimesOfFarLonger = 4;
-// A node is unfit for a job if it has failed so often at tasks that others can do, and did none.
+// A node that has failed or lost so many tasks of a job, and did none, is unfit for it once another
+// node does one that failed there.
 constexpr std::uint64_t kFailuresOfUnfit = 3;
 // Only another try tells whether such a node has recovered.
 constexpr std::chrono::seconds kUnfitByFailures{30};
@@ -58,7 +59,9 @@ void SlotShares::forget_failures(TimePoint now) {
   for (const auto& [number, job] : jobs_.running()) {
     for (auto next = job->unfit_until.begin(); next != job->unfit_until.end();) {
       const auto [node, until] = *next++;
-      if (until <= now && job->unfit_nodes.erase(node) > 0 && job->round) {
+      // A job that stands still would else use up the tries of one task at such a node.
+      const bool gets_on = job->anticipation.last_result() > until - kUnfitByFailures;
+      if (until <= now && gets_on && job->unfit_nodes.erase(node) > 0 && job->round) {
         job->round->reopen_to(node);
       }
       if (!job->unfit_nodes.contains(node)) {
@@ -136,7 +139,8 @@ void SlotShares::tasks_came(Job& job, TimePoint now) {
     const TaskCost pause{.seconds = seconds(job.anticipation.slot_was_kept(now))};
     shares_.settle(shares_.charge(job.number, pause), pause);
   } else if (std::ranges::any_of(jobs_.running(), was_passed)) {
-    job.anticipation.slot_was_kept(now);  // Short tasks used it, but the long one must get on too.
+    // Short tasks have paid for the slot. The debt alone lets the long one get on, too.
+    job.anticipation.slot_was_kept(now);
   }
   job.anticipation.tasks_came(now);
   shares_.arrived(job.number);
@@ -146,7 +150,10 @@ void SlotShares::begin_offer(NodeId node, Job& job, const TaskId& task, TimePoin
   job.anticipation.task_began(now);
   nodes_.offer(node, task);
   const TaskCost cost = expected_cost(job, job.work->rows_of(job, task.shard));
-  charges_[task] = {shares_.charge(job.number, cost), now};
+  charges_[task] = {.charge = shares_.charge(job.number, cost),
+                    .offered_at = now,
+                    .is_guess = job.seconds_per_row == 0,
+                    .is_displaced = job_nodes_.is_displaced(job, task.shard)};
 }
 
 Duration SlotShares::end_offer(NodeId node, const TaskId& task, SlotTime slot_time, TimePoint now) {
@@ -159,6 +166,11 @@ Duration SlotShares::end_offer(NodeId node, const TaskId& task, SlotTime slot_ti
     const double used = seconds(taken);
     shares_.settle(offer.charge, {used, offer.charge.cost.rows});
     nodes_.worked(node, offer.charge.job, used, now);
+    const auto job = jobs_.running().find(offer.charge.job);
+    if (offer.is_displaced && job != jobs_.running().end()) {
+      // The bound is for those that have used idle slots, many at a time.
+      job->second->guest_from = std::min(job->second->guest_from + 2 * taken, now + taken);
+    }
   } else {
     shares_.settle(offer.charge, {});
   }
@@ -257,7 +269,7 @@ std::size_t SlotShares::slots_filled(const Job& other,
   const double brief = std::min(seconds_max, seconds_of_largest_task(job) / kTimesOfFarLonger);
   const auto fills = [&](const TaskId& task) {
     const TaskCharge& offer = charges_.at(task);
-    return task.job != job.id && seconds_of(offer, now) < brief &&
+    return task.job != job.id && !offer.is_guess && seconds_of(offer, now) < brief &&
            shares_.knows(offer.charge.job) && shares_.precedes(job.number, offer.charge.job);
   };
   std::size_t slots = 0;
@@ -275,7 +287,8 @@ const Job& SlotShares::longest_of_group(const Job& job) const {
     for (const auto& [number, one] : jobs_.running()) {
       if (one->work->kind() == WorkKind::kPrediction && one->priority.level == job.priority.level &&
           one->round && !one->round->pending().empty() && job_nodes_.are_rivals(job, *one) &&
-          seconds_of_largest_task(*one) > seconds_of_largest_task(*longest)) {
+          seconds_of_largest_task(*one) > seconds_of_largest_task(*longest) &&
+          shares_.precedes(number, job.number)) {
         longest = one;
       }
     }
@@ -285,17 +298,21 @@ const Job& SlotShares::longest_of_group(const Job& job) const {
 
 SlotShares::KeptSlots SlotShares::kept_from(const Job& job, TimePoint now) const {
   KeptSlots kept;
-  std::size_t wanted = 0;  // of the free slots, by the awaited jobs so far
-  const Job& longest = longest_of_group(job);
+  std::size_t wanted = 0;        // of the free slots, by the awaited jobs so far
+  const Job* longest = nullptr;  // Once it is needed.
   for (auto next = awaited_.begin(); next != awaited_.end() && !kept.are_everywhere(); ++next) {
     const auto found = jobs_.running().find(*next);
     if (found == jobs_.running().end()) {
       continue;
     }
     const Job& other = *found->second;
-    const bool follows = &longest != &job && other.work->kind() == WorkKind::kTraining &&
-                         other.priority.level == job.priority.level &&
-                         shares_.precedes(other.number, job.number) && awaits(longest, other, now);
+    const bool may_follow =
+        other.work->kind() == WorkKind::kTraining && other.priority.level == job.priority.level;
+    if (may_follow && longest == nullptr) {
+      longest = &longest_of_group(job);
+    }
+    const bool follows = may_follow && longest != &job && awaits(*longest, other, now) &&
+                         slots_of(*longest, now).free > 0;
     if (!follows && !awaits(job, other, now)) {
       continue;
     }
@@ -305,7 +322,7 @@ SlotShares::KeptSlots SlotShares::kept_from(const Job& job, TimePoint now) const
     // A slot with a short task of a job whose turn comes later is as good as a free one.
     const double soon = kTimesOfFarLonger * seconds_of_largest_task(other);
     if (claim > slots.own && wanted >= slots.free &&
-        wanted >= slots.free + slots_filled(other, follows ? longest : job, soon, now)) {
+        wanted >= slots.free + slots_filled(other, follows ? *longest : job, soon, now)) {
       if (kept.for_job == nullptr) {
         kept = {.for_job = &other, .not_at = other.unfit_nodes};
       }

@@ -85,6 +85,8 @@ class SlotShares {
   struct TaskCharge {
     FairShare::Charge charge;
     TimePoint offered_at{};
+    bool is_guess = false;  ///< No task of the job had been measured.
+    bool is_displaced = false;
   };
   struct TaskHash {
     std::size_t operator()(const TaskId& task) const {
@@ -116,8 +118,9 @@ class SlotShares {
                                          const Job& job,
                                          double seconds_max,
                                          TimePoint now) const;
-  /// Of `job` and the waiting prediction jobs that share one slot time with it, the one with the
-  /// longest tasks. While it stands back for an equal all do, or they would use up its turns.
+  /// Of `job` and the prediction jobs that wait before it for the slot time of their group, the one
+  /// with the longest tasks. While that stands back for a training of its priority, so does `job`:
+  /// it would else use up the group's turns.
   [[nodiscard]] const Job& longest_of_group(const Job& job) const;
   /// How many of `slots` are kept from `job` for `other`: as many as a round of it keeps at work,
   /// but from an equal no more than its weight is worth; one at least.

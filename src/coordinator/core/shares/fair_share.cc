@@ -51,6 +51,7 @@ void FairShare::join_tier(Member& member) {
   member.membership = ++memberships_;
   member.unsettled = 0;
   member.longest_task = 0;
+  member.new_ones = 0;
   tier.weight += member.priority.weight;
   if (member.kind == WorkKind::kPrediction) {
     tier.group = {std::max(tier.group_weight > 0 ? tier.group.time : 0, tier.served)};
@@ -82,6 +83,11 @@ void FairShare::pass_lead_on(const Member& leaver) {
   }
   if (leaver.kind == WorkKind::kTraining || tier.group_weight == leaver.priority.weight) {
     pass_on(tier.served, settled_slot_time(leaver), foremost, tier.weight);
+    // The rest is owed as a first task is, and its own tasks were no turn of the older jobs.
+    if (const double rest = settled_slot_time(leaver) - tier.served; rest > 0) {
+      tier.owed_to_older = std::max(tier.owed_to_older, rest * leaver.priority.weight);
+      tier.new_since_turn = std::max(tier.new_since_turn, leaver.new_ones);
+    }
   }
 }
 
@@ -189,6 +195,7 @@ FairShare::Charge FairShare::charge(JobNumber job, const TaskCost& expected) {
   const Charge charge{job, weight, expected, member.membership, member.fresh};
   if (std::exchange(member.fresh, false)) {
     tier.new_since_turn = std::min(tier.new_since_turn + 1, kNewPerTurn);
+    member.new_ones = tier.new_since_turn;
   } else if (tier.owed_to_older <= expected.seconds) {
     tier.new_since_turn = 0;
     tier.owed_to_older = 0;

@@ -97,6 +97,7 @@ class FairShare {
     double unsettled = 0;          // what its tasks that are out have added to its slot time
     double longest_task = 0;       // the most that a recent task has added to it
     std::uint64_t membership = 0;  // another one each time that it joins a tier
+    int new_ones = 0;              // new_since_turn of its tier, once it had its first task
     bool fresh = true;             // nothing was given to it yet
   };
   /// The members of one pool and priority. Those of another priority are served before or after
@@ -118,9 +119,9 @@ class FairShare {
     return {member.pool, member.priority.level};
   }
   void join_tier(Member& member);
-  /// What a job that leaves has had beyond its turn moves on the time at which new ones begin, up
-  /// to that of the foremost job. Else short jobs that follow each other would starve those that
-  /// stay.
+  /// What a job that leaves has had beyond its turn, spread over all weights, moves on the time of
+  /// whoever was served last, at most to that of the foremost job. New jobs begin there, and short
+  /// ones that follow each other would else starve those that stay.
   void pass_lead_on(const Member& leaver);
   void leave_tier(const Member& member);
   /// Lower goes first, whatever the virtual times.
