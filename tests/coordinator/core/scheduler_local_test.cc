@@ -4,6 +4,7 @@
 #include <chrono>
 #include <set>
 #include <string>
+#include <utility>
 #include <variant>
 #include <vector>
 
@@ -401,6 +402,34 @@ TEST(SchedulerLocal, AJobWhoseNodeRefusesAllGetsHalfOfAnothersSlot) {
   }
   EXPECT_GT(cluster.tally("host", 1 - own).tasks, 90U);
   EXPECT_GT(cluster.tally("guest", 1 - own).tasks, 80U);
+}
+
+TEST(SchedulerLocal, JobsWhoseNodesRefuseAllGetHalfOfOneSlotTogether) {
+  Cluster cluster("load-balancing", options());
+  JobSpecification like;
+  like.training().rounds = 1;
+  for (const auto& [job, shards] : {std::pair{"host", 320U}, {"a", 60U}, {"b", 60U}}) {
+    cluster.add_node(2);
+    cluster.submit(job, std::vector<std::uint64_t>(shards, 10), like);
+  }
+  const NodeId hosts = *cluster.scheduler().job_nodes().shares().at(1).begin();
+  for (int steps = 0; steps < 200; ++steps) {
+    cluster.pass(50ms);
+    for (const TaskId& task : cluster.wanted()) {
+      if (cluster.node_of(task) == hosts) {
+        cluster.complete(task);
+      }
+    }
+    const auto is_elsewhere = [&](const Cluster::Offer& offer) { return offer.node != hosts; };
+    for (auto offer = std::ranges::find_if(cluster.offers(), is_elsewhere);
+         offer != cluster.offers().end();
+         offer = std::ranges::find_if(cluster.offers(), is_elsewhere)) {
+      cluster.refuse(TaskId(offer->task.id));
+    }
+  }
+  EXPECT_GT(cluster.tally("host", hosts).tasks, 290U) << "of 400";
+  EXPECT_GT(cluster.tally("a", hosts).tasks, 30U);
+  EXPECT_GT(cluster.tally("b", hosts).tasks, 30U);
 }
 
 TEST(SchedulerLocal, NodesOfOthersAreNoLackOfCapacity) {

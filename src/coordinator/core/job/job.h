@@ -68,7 +68,6 @@ struct Job {
   std::set<NodeId> unfit_nodes;
   /// Those of them that kept failing, which may pass: when each is to be tried again.
   std::map<NodeId, TimePoint> unfit_until;
-  TimePoint guest_from{};  ///< From then on its displaced tasks come before those of other jobs.
   JobState state = JobState::kPending;
   std::uint64_t version = 1;  ///< Rises with every change that a follower may see.
   std::int64_t submitted_ms = 0;

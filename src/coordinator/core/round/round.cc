@@ -157,7 +157,7 @@ void Round::keep_restricted(std::uint32_t shard) {
 
 bool Round::is_alike(const Task& task) {
   return task.refused_by.empty() && task.failed_on.empty() && task.diverged_on.empty() &&
-         !task.is_suspect();
+         !task.is_suspect() && !task.is_often_refused();
 }
 
 bool Round::is_restricted(const Task& task) {

@@ -79,6 +79,8 @@ class Round {
 
     /// It may be what ended processes, so it runs alone: no other task shall die, or be blamed.
     [[nodiscard]] bool is_suspect() const { return ended_with >= 2; }
+    /// So often that in local mode it may ask the nodes of other jobs.
+    [[nodiscard]] bool is_often_refused() const { return backoffs >= 3; }
   };
 
   /// `offers_before`: what the numbers of its offers start behind.

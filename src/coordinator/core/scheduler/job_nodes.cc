@@ -8,8 +8,6 @@ namespace {
 
 // Measured costs change with every task; nodes need not.
 constexpr std::chrono::seconds kShareAgain{2};
-// A task that all nodes of its job refused so often in a row may ask the others.
-constexpr unsigned kBackoffsMax = 3;
 
 /// Whether the job will have tasks.
 bool needs_nodes(const Job& job) {
@@ -102,7 +100,7 @@ const std::set<NodeId>* JobNodes::open_to(const Job& job, std::uint32_t shard) c
     return nullptr;
   }
   const Round::Task& task = job.round->task(shard);
-  if (task.is_suspect() || task.backoffs >= kBackoffsMax) {
+  if (task.is_suspect() || task.is_often_refused()) {
     return nullptr;
   }
   const auto own = shares_.find(job.number);

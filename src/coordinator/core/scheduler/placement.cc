@@ -32,11 +32,12 @@ std::set<NodeId> nodes_slow_for(const Job& job, const NodeRegistry& nodes, const
 }  // namespace
 
 /// What of a job's pending tasks has not been tried yet: first the restricted ones, then the
-/// others. Displaced ones are left out.
+/// others. Its displaced ones wait apart from these.
 struct Placement::Waiting {
   Job* job = nullptr;
-  std::set<std::uint32_t>::const_iterator restricted;
-  std::optional<std::set<std::uint32_t>::const_iterator> alike{};  ///< Once those are through.
+  bool is_of_displaced = false;
+  std::uint32_t restricted = 0;  ///< The first shard that is left, as in the next one.
+  std::uint32_t alike = 0;
 };
 
 void Placement::set_policy(std::unique_ptr<Policy> policy) {
@@ -67,57 +68,58 @@ bool Placement::queues_ahead() const {
 }
 
 void Placement::assign_pending(TimePoint now, Actions& actions) {
-  std::vector<Job*> guests;
+  std::vector<Waiting> waiting;
   for (const auto& [number, job] : jobs_.running()) {
     if (job->round && job->round->queued() > 0 && jobs_.running().size() > 1 &&
         !planted("queue-stays-beside-rival")) {
       take_back_queued(*job);
     }
     if (job->round && slots_.job_nodes().has_displaced(*job)) {
-      guests.push_back(job);
-    } else {
-      job->guest_from = std::max(job->guest_from, now);
+      waiting.push_back({.job = job, .is_of_displaced = true});
     }
-  }
-  // Displaced tasks are for nodes where the turns of their job say nothing. They come first for
-  // half of the time of a slot, and else last.
-  for (Job* const guest : guests) {
-    if (guest->guest_from <= now) {
-      assign_displaced(*guest, now, actions);
-    }
-  }
-  std::vector<Waiting> waiting;
-  for (const auto& [number, job] : jobs_.running()) {
     // A copy has its turn as any task, or other jobs would never leave it a slot.
     if (job->round && (!job->round->pending().empty() ||
                        (jobs_.running().size() > 1 && !job->round->late(now).empty()))) {
-      waiting.push_back({.job = job, .restricted = job->round->restricted().begin()});
+      waiting.push_back({.job = job});
     }
   }
+  assign_guest(waiting, now, actions);
   assign_by_turns(waiting, now, actions);
   // No slot is free, so that order does not matter: tasks back off, or get a node kept for them.
   for (Waiting& one : waiting) {
     while (assign_next(one, now)) {
     }
   }
-  for (Job* const guest : guests) {
-    assign_displaced(*guest, now, actions);
-  }
   offer_queued(now, actions);
 }
 
-void Placement::assign_displaced(Job& job, TimePoint now, Actions& actions) {
-  const std::set<std::uint32_t>& restricted = job.round->restricted();
-  for (auto next = restricted.begin(); next != restricted.end();) {
-    const std::uint32_t shard = *next++;
-    if (slots_.job_nodes().is_displaced(job, shard) && assign_restricted(job, shard, now)) {
+void Placement::assign_guest(std::vector<Waiting>& waiting, TimePoint now, Actions& actions) {
+  GuestSlot& slot = slots_.guest_slot();
+  std::vector<Waiting*> guests;
+  for (Waiting& one : waiting) {
+    if (one.is_of_displaced) {
+      guests.push_back(&one);
+    }
+  }
+  if (guests.empty()) {
+    slot.nobody_waits(now);
+  }
+  std::ranges::sort(guests, {}, [&](const Waiting* one) { return slot.rank_of(one->job->number); });
+  for (Waiting* const guest : guests) {
+    if (slot.is_open(now) && !queues_ahead() && assign_next(*guest, now)) {
+      slot.give_to(guest->job->number, guest->restricted - 1);
       offer_queued(now, actions);
     }
   }
 }
 
 void Placement::assign_by_turns(std::vector<Waiting>& waiting, TimePoint now, Actions& actions) {
+  // Displaced tasks are for nodes where the turns of their job say nothing.
   const auto is_later = [&](const Waiting& one, const Waiting& other) {
+    if (one.is_of_displaced != other.is_of_displaced &&
+        one.job->priority.level == other.job->priority.level) {
+      return one.is_of_displaced;
+    }
     return slots_.shares().precedes(other.job->number, one.job->number);
   };
   // A heap, so that hundreds of jobs that find no node do not cost a look at all others each.
@@ -139,26 +141,27 @@ void Placement::assign_by_turns(std::vector<Waiting>& waiting, TimePoint now, Ac
 
 bool Placement::assign_next(Waiting& waiting, TimePoint now) {
   Job& job = *waiting.job;
-  Round& round = *job.round;
-  while (waiting.restricted != round.restricted().end()) {
-    const std::uint32_t shard = *waiting.restricted++;
-    if (!slots_.job_nodes().is_displaced(job, shard) && assign_restricted(job, shard, now)) {
-      return true;
-    }
-  }
-  auto& next = waiting.alike ? *waiting.alike : waiting.alike.emplace(round.pending().begin());
-  while (next != round.pending().end()) {
+  const std::set<std::uint32_t>& restricted = job.round->restricted();
+  for (auto next = restricted.lower_bound(waiting.restricted); next != restricted.end();) {
     const std::uint32_t shard = *next++;
-    if (round.restricted().contains(shard)) {
-      continue;
-    }
-    if (assign(job, shard, now)) {
+    waiting.restricted = shard + 1;
+    if (slots_.job_nodes().is_displaced(job, shard) == waiting.is_of_displaced &&
+        assign_restricted(job, shard, now)) {
       return true;
     }
-    // Nothing stood in this task's way, so the others will not find a node either.
-    next = round.pending().end();
   }
-  return false;
+  if (waiting.is_of_displaced) {
+    return false;
+  }
+  const std::set<std::uint32_t>& pending = job.round->pending();
+  const auto alike = std::find_if(pending.lower_bound(waiting.alike),
+                                  pending.end(),
+                                  [&](std::uint32_t shard) { return !restricted.contains(shard); });
+  // Nothing stands in this task's way: if it finds no node, the others will not either.
+  const std::uint32_t shard = alike == pending.end() ? 0 : *alike;
+  const bool is_assigned = alike != pending.end() && assign(job, shard, now);
+  waiting.alike = is_assigned ? shard + 1 : job.round->size();
+  return is_assigned;
 }
 
 bool Placement::assign_restricted(Job& job, std::uint32_t shard, TimePoint now) {

@@ -51,7 +51,9 @@ void SlotShares::set_mode(SchedulingMode mode) {
 
 void SlotShares::keeps_failing(Job& job, NodeId node, TimePoint now) {
   if (job.unfit_nodes.insert(node).second || job.unfit_until.contains(node)) {
-    job.unfit_until[node] = now + kUnfitByFailures;
+    // A job that waits for a busy node would else use up the tries of one task at this one.
+    const Duration still = now - job.anticipation.last_result().value_or(job.started_at);
+    job.unfit_until[node] = now + std::max<Duration>(kUnfitByFailures, still);
   }
 }
 
@@ -59,9 +61,7 @@ void SlotShares::forget_failures(TimePoint now) {
   for (const auto& [number, job] : jobs_.running()) {
     for (auto next = job->unfit_until.begin(); next != job->unfit_until.end();) {
       const auto [node, until] = *next++;
-      // A job that stands still would else use up the tries of one task at such a node.
-      const bool gets_on = job->anticipation.last_result() > until - kUnfitByFailures;
-      if (until <= now && gets_on && job->unfit_nodes.erase(node) > 0 && job->round) {
+      if (until <= now && job->unfit_nodes.erase(node) > 0 && job->round) {
         job->round->reopen_to(node);
       }
       if (!job->unfit_nodes.contains(node)) {
@@ -139,7 +139,8 @@ void SlotShares::tasks_came(Job& job, TimePoint now) {
     const TaskCost pause{.seconds = seconds(job.anticipation.slot_was_kept(now))};
     shares_.settle(shares_.charge(job.number, pause), pause);
   } else if (std::ranges::any_of(jobs_.running(), was_passed)) {
-    // Short tasks have paid for the slot. The debt alone lets the long one get on, too.
+    // Short tasks used the slot, so that the job is not charged for it. It runs up a debt all the
+    // same, or the long task that they passed would never begin.
     job.anticipation.slot_was_kept(now);
   }
   job.anticipation.tasks_came(now);
@@ -152,8 +153,7 @@ void SlotShares::begin_offer(NodeId node, Job& job, const TaskId& task, TimePoin
   const TaskCost cost = expected_cost(job, job.work->rows_of(job, task.shard));
   charges_[task] = {.charge = shares_.charge(job.number, cost),
                     .offered_at = now,
-                    .is_guess = job.seconds_per_row == 0,
-                    .is_displaced = job_nodes_.is_displaced(job, task.shard)};
+                    .is_guess = job.seconds_per_row == 0};
 }
 
 Duration SlotShares::end_offer(NodeId node, const TaskId& task, SlotTime slot_time, TimePoint now) {
@@ -166,14 +166,11 @@ Duration SlotShares::end_offer(NodeId node, const TaskId& task, SlotTime slot_ti
     const double used = seconds(taken);
     shares_.settle(offer.charge, {used, offer.charge.cost.rows});
     nodes_.worked(node, offer.charge.job, used, now);
-    const auto job = jobs_.running().find(offer.charge.job);
-    if (offer.is_displaced && job != jobs_.running().end()) {
-      // The bound is for those that have used idle slots, many at a time.
-      job->second->guest_from = std::min(job->second->guest_from + 2 * taken, now + taken);
-    }
   } else {
     shares_.settle(offer.charge, {});
   }
+  guest_slot_.offer_ended(
+      offer.charge.job, task.shard, slot_time == SlotTime::kUsed ? taken : Duration{});
   charges_.erase(found);
   return taken;
 }

@@ -12,6 +12,7 @@
 #include "coordinator/core/offer.h"
 #include "coordinator/core/scheduler/job_nodes.h"
 #include "coordinator/core/shares/fair_share.h"
+#include "coordinator/core/shares/guest_slot.h"
 
 namespace gradmill::coordinator {
 
@@ -41,9 +42,11 @@ class SlotShares {
   [[nodiscard]] const FairShare& shares() const { return shares_; }
   /// The mode of scheduling, and what follows from it.
   [[nodiscard]] const JobNodes& job_nodes() const { return job_nodes_; }
+  /// Is told here when offers end.
+  [[nodiscard]] GuestSlot& guest_slot() { return guest_slot_; }
   /// No job has nodes of its own until share_nodes_out().
   void set_mode(SchedulingMode mode);
-  /// The node is unfit for the job for some time.
+  /// The node is unfit for the job for some time, which grows while the job stands still.
   static void keeps_failing(Job& job, NodeId node, TimePoint now);
   /// Nodes for which that time is over are open to their jobs again.
   void forget_failures(TimePoint now);
@@ -86,7 +89,6 @@ class SlotShares {
     FairShare::Charge charge;
     TimePoint offered_at{};
     bool is_guess = false;  ///< No task of the job had been measured.
-    bool is_displaced = false;
   };
   struct TaskHash {
     std::size_t operator()(const TaskId& task) const {
@@ -129,6 +131,7 @@ class SlotShares {
   NodeRegistry& nodes_;
   const JobTable& jobs_;
   JobNodes job_nodes_;
+  GuestSlot guest_slot_;
   FairShare shares_;                                          // between the jobs that run
   std::unordered_map<TaskId, TaskCharge, TaskHash> charges_;  // of all offers that are out
   double seconds_per_work_ = 0;  // moving average over all tasks; 0 while unknown

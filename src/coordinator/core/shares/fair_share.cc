@@ -83,8 +83,10 @@ void FairShare::pass_lead_on(const Member& leaver) {
   }
   if (leaver.kind == WorkKind::kTraining || tier.group_weight == leaver.priority.weight) {
     pass_on(tier.served, settled_slot_time(leaver), foremost, tier.weight);
-    // The rest is owed as a first task is, and its own tasks were no turn of the older jobs.
-    if (const double rest = settled_slot_time(leaver) - tier.served; rest > 0) {
+    // What is left of the lead is owed to the older jobs, as a first task is. The leaver counts as
+    // new again, since it may have been its own later tasks that paid for its first one.
+    const double rest = std::min(settled_slot_time(leaver) - tier.served, leaver.longest_task);
+    if (rest > 0) {
       tier.owed_to_older = std::max(tier.owed_to_older, rest * leaver.priority.weight);
       tier.new_since_turn = std::max(tier.new_since_turn, leaver.new_ones);
     }

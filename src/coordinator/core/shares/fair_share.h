@@ -58,8 +58,8 @@ class FairShare {
   };
 
   /// A new or resumed job; the next slot that it can take is its, unless kNewPerTurn
-  /// have gone to new jobs since the older ones last had as much time as the longest of these first
-  /// tasks took: else a line of new jobs would leave them nothing.
+  /// have gone to new jobs since the older ones last had as much time as the longest task of
+  /// these took: else a line of new jobs would leave them nothing.
   void add(JobNumber job, WorkKind kind, const JobPriority& priority);
   void remove(JobNumber job);
   /// The pool of each job, 0 for those not named. Who changes pools begins anew, as one that is
