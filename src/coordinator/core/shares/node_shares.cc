@@ -292,6 +292,7 @@ std::vector<Pool> pools_as_before(std::span<const NodeDemand> jobs,
   }
   std::ranges::stable_sort(kept, {}, [](const Pool& one) { return -demand_of(*one.jobs.front()); });
   std::vector<Pool> pools;
+  pools.reserve(free.size() + kept.size());
   for (const auto& [id, node] : free) {
     pools.push_back({.nodes = {node}});
   }
