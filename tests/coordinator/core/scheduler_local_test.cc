@@ -103,6 +103,28 @@ TEST(SchedulerLocal, ANewJobGetsTheIdleNodeAndNotTheOneWithALongTask) {
   EXPECT_EQ(busy.size(), 2U) << "whichever of the two has it";
 }
 
+TEST(SchedulerLocal, AJobIsNotMovedToANodeThatALongTaskHolds) {
+  Cluster cluster("load-balancing", options());
+  const NodeId small = cluster.add_node(1);
+  JobSpecification costly;
+  costly.training().rounds = 1;
+  costly.training().rule.epochs = 10'000;
+  cluster.submit("long", 3, costly);
+  cluster.add_node(4);
+  ASSERT_EQ(cluster.only(small).job, "long");
+  for (const TaskId& task : cluster.wanted()) {
+    cluster.accept(task);
+  }
+  cluster.pass(1s);
+  cluster.submit("short", 1, 200);
+  for (int steps = 0; steps < 200; ++steps) {
+    cluster.pass(50ms);
+    ASSERT_EQ(cluster.wanted().back().job, "short") << steps;
+    cluster.complete(cluster.wanted().back());
+    cluster.close_round();
+  }
+}
+
 TEST(SchedulerLocal, AJobGetsTheIdleNodeWhenTheModeBegins) {
   for (std::uint64_t seed = 1; seed <= 8; ++seed) {
     SchedulerOptions seeded = options(SchedulingMode::kGlobal);

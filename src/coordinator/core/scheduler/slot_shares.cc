@@ -79,21 +79,20 @@ void SlotShares::share_nodes_out(TimePoint now) {
 }
 
 std::set<NodeId> SlotShares::busy_for(const Job& job, TimePoint now) const {
-  if (job.anticipation.last_result() && job_nodes_.shares().contains(job.number)) {
-    return {};  // It would else go to and fro between busy nodes, and lose its turns.
-  }
   std::set<NodeId> busy;
-  bool has_other_choice = false;
+  bool has_choice = false;
   for (const NodeView& view : nodes_.views(job.unfit_nodes, {}, now)) {
     if (is_held_for_long(view.id, job, now)) {
       busy.insert(view.id);
-    } else if (job_nodes_.serves(view.id, job)) {
-      return {};
-    } else if (view.in_flight < view.slots) {
-      has_other_choice = true;
+    } else {
+      has_choice = has_choice || view.in_flight < view.slots || job_nodes_.serves(view.id, job);
     }
   }
-  return has_other_choice ? busy : std::set<NodeId>();
+  if (job.anticipation.last_result()) {
+    // It would else go to and fro between busy nodes, and lose its turns.
+    std::erase_if(busy, [&](NodeId node) { return job_nodes_.serves(node, job); });
+  }
+  return has_choice ? busy : std::set<NodeId>();
 }
 
 void SlotShares::add(Job& job) {

@@ -104,8 +104,8 @@ class SlotShares {
   /// of `job` came between.
   [[nodiscard]] bool awaits(const Job& job, const Job& other, TimePoint now) const;
   [[nodiscard]] bool is_worth_a_wait(const Job& other, const Job& job, TimePoint now) const;
-  /// The nodes that are held for long, if the job is new to its nodes and has no other to work on
-  /// while a slot is free elsewhere.
+  /// The nodes that are held for long, if the job has or can have another to work on; once it has a
+  /// result, without its own.
   [[nodiscard]] std::set<NodeId> busy_for(const Job& job, TimePoint now) const;
   /// The slots at the nodes that may work for a job.
   struct Slots {
