@@ -125,6 +125,28 @@ TEST(SchedulerLocal, AJobIsNotMovedToANodeThatALongTaskHolds) {
   }
 }
 
+TEST(SchedulerLocal, AJobGetsTheLargerNodeThatItIsDueThoughLongTasksNeverLeaveIt) {
+  Cluster cluster("load-balancing", options());
+  const NodeId large = cluster.add_node(4);
+  cluster.submit_prediction("long", 1'000'000, 1000);
+  cluster.pass(1s);
+  cluster.set_priority({.weight = 10});
+  cluster.submit("heavy", 8, 1000);
+  ASSERT_EQ(cluster.only(cluster.add_node(1)).job, "heavy");
+  for (int steps = 1; steps <= 200; ++steps) {
+    cluster.pass(50ms);
+    for (const TaskId& task : cluster.wanted()) {
+      if (task.job == "heavy" || steps % 40 == 0) {
+        cluster.complete(task);
+      }
+    }
+    if (cluster.has_round_to_advance()) {
+      cluster.close_round();
+    }
+  }
+  EXPECT_TRUE(cluster.scheduler().job_nodes().serves(large, cluster.job("heavy")));
+}
+
 TEST(SchedulerLocal, AJobGetsTheIdleNodeWhenTheModeBegins) {
   for (std::uint64_t seed = 1; seed <= 8; ++seed) {
     SchedulerOptions seeded = options(SchedulingMode::kGlobal);

@@ -15,6 +15,7 @@
 #include "coordinator/core/round/round.h"
 #include "coordinator/core/shares/anticipation.h"
 #include "coordinator/core/shares/fair_share.h"
+#include "coordinator/core/shares/guest_turn.h"
 #include "protocol/job_priority.h"
 #include "protocol/job_specification.h"
 #include "protocol/job_status.h"
@@ -63,6 +64,7 @@ struct Job {
   double seconds_per_row = 0;   ///< The one over the other.
   std::map<NodeId, double> seconds_per_row_at;  ///< A moving average for each node that did any.
   Anticipation anticipation;
+  GuestTurn guest_turn;
   /// Nodes whose present process was too small for a task of it, or kept failing at them, in any
   /// round, and did none in a later one.
   std::set<NodeId> unfit_nodes;

@@ -36,8 +36,8 @@ std::set<NodeId> nodes_slow_for(const Job& job, const NodeRegistry& nodes, const
 struct Placement::Waiting {
   Job* job = nullptr;
   bool is_of_displaced = false;
-  std::uint32_t restricted = 0;  ///< The first shard that is left, as in the next one.
-  std::uint32_t alike = 0;
+  std::uint32_t restricted = 0;  ///< Restricted shards below this one have been tried.
+  std::uint32_t alike = 0;       ///< Likewise for the others.
 };
 
 void Placement::set_policy(std::unique_ptr<Policy> policy) {
@@ -76,6 +76,8 @@ void Placement::assign_pending(TimePoint now, Actions& actions) {
     }
     if (job->round && slots_.job_nodes().has_displaced(*job)) {
       waiting.push_back({.job = job, .is_of_displaced = true});
+    } else {
+      job->guest_turn.pass(now);
     }
     // A copy has its turn as any task, or other jobs would never leave it a slot.
     if (job->round && (!job->round->pending().empty() ||
@@ -83,7 +85,7 @@ void Placement::assign_pending(TimePoint now, Actions& actions) {
       waiting.push_back({.job = job});
     }
   }
-  assign_guest(waiting, now, actions);
+  assign_guests(waiting, now, actions);
   assign_by_turns(waiting, now, actions);
   // No slot is free, so that order does not matter: tasks back off, or get a node kept for them.
   for (Waiting& one : waiting) {
@@ -93,28 +95,19 @@ void Placement::assign_pending(TimePoint now, Actions& actions) {
   offer_queued(now, actions);
 }
 
-void Placement::assign_guest(std::vector<Waiting>& waiting, TimePoint now, Actions& actions) {
-  GuestSlot& slot = slots_.guest_slot();
-  std::vector<Waiting*> guests;
+void Placement::assign_guests(std::vector<Waiting>& waiting, TimePoint now, Actions& actions) {
+  const auto guests = static_cast<int>(std::ranges::count_if(waiting, &Waiting::is_of_displaced));
   for (Waiting& one : waiting) {
-    if (one.is_of_displaced) {
-      guests.push_back(&one);
-    }
-  }
-  if (guests.empty()) {
-    slot.nobody_waits(now);
-  }
-  std::ranges::sort(guests, {}, [&](const Waiting* one) { return slot.rank_of(one->job->number); });
-  for (Waiting* const guest : guests) {
-    if (slot.is_open(now) && !queues_ahead() && assign_next(*guest, now)) {
-      slot.give_to(guest->job->number, guest->restricted - 1);
+    GuestTurn& turn = one.job->guest_turn;
+    if (one.is_of_displaced && turn.is_due(now) && !queues_ahead() && assign_next(one, now)) {
+      turn.take(one.restricted - 1, guests, now);
       offer_queued(now, actions);
     }
   }
 }
 
 void Placement::assign_by_turns(std::vector<Waiting>& waiting, TimePoint now, Actions& actions) {
-  // Displaced tasks are for nodes where the turns of their job say nothing.
+  // Displaced tasks come last in their priority: at others' nodes their job's turns say nothing.
   const auto is_later = [&](const Waiting& one, const Waiting& other) {
     if (one.is_of_displaced != other.is_of_displaced &&
         one.job->priority.level == other.job->priority.level) {

@@ -58,8 +58,8 @@ class Placement {
   /// Whether the policy's pick stands if that node has no free slot.
   [[nodiscard]] bool queues_ahead() const;
   void assign_pending(TimePoint now, Actions& actions);
-  /// Assigns one displaced task out of turn, if the guest slot is open.
-  void assign_guest(std::vector<Waiting>& waiting, TimePoint now, Actions& actions);
+  /// Assigns one displaced task of each job whose GuestTurn is due.
+  void assign_guests(std::vector<Waiting>& waiting, TimePoint now, Actions& actions);
   /// As long as there is a choice; leaves those who have not been tried to their end.
   void assign_by_turns(std::vector<Waiting>& waiting, TimePoint now, Actions& actions);
   /// Assigns one more task of a job; false if none can go anywhere.

@@ -89,8 +89,17 @@ std::set<NodeId> SlotShares::busy_for(const Job& job, TimePoint now) const {
     }
   }
   if (job.anticipation.last_result()) {
-    // It would else go to and fro between busy nodes, and lose its turns.
-    std::erase_if(busy, [&](NodeId node) { return job_nodes_.serves(node, job); });
+    // A job that left its own busy nodes would go to and fro, and lose its turns. One that has run
+    // for longer than the wait would take may wait for more slots, which may never be free else.
+    const std::size_t slots = slots_of(job, now).all;
+    const auto is_short_beside_run = [&](const TaskId& task) {
+      return seconds_of(charges_.at(task), now) < seconds(now - job.started_at);
+    };
+    std::erase_if(busy, [&](NodeId id) {
+      const Node& node = nodes_.at(id);
+      return job_nodes_.serves(id, job) ||
+             (node.slots > slots && std::ranges::any_of(node.offers, is_short_beside_run));
+    });
   }
   return has_choice ? busy : std::set<NodeId>();
 }
@@ -98,6 +107,7 @@ std::set<NodeId> SlotShares::busy_for(const Job& job, TimePoint now) const {
 void SlotShares::add(Job& job) {
   shares_.add(job.number, job.work->kind(), job.priority);
   job.anticipation = {};
+  job.guest_turn = {};
   job.unfit_nodes.clear();  // Nodes may have been started again since it last ran.
 }
 
@@ -168,8 +178,10 @@ Duration SlotShares::end_offer(NodeId node, const TaskId& task, SlotTime slot_ti
   } else {
     shares_.settle(offer.charge, {});
   }
-  guest_slot_.offer_ended(
-      offer.charge.job, task.shard, slot_time == SlotTime::kUsed ? taken : Duration{});
+  if (const auto job = jobs_.running().find(offer.charge.job); job != jobs_.running().end()) {
+    job->second->guest_turn.offer_ended(task.shard,
+                                        slot_time == SlotTime::kUsed ? taken : Duration{});
+  }
   charges_.erase(found);
   return taken;
 }
@@ -191,18 +203,18 @@ void SlotShares::measure(
   if (!job.round->too_small().contains(node)) {
     job.unfit_nodes.erase(node);
   }
-  for (const NodeId other : job.round->task(shard).failed_on) {
-    const NodeTally& tally = job.tallies[other];
-    if (other != node && tally.tasks == 0 && tally.failed >= kFailuresOfUnfit) {
-      keeps_failing(job, other, now);
-    }
-  }
   // A task of a few rows is mostly overhead, so each task counts by its rows.
   job.seconds_per_task = moved(job.seconds_per_task, seconds(taken));
   job.rows_per_task = moved(job.rows_per_task, rows);
   job.seconds_per_row = job.seconds_per_task / job.rows_per_task;
   job.seconds_per_row_at[node] = moved(job.seconds_per_row_at[node], seconds(taken) / rows);
   job.anticipation.task_ended(taken, now);
+  for (const NodeId other : job.round->task(shard).failed_on) {
+    const NodeTally& tally = job.tallies[other];
+    if (other != node && tally.tasks == 0 && tally.failed >= kFailuresOfUnfit) {
+      keeps_failing(job, other, now);
+    }
+  }
   std::erase_if(awaited_, [&](JobNumber number) {
     const auto other = jobs_.running().find(number);
     return other == jobs_.running().end() || !other->second->anticipation.is_expected(now);

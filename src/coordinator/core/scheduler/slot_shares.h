@@ -12,7 +12,6 @@
 #include "coordinator/core/offer.h"
 #include "coordinator/core/scheduler/job_nodes.h"
 #include "coordinator/core/shares/fair_share.h"
-#include "coordinator/core/shares/guest_slot.h"
 
 namespace gradmill::coordinator {
 
@@ -42,8 +41,6 @@ class SlotShares {
   [[nodiscard]] const FairShare& shares() const { return shares_; }
   /// The mode of scheduling, and what follows from it.
   [[nodiscard]] const JobNodes& job_nodes() const { return job_nodes_; }
-  /// Is told here when offers end.
-  [[nodiscard]] GuestSlot& guest_slot() { return guest_slot_; }
   /// No job has nodes of its own until share_nodes_out().
   void set_mode(SchedulingMode mode);
   /// The node is unfit for the job for some time, which grows while the job stands still.
@@ -105,7 +102,7 @@ class SlotShares {
   [[nodiscard]] bool awaits(const Job& job, const Job& other, TimePoint now) const;
   [[nodiscard]] bool is_worth_a_wait(const Job& other, const Job& job, TimePoint now) const;
   /// The nodes that are held for long, if the job has or can have another to work on; once it has a
-  /// result, without its own.
+  /// result, without its own and those that are worth the wait.
   [[nodiscard]] std::set<NodeId> busy_for(const Job& job, TimePoint now) const;
   /// The slots at the nodes that may work for a job.
   struct Slots {
@@ -131,7 +128,6 @@ class SlotShares {
   NodeRegistry& nodes_;
   const JobTable& jobs_;
   JobNodes job_nodes_;
-  GuestSlot guest_slot_;
   FairShare shares_;                                          // between the jobs that run
   std::unordered_map<TaskId, TaskCharge, TaskHash> charges_;  // of all offers that are out
   double seconds_per_work_ = 0;  // moving average over all tasks; 0 while unknown
