@@ -45,7 +45,7 @@ void ShareMonitor::check_offer(const SendOffer& offer, const Scheduler& schedule
   const Job& job = *scheduler.find(id.job);
   if (scheduler.job_nodes().mode() == SchedulingMode::kLocal && job.round &&
       job.round->number() == id.round && is_untried(job.round->task(id.shard)) &&
-      !owns(scheduler, job.number, offer.node)) {
+      !owns(scheduler, job.number, offer.node) && !scheduler.nodes().at(offer.node).is_in_doubt()) {
     throw Violation("own_nodes",
                     "a task of " + id.job + " goes to node " + std::to_string(offer.node) +
                         ", which is not its own");
@@ -63,6 +63,12 @@ void ShareMonitor::after_event(const Scheduler& scheduler, TimePoint now) {
         scheduler.nodes().at(id).aside_until <= now) {
       jobs_on[id] = 0;
     }
+  }
+  const auto is_in_doubt = [&](const auto& one) {
+    return scheduler.nodes().at(one.first).is_in_doubt();
+  };
+  if (!std::ranges::all_of(jobs_on, is_in_doubt)) {
+    std::erase_if(jobs_on, is_in_doubt);  // Those are nobody's own.
   }
   for (const auto& [number, nodes] : scheduler.job_nodes().shares()) {
     for (const NodeId node : nodes) {

@@ -167,9 +167,12 @@ class Play {
     const bool had_begun = begun_.erase(task) > 0;
     if (offer.cancelled) {
       cluster_.lose(task, std::nullopt);
+    } else if (had_begun && offer.node == mix_.broken_node && cluster_.now() >= measured_from_) {
+      cluster_.fail(task);
     } else if (had_begun) {
       cluster_.finish(task);
-    } else if (uniform_index(dice_, 100) < mix_.percent_refused) {
+    } else if (uniform_index(dice_, 100) < mix_.percent_refused &&
+               offer.node == mix_.loaded_node.value_or(offer.node)) {
       cluster_.refuse(task);
     } else if (job.too_small == offer.node && job.finds_out_late) {
       cluster_.lack_memory(task);
@@ -182,7 +185,8 @@ class Play {
       service_[index_of_.at(task.job)].copies += is_copy ? 1 : 0;
       const double seconds = job.seconds_of(job.rows[task.shard % job.rows.size()]);
       const double slowness = offer.node == mix_.slow_node ? mix_.slowness : 1;
-      begun_[task] = {cluster_.now() + duration_of(seconds * slowness), 1 / slowness};
+      begun_[task] = {.ends_at = cluster_.now() + duration_of(seconds * slowness),
+                      .speed = offer.node == mix_.broken_node ? 0 : 1 / slowness};
       cluster_.accept(task);
     }
   }
@@ -283,6 +287,12 @@ std::ostream& operator<<(std::ostream& out, const Mix& mix) {
   }
   if (mix.percent_refused > 0) {
     out << ", " << mix.percent_refused << " % refused";
+  }
+  if (mix.loaded_node) {
+    out << " by node " << *mix.loaded_node;
+  }
+  if (mix.broken_node) {
+    out << ", node " << *mix.broken_node << " breaks";
   }
   if (mix.slow_node) {
     out << ", node " << *mix.slow_node << " takes x" << mix.slowness;

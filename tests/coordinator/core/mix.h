@@ -38,8 +38,10 @@ struct Mix {
   std::optional<double> stopped_at{};   ///< Then the coordinator does not run for a minute.
   std::optional<double> mode_set_at{};  ///< Until then it is the other mode.
   std::optional<NodeId> slow_node{};
-  double slowness = 1;                ///< So many times as long as others that node takes.
-  std::uint32_t percent_refused = 0;  ///< Of all offers.
+  double slowness = 1;                  ///< So many times as long as others that node takes.
+  std::optional<NodeId> broken_node{};  ///< Its results are garbage once service is measured.
+  std::uint32_t percent_refused = 0;    ///< Of the offers to any node, or only to the next one.
+  std::optional<NodeId> loaded_node{};
 };
 
 /// What a job got, once all jobs had been submitted and the tasks from before had ended.

@@ -147,6 +147,46 @@ TEST(SchedulerLocal, AJobGetsTheLargerNodeThatItIsDueThoughLongTasksNeverLeaveIt
   EXPECT_TRUE(cluster.scheduler().job_nodes().serves(large, cluster.job("heavy")));
 }
 
+TEST(SchedulerLocal, ANodeThatIsBackGoesToTheJobThatWaitsBehindALongTask) {
+  for (const bool is_short_first : {true, false}) {
+    Cluster cluster("load-balancing", options());
+    cluster.add_node();
+    cluster.add_node();
+    cluster.submit(is_short_first ? "short" : "long", 1, 100);
+    cluster.submit(is_short_first ? "long" : "short", 1, 100);
+    const NodeId own = *nodes_of(cluster, "short").begin();
+    cluster.pass(10ms);
+    cluster.complete(cluster.only(own));
+    cluster.down(own);
+    cluster.close_round();
+    cluster.pass(1s);
+    cluster.restart(own);
+    EXPECT_EQ(nodes_of(cluster, "short"), std::set<NodeId>{own}) << is_short_first;
+  }
+}
+
+TEST(SchedulerLocal, AJobWhoseNodeWorksForAnotherCoordinatorSharesAnother) {
+  Cluster cluster("load-balancing", options());
+  cluster.add_node();
+  cluster.add_node();
+  cluster.submit("a", 1, 1000);
+  cluster.submit("b", 1, 1000);
+  const NodeId taken = *nodes_of(cluster, "b").begin();
+  for (int steps = 0; steps < 100; ++steps) {
+    while (!cluster.wanted(taken).empty()) {
+      cluster.turn_away(cluster.only(taken));
+    }
+    cluster.pass(50ms);
+    for (const TaskId& task : cluster.wanted(1 - taken)) {
+      cluster.complete(task);
+    }
+    if (cluster.has_round_to_advance()) {
+      cluster.close_round();
+    }
+  }
+  EXPECT_GT(cluster.tally("b", 1 - taken).tasks, 30U);
+}
+
 TEST(SchedulerLocal, AJobGetsTheIdleNodeWhenTheModeBegins) {
   for (std::uint64_t seed = 1; seed <= 8; ++seed) {
     SchedulerOptions seeded = options(SchedulingMode::kGlobal);
@@ -387,6 +427,7 @@ TEST(SchedulerLocal, ANodeThatIsSetAsideLeavesItsJobAnother) {
   EXPECT_EQ(cluster.scheduler().job_nodes().shares().at(1),
             cluster.scheduler().job_nodes().shares().at(2));
   cluster.pass(200ms);
+  cluster.complete(cluster.only(of_b));  // Until then it is in doubt, and works for both.
   EXPECT_NE(cluster.scheduler().job_nodes().shares().at(1),
             cluster.scheduler().job_nodes().shares().at(2));
   for (int steps = 0; steps < 20; ++steps) {

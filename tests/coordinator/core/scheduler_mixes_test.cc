@@ -27,7 +27,7 @@ double width_of(const MixedJob& job, double slots) {
 double slots_due(const Mix& mix, const MixedJob& job) {
   double left = 0;
   for (NodeId node = 0; node < mix.slots.size(); ++node) {
-    left += node == job.too_small ? 0 : mix.slots[node];
+    left += node == job.too_small || node == mix.broken_node ? 0 : mix.slots[node];
   }
   if (mix.mode == SchedulingMode::kLocal) {
     left = std::ranges::min(mix.slots);
@@ -250,6 +250,36 @@ TEST(SchedulerMixes, TasksThatWereRefusedOftenDoNotPutTheirJobBeforeAnother) {
   mix.jobs[0].predicts = true;
   mix.jobs[1].submitted = 3;
   EXPECT_GT(play(mix).at(1).slots, 0.6);
+}
+
+TEST(SchedulerMixes, AnUrgentJobDoesNotLoseTheGoodNodeWhileABrokenOneIsTried) {
+  for (const SchedulingMode mode : {SchedulingMode::kGlobal, SchedulingMode::kLocal}) {
+    for (const char* policy : kPolicies) {
+      for (const NodeId broken : {0U, 1U}) {
+        const Mix mix = {
+            .policy = policy,
+            .mode = mode,
+            .slots = {1, 1},
+            .jobs = {training("long", 4, 8, {}), training("urgent", 1, 0.05, {.level = 1})},
+            .broken_node = broken};
+        EXPECT_GT(play(mix).at(1).slots, 0.7) << mix;
+      }
+    }
+  }
+}
+
+TEST(SchedulerMixes, AFreeSlotOfANodeThatRefusesIsNotTheOneKeptForAnUrgentJob) {
+  for (const char* policy : kPolicies) {
+    for (const std::uint32_t percent : {60U, 100U}) {
+      const Mix mix = {
+          .policy = policy,
+          .slots = {1, 1},
+          .jobs = {training("long", 4, 8, {}), training("urgent", 1, 0.05, {.level = 1})},
+          .percent_refused = percent,
+          .loaded_node = 0};
+      EXPECT_GT(play(mix).at(1).slots, 0.7) << mix;
+    }
+  }
 }
 
 TEST(SchedulerMixes, AJobThatGoesToOthersNodesForLackOfMemoryLeavesThemItsOwn) {

@@ -103,6 +103,8 @@ struct alignas(64) Node {
   [[nodiscard]] bool reachable() const {
     return state == NodeState::kAlive || state == NodeState::kSuspect;
   }
+  /// Whether its last task went wrong or it keeps having no room, so that no job should rely on it.
+  [[nodiscard]] bool is_in_doubt() const { return faults_in_a_row > 0 || busy_in_a_row > 1; }
   [[nodiscard]] std::uint32_t open_slots() const { return reserved ? 1 : slots; }
   /// Whether its silence says that it fails: not once it was told to leave.
   [[nodiscard]] bool is_expected() const {

@@ -59,11 +59,27 @@ std::vector<NodeSupply> supplies_of(const NodeRegistry& nodes, TimePoint now) {
   return supplies;
 }
 
+/// Takes the nodes that are in doubt out of `supplies`, unless all are.
+std::set<NodeId> take_doubtful(std::vector<NodeSupply>& supplies, const NodeRegistry& nodes) {
+  std::set<NodeId> doubtful;
+  for (const NodeSupply& supply : supplies) {
+    if (nodes.at(supply.node).is_in_doubt()) {
+      doubtful.insert(supply.node);
+    }
+  }
+  if (doubtful.size() == supplies.size()) {
+    return {};
+  }
+  std::erase_if(supplies, [&](const NodeSupply& one) { return doubtful.contains(one.node); });
+  return doubtful;
+}
+
 }  // namespace
 
 void JobNodes::set_mode(SchedulingMode mode) {
   mode_ = mode;
   shares_.clear();
+  open_.clear();
   shared_among_.clear();
 }
 
@@ -82,7 +98,8 @@ bool JobNodes::renew(const std::map<JobNumber, Job*>& running,
     }
   }
   std::vector<NodeSupply> supplies = supplies_of(nodes, now);
-  if (jobs == shared_among_ && supplies == shared_out_ && now < share_again_) {
+  std::set<NodeId> common = take_doubtful(supplies, nodes);
+  if (jobs == shared_among_ && supplies == shared_out_ && common == common_ && now < share_again_) {
     return false;
   }
   NodeShares shares = share_out(demands_of(running, seconds_per_work, busy_for), supplies, shares_);
@@ -91,6 +108,11 @@ bool JobNodes::renew(const std::map<JobNumber, Job*>& running,
   share_again_ = now + kShareAgain;
   const bool is_changed = shares != shares_;
   shares_ = std::move(shares);
+  common_ = std::move(common);
+  open_ = shares_;
+  for (auto& [job, open] : open_) {
+    open.insert(common_.begin(), common_.end());
+  }
   return is_changed;
 }
 
@@ -112,7 +134,7 @@ const std::set<NodeId>* JobNodes::open_to(const Job& job, std::uint32_t shard) c
     return job.round->too_small().contains(node) || task.diverged_on.contains(node) ||
            std::find(task.failed_on.begin(), task.failed_on.end(), node) != task.failed_on.end();
   });
-  return is_spoilt ? nullptr : &own->second;
+  return is_spoilt ? nullptr : &open_.at(job.number);
 }
 
 bool JobNodes::is_open_to(const Job& job, std::uint32_t shard, NodeId node) const {
@@ -121,8 +143,12 @@ bool JobNodes::is_open_to(const Job& job, std::uint32_t shard, NodeId node) cons
 }
 
 bool JobNodes::serves(NodeId node, const Job& job) const {
-  const auto own = shares_.find(job.number);
-  return mode_ == SchedulingMode::kGlobal || (own != shares_.end() && own->second.contains(node));
+  const auto open = open_.find(job.number);
+  return mode_ == SchedulingMode::kGlobal || (open != open_.end() && open->second.contains(node));
+}
+
+bool JobNodes::is_unowned(NodeId node) const {
+  return std::ranges::none_of(shares_, [&](const auto& own) { return own.second.contains(node); });
 }
 
 bool JobNodes::are_rivals(const Job& job, const Job& other) const {

@@ -16,7 +16,8 @@
 namespace gradmill::coordinator {
 
 /// In global mode all nodes work for all jobs; in local mode each job has nodes of its own, and
-/// only what goes wrong on those may go to all.
+/// only what goes wrong on those may go to all. A node in doubt is nobody's own, and open to all
+/// until it has done a task: a job that was given it would lose its good one to another.
 class JobNodes {
  public:
   /// The nodes that a job is not to be given if another one can be.
@@ -39,6 +40,8 @@ class JobNodes {
   /// In local mode, the nodes of each job that has any to do with.
   [[nodiscard]] const NodeShares& shares() const { return shares_; }
   [[nodiscard]] bool serves(NodeId node, const Job& job) const;
+  /// In local mode, whether no job has the node as its own.
+  [[nodiscard]] bool is_unowned(NodeId node) const;
   /// Whether the two have the same nodes.
   [[nodiscard]] bool are_rivals(const Job& job, const Job& other) const;
   /// The nodes that a task of the job's current round may go to; null if it may go to all.
@@ -52,6 +55,8 @@ class JobNodes {
  private:
   SchedulingMode mode_;
   NodeShares shares_;
+  std::set<NodeId> common_;  // in doubt
+  NodeShares open_;          // both together
   // The jobs that these are for, each with the count of nodes that are too small for it.
   std::vector<std::pair<JobNumber, std::size_t>> shared_among_;
   std::vector<NodeSupply> shared_out_;

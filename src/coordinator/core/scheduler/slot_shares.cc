@@ -16,6 +16,8 @@ namespace {
 constexpr double kSecondsGuessed = 0.1;
 // Tasks that take more than so many times as long as others, or as a pause, are far longer.
 constexpr double kTimesOfFarLonger = 4;
+// A node is not relied on if it refuses so much more of its offers than the best one.
+constexpr double kMoreRefusals = 0.05;
 // A node that has failed or lost so many tasks of a job, and did none, is unfit for it once another
 // node does one that failed there.
 constexpr std::uint64_t kFailuresOfUnfit = 3;
@@ -43,6 +45,13 @@ std::map<JobNumber, std::uint64_t> pools_of(const NodeShares& shares) {
 }
 
 }  // namespace
+
+void SlotShares::KeptSlots::add(const Job& job, const std::set<NodeId>& but) {
+  if (for_job == nullptr) {
+    *this = {.for_job = &job, .not_at = but};
+  }
+  std::erase_if(not_at, [&](NodeId node) { return !but.contains(node); });
+}
 
 void SlotShares::set_mode(SchedulingMode mode) {
   job_nodes_.set_mode(mode);
@@ -81,14 +90,18 @@ void SlotShares::share_nodes_out(TimePoint now) {
 std::set<NodeId> SlotShares::busy_for(const Job& job, TimePoint now) const {
   std::set<NodeId> busy;
   bool has_choice = false;
+  bool has_new_choice = false;
   for (const NodeView& view : nodes_.views(job.unfit_nodes, {}, now)) {
     if (is_held_for_long(view.id, job, now)) {
       busy.insert(view.id);
     } else {
       has_choice = has_choice || view.in_flight < view.slots || job_nodes_.serves(view.id, job);
+      has_new_choice =
+          has_new_choice || (view.in_flight < view.slots && job_nodes_.is_unowned(view.id) &&
+                             !nodes_.at(view.id).is_in_doubt());
     }
   }
-  if (job.anticipation.last_result()) {
+  if (job.anticipation.last_result() && !has_new_choice) {
     // A job that left its own busy nodes would go to and fro, and lose its turns. One that has run
     // for longer than the wait would take may wait for more slots, which may never be free else.
     const std::size_t slots = slots_of(job, now).all;
@@ -245,10 +258,12 @@ bool SlotShares::is_worth_a_wait(const Job& other, const Job& job, TimePoint now
   return task > kTimesOfFarLonger * brief && other.anticipation.may_put_off(task, now);
 }
 
-SlotShares::Slots SlotShares::slots_of(const Job& job, TimePoint now) const {
+SlotShares::Slots SlotShares::slots_of(const Job& job,
+                                       const std::set<NodeId>& but,
+                                       TimePoint now) const {
   Slots slots;
-  for (const NodeView& view : nodes_.views({}, {}, now)) {
-    if (job_nodes_.serves(view.id, job) && !job.unfit_nodes.contains(view.id)) {
+  for (const NodeView& view : nodes_.views(but, {}, now)) {
+    if (job_nodes_.serves(view.id, job)) {
       slots.all += view.slots;
       slots.free += view.slots - std::min(view.slots, view.in_flight);
       slots.own += static_cast<std::size_t>(
@@ -304,37 +319,68 @@ const Job& SlotShares::longest_of_group(const Job& job) const {
   return *longest;
 }
 
+std::set<NodeId> SlotShares::unreliable_nodes(TimePoint now) const {
+  const std::vector<NodeView>& views = nodes_.views({}, {}, now);
+  double least = 1;
+  for (const NodeView& view : views) {
+    least = std::min(least, view.refusal_share);
+  }
+  std::set<NodeId> unreliable;
+  for (const NodeView& view : views) {
+    if (nodes_.at(view.id).is_in_doubt() || view.refusal_share > least + kMoreRefusals) {
+      unreliable.insert(view.id);
+    }
+  }
+  return unreliable;
+}
+
+const Job* SlotShares::who_awaits(const Job& job,
+                                  const Job& other,
+                                  std::optional<const Job*>& longest,
+                                  TimePoint now) const {
+  if (other.work->kind() == WorkKind::kTraining && other.priority.level == job.priority.level) {
+    const Job& leader = longest ? **longest : *longest.emplace(&longest_of_group(job));
+    if (&leader != &job && awaits(leader, other, now) && slots_of(leader, now).free > 0) {
+      return &leader;
+    }
+  }
+  return awaits(job, other, now) ? &job : nullptr;
+}
+
 SlotShares::KeptSlots SlotShares::kept_from(const Job& job, TimePoint now) const {
   KeptSlots kept;
-  std::size_t wanted = 0;        // of the free slots, by the awaited jobs so far
-  const Job* longest = nullptr;  // Once it is needed.
+  // Of the free slots, by the awaited jobs so far: of all, and of those at reliable nodes.
+  std::size_t wanted = 0;
+  std::size_t wanted_reliable = 0;
+  std::optional<const Job*> longest;
+  std::optional<std::set<NodeId>> unreliable;
   for (auto next = awaited_.begin(); next != awaited_.end() && !kept.are_everywhere(); ++next) {
     const auto found = jobs_.running().find(*next);
-    if (found == jobs_.running().end()) {
+    const Job* const waiter =
+        found == jobs_.running().end() ? nullptr : who_awaits(job, *found->second, longest, now);
+    if (waiter == nullptr) {
       continue;
     }
     const Job& other = *found->second;
-    const bool may_follow =
-        other.work->kind() == WorkKind::kTraining && other.priority.level == job.priority.level;
-    if (may_follow && longest == nullptr) {
-      longest = &longest_of_group(job);
-    }
-    const bool follows = may_follow && longest != &job && awaits(*longest, other, now) &&
-                         slots_of(*longest, now).free > 0;
-    if (!follows && !awaits(job, other, now)) {
-      continue;
-    }
-    const Slots slots = slots_of(other, now);
-    const std::size_t claim = claim_of(other, job, slots.all);
-    wanted += claim - std::min(claim, slots.own);
-    // A slot with a short task of a job whose turn comes later is as good as a free one.
-    const double soon = kTimesOfFarLonger * seconds_of_largest_task(other);
-    if (claim > slots.own && wanted >= slots.free &&
-        wanted >= slots.free + slots_filled(other, follows ? *longest : job, soon, now)) {
-      if (kept.for_job == nullptr) {
-        kept = {.for_job = &other, .not_at = other.unfit_nodes};
+    const auto keep = [&](const std::set<NodeId>& but, std::size_t& sum) {
+      const Slots slots = slots_of(other, but, now);
+      const std::size_t claim = slots.all == 0 ? 0 : claim_of(other, job, slots.all);
+      sum += claim - std::min(claim, slots.own);
+      // A slot with a short task of a job whose turn comes later is as good as a free one.
+      const double soon = kTimesOfFarLonger * seconds_of_largest_task(other);
+      if (claim > slots.own && sum >= slots.free &&
+          sum >= slots.free + slots_filled(other, *waiter, soon, now)) {
+        kept.add(other, but);
       }
-      std::erase_if(kept.not_at, [&](NodeId node) { return !other.unfit_nodes.contains(node); });
+    };
+    keep(other.unfit_nodes, wanted);
+    if (!unreliable) {
+      unreliable = unreliable_nodes(now);
+    }
+    if (!unreliable->empty()) {
+      std::set<NodeId> but = *unreliable;
+      but.insert(other.unfit_nodes.begin(), other.unfit_nodes.end());
+      keep(but, wanted_reliable);
     }
   }
   return kept;

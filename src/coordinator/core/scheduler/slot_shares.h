@@ -25,8 +25,10 @@ class SlotShares {
   /// The free slots that a job must leave to the next tasks of others.
   struct KeptSlots {
     const Job* for_job = nullptr;  ///< One of those others; null if none is kept.
-    std::set<NodeId> not_at{};     ///< Nodes that are too small for all of them.
+    std::set<NodeId> not_at{};     ///< Nodes that all of them can do without.
 
+    /// Slots are kept for the job, too, `but` not at these nodes.
+    void add(const Job& job, const std::set<NodeId>& but);
     [[nodiscard]] bool are_at(NodeId node) const {
       return for_job != nullptr && !not_at.contains(node);
     }
@@ -102,7 +104,7 @@ class SlotShares {
   [[nodiscard]] bool awaits(const Job& job, const Job& other, TimePoint now) const;
   [[nodiscard]] bool is_worth_a_wait(const Job& other, const Job& job, TimePoint now) const;
   /// The nodes that are held for long, if the job has or can have another to work on; once it has a
-  /// result, without its own and those that are worth the wait.
+  /// result, and no node is new, without its own and those that are worth the wait.
   [[nodiscard]] std::set<NodeId> busy_for(const Job& job, TimePoint now) const;
   /// The slots at the nodes that may work for a job.
   struct Slots {
@@ -110,7 +112,12 @@ class SlotShares {
     std::size_t free = 0;
     std::size_t own = 0;  ///< With a task of the job.
   };
-  [[nodiscard]] Slots slots_of(const Job& job, TimePoint now) const;
+  [[nodiscard]] Slots slots_of(const Job& job, const std::set<NodeId>& but, TimePoint now) const;
+  [[nodiscard]] Slots slots_of(const Job& job, TimePoint now) const {
+    return slots_of(job, job.unfit_nodes, now);
+  }
+  /// Those that are in doubt, or refuse more than others: a free slot there may be of no use.
+  [[nodiscard]] std::set<NodeId> unreliable_nodes(TimePoint now) const;
   /// The slots at the nodes of `other` that jobs whose turn comes after that of `job` have filled
   /// with tasks far shorter than its own, and shorter than `seconds_max`.
   [[nodiscard]] std::size_t slots_filled(const Job& other,
@@ -121,6 +128,11 @@ class SlotShares {
   /// with the longest tasks. While that stands back for a training of its priority, so does `job`:
   /// it would else use up the group's turns.
   [[nodiscard]] const Job& longest_of_group(const Job& job) const;
+  /// `job` or the `longest` of its group, which is found when first needed, if that awaits `other`.
+  [[nodiscard]] const Job* who_awaits(const Job& job,
+                                      const Job& other,
+                                      std::optional<const Job*>& longest,
+                                      TimePoint now) const;
   /// How many of `slots` are kept from `job` for `other`: as many as a round of it keeps at work,
   /// but from an equal no more than its weight is worth; one at least.
   [[nodiscard]] std::size_t claim_of(const Job& other, const Job& job, std::size_t slots) const;
