@@ -207,6 +207,31 @@ TEST(SchedulerLocal, AJobGetsTheIdleNodeWhenTheModeBegins) {
   }
 }
 
+TEST(SchedulerLocal, AJobKeepsTheNodeAtWhichItIsAtWorkWhenTheModeBegins) {
+  for (std::uint64_t seed = 1; seed <= 8; ++seed) {
+    SchedulerOptions seeded = options(SchedulingMode::kGlobal);
+    seeded.seed = seed;
+    Cluster cluster("load-balancing", seeded);
+    for (int nodes = 0; nodes < 4; ++nodes) {
+      cluster.add_node();
+    }
+    cluster.submit("long", 3);
+    cluster.pass(1s);
+    cluster.submit("short", 400);
+    const NodeId own = *nodes_of(cluster, "short").begin();
+    cluster.pass(10ms);
+    cluster.complete(cluster.only(own));
+    cluster.set_scheduling(SchedulingMode::kLocal);
+    cluster.complete(cluster.only(own));
+    cluster.submit("third", 400);  // It takes a node from the short one, which is due several.
+    for (int steps = 0; steps < 300; ++steps) {
+      ASSERT_EQ(nodes_of(cluster, "short"), std::set<NodeId>{own}) << seed << ", " << steps;
+      cluster.pass(10ms);
+      cluster.complete(cluster.only(own));
+    }
+  }
+}
+
 TEST(SchedulerLocal, EachNodeWorksForOneJob) {
   for (const char* policy : kPolicies) {
     SCOPED_TRACE(policy);

@@ -89,16 +89,14 @@ void SlotShares::share_nodes_out(TimePoint now) {
 
 std::set<NodeId> SlotShares::busy_for(const Job& job, TimePoint now) const {
   std::set<NodeId> busy;
-  bool has_choice = false;
   bool has_new_choice = false;
+  bool has_one_to_work_on = false;
   for (const NodeView& view : nodes_.views(job.unfit_nodes, {}, now)) {
     if (is_held_for_long(view.id, job, now)) {
       busy.insert(view.id);
-    } else {
-      has_choice = has_choice || view.in_flight < view.slots || job_nodes_.serves(view.id, job);
-      has_new_choice =
-          has_new_choice || (view.in_flight < view.slots && job_nodes_.is_unowned(view.id) &&
-                             !nodes_.at(view.id).is_in_doubt());
+    } else if (!nodes_.at(view.id).is_in_doubt()) {
+      has_new_choice = has_new_choice || job_nodes_.is_unowned(view.id);
+      has_one_to_work_on = has_one_to_work_on || job_nodes_.serves(view.id, job);
     }
   }
   if (job.anticipation.last_result() && !has_new_choice) {
@@ -110,11 +108,12 @@ std::set<NodeId> SlotShares::busy_for(const Job& job, TimePoint now) const {
     };
     std::erase_if(busy, [&](NodeId id) {
       const Node& node = nodes_.at(id);
-      return job_nodes_.serves(id, job) ||
-             (node.slots > slots && std::ranges::any_of(node.offers, is_short_beside_run));
+      return (job_nodes_.serves(id, job) && !has_one_to_work_on) ||
+             (!job_nodes_.serves(id, job) && node.slots > slots &&
+              std::ranges::any_of(node.offers, is_short_beside_run));
     });
   }
-  return has_choice ? busy : std::set<NodeId>();
+  return busy;
 }
 
 void SlotShares::add(Job& job) {

@@ -103,8 +103,8 @@ class SlotShares {
   /// of `job` came between.
   [[nodiscard]] bool awaits(const Job& job, const Job& other, TimePoint now) const;
   [[nodiscard]] bool is_worth_a_wait(const Job& other, const Job& job, TimePoint now) const;
-  /// The nodes that are held for long, if the job has or can have another to work on; once it has a
-  /// result, and no node is new, without its own and those that are worth the wait.
+  /// The nodes that are held for long. Once the job has a result, and while there is no new node to
+  /// be had, those are left out that are worth the wait, and its own if it has no others.
   [[nodiscard]] std::set<NodeId> busy_for(const Job& job, TimePoint now) const;
   /// The slots at the nodes that may work for a job.
   struct Slots {

@@ -103,22 +103,25 @@ Cost cost_of(const Pool& pool) {
   return cost;
 }
 
-/// Of each size one node of `from` that fits all of `jobs`; if it can be, one that is not busy.
+/// Of each size the nodes of `from` that fit all of `jobs`: one for each way of being busy or not,
+/// for these jobs and for those of `from`.
 std::vector<NodeSupply> choice_of(const Pool& from, std::span<const NodeDemand* const> jobs) {
+  const auto is_among = [](const NodeSupply& node,
+                           const std::set<NodeId> NodeDemand::*nodes,
+                           std::span<const NodeDemand* const> of_jobs) {
+    return std::ranges::any_of(
+        of_jobs, [&](const NodeDemand* job) { return (job->*nodes).contains(node.node); });
+  };
+  const auto kind_of = [&](const NodeSupply& node) {
+    return std::tuple(node.slots,
+                      is_among(node, &NodeDemand::busy, jobs),
+                      is_among(node, &NodeDemand::busy, from.jobs));
+  };
   std::vector<NodeSupply> choice;
-  for (const NodeSupply& node : from.nodes) {
-    const auto is_among = [&](const std::set<NodeId> NodeDemand::*nodes) {
-      return std::ranges::any_of(
-          jobs, [&](const NodeDemand* job) { return (job->*nodes).contains(node.node); });
-    };
-    if (is_among(&NodeDemand::unfit)) {
-      continue;
-    }
-    if (const auto like = std::ranges::find(choice, node.slots, &NodeSupply::slots);
-        like == choice.end()) {
-      choice.push_back(node);
-    } else if (!is_among(&NodeDemand::busy)) {
-      *like = node;
+  for (auto node = from.nodes.rbegin(); node != from.nodes.rend(); ++node) {
+    if (!is_among(*node, &NodeDemand::unfit, jobs) &&
+        std::ranges::find(choice, kind_of(*node), kind_of) == choice.end()) {
+      choice.push_back(*node);
     }
   }
   return choice;
