@@ -64,12 +64,6 @@ void ShareMonitor::after_event(const Scheduler& scheduler, TimePoint now) {
       jobs_on[id] = 0;
     }
   }
-  const auto is_in_doubt = [&](const auto& one) {
-    return scheduler.nodes().at(one.first).is_in_doubt();
-  };
-  if (!std::ranges::all_of(jobs_on, is_in_doubt)) {
-    std::erase_if(jobs_on, is_in_doubt);  // Those are nobody's own.
-  }
   for (const auto& [number, nodes] : scheduler.job_nodes().shares()) {
     for (const NodeId node : nodes) {
       if (!jobs_on.contains(node)) {
@@ -86,6 +80,9 @@ void ShareMonitor::after_event(const Scheduler& scheduler, TimePoint now) {
       throw Violation("job_has_node", job->id + " has no node");
     }
   }
+  std::erase_if(jobs_on, [&](const auto& one) {
+    return one.second == 0 && scheduler.nodes().at(one.first).is_in_doubt();  // It is open to all.
+  });
   for (const auto& [node, count] : jobs_on) {
     const auto is_unfit = [&](const auto& one) { return is_unfit_for_some(scheduler, one.first); };
     const bool is_unused = count == 0 && !is_unfit_for_some(scheduler, node);

@@ -232,6 +232,18 @@ TEST(SchedulerLocal, AJobKeepsTheNodeAtWhichItIsAtWorkWhenTheModeBegins) {
   }
 }
 
+TEST(SchedulerLocal, AJobKeepsTheOnlyNodeThatFitsItThoughThatIsInDoubt) {
+  Cluster cluster("load-balancing", options());
+  const NodeId large = cluster.add_node();
+  const NodeId small = cluster.add_node();
+  cluster.submit("large", 8);
+  cluster.find_too_large(cluster.only(small));
+  cluster.submit("other", 8);
+  cluster.fail(cluster.only(large));
+  cluster.pass(200ms);
+  EXPECT_EQ(cluster.scheduler().job_nodes().shares(), (NodeShares{{1, {large}}, {2, {small}}}));
+}
+
 TEST(SchedulerLocal, EachNodeWorksForOneJob) {
   for (const char* policy : kPolicies) {
     SCOPED_TRACE(policy);

@@ -1,6 +1,7 @@
 #include "coordinator/core/scheduler/job_nodes.h"
 
 #include <algorithm>
+#include <iterator>
 #include <utility>
 
 namespace gradmill::coordinator {
@@ -59,15 +60,22 @@ std::vector<NodeSupply> supplies_of(const NodeRegistry& nodes, TimePoint now) {
   return supplies;
 }
 
-/// Takes the nodes that are in doubt out of `supplies`, unless all are.
-std::set<NodeId> take_doubtful(std::vector<NodeSupply>& supplies, const NodeRegistry& nodes) {
+/// Takes the nodes that are in doubt out of `supplies`, unless some job has no other that fits.
+std::set<NodeId> take_doubtful(std::vector<NodeSupply>& supplies,
+                               const NodeRegistry& nodes,
+                               const std::map<JobNumber, Job*>& running) {
   std::set<NodeId> doubtful;
   for (const NodeSupply& supply : supplies) {
     if (nodes.at(supply.node).is_in_doubt()) {
       doubtful.insert(supply.node);
     }
   }
-  if (doubtful.size() == supplies.size()) {
+  const auto can_do_without = [&](const auto& job) {
+    return std::ranges::any_of(supplies, [&](const NodeSupply& one) {
+      return !doubtful.contains(one.node) && !job.second->unfit_nodes.contains(one.node);
+    });
+  };
+  if (doubtful.empty() || !std::ranges::all_of(running, can_do_without)) {
     return {};
   }
   std::erase_if(supplies, [&](const NodeSupply& one) { return doubtful.contains(one.node); });
@@ -98,20 +106,25 @@ bool JobNodes::renew(const std::map<JobNumber, Job*>& running,
     }
   }
   std::vector<NodeSupply> supplies = supplies_of(nodes, now);
-  std::set<NodeId> common = take_doubtful(supplies, nodes);
+  std::set<NodeId> common = take_doubtful(supplies, nodes, running);
   if (jobs == shared_among_ && supplies == shared_out_ && common == common_ && now < share_again_) {
     return false;
   }
+  // The nodes of jobs that need none any more are free for `busy_for`.
+  const std::size_t gone = std::erase_if(shares_, [&](const auto& own) {
+    return !running.contains(own.first) || !needs_nodes(*running.at(own.first));
+  });
   NodeShares shares = share_out(demands_of(running, seconds_per_work, busy_for), supplies, shares_);
   shared_among_ = std::move(jobs);
   shared_out_ = std::move(supplies);
   share_again_ = now + kShareAgain;
-  const bool is_changed = shares != shares_;
+  const bool is_changed = gone > 0 || shares != shares_;
   shares_ = std::move(shares);
   common_ = std::move(common);
   open_ = shares_;
   for (auto& [job, open] : open_) {
-    open.insert(common_.begin(), common_.end());
+    std::ranges::set_difference(
+        common_, running.at(job)->unfit_nodes, std::inserter(open, open.end()));
   }
   return is_changed;
 }

@@ -16,8 +16,8 @@
 namespace gradmill::coordinator {
 
 /// In global mode all nodes work for all jobs; in local mode each job has nodes of its own, and
-/// only what goes wrong on those may go to all. A node in doubt is nobody's own, and open to all
-/// until it has done a task: a job that was given it would lose its good one to another.
+/// only what goes wrong on those may go to all. A node in doubt is open to all jobs that it fits,
+/// and nobody's own while they can do without it: a job that was given it would lose its good one.
 class JobNodes {
  public:
   /// The nodes that a job is not to be given if another one can be.

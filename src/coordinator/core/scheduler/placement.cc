@@ -50,6 +50,7 @@ void Placement::set_policy(std::unique_ptr<Policy> policy) {
 void Placement::place_tasks(TimePoint now, Actions& actions) {
   slots_.forget_failures(now);
   slots_.share_nodes_out(now);
+  reclaim_closed_queues();
   undrain_needless(now);
   assign_pending(now, actions);
   drain_for_suspects(now);
@@ -412,6 +413,23 @@ void Placement::drain_for_suspects(TimePoint now) {
 void Placement::reclaim_queue(NodeId node) {
   for (const TaskKey& task : nodes_.take_queue(node)) {
     jobs_.running().at(task.job)->round->unqueue(task.shard);
+  }
+}
+
+void Placement::reclaim_closed_queues() {
+  if (slots_.job_nodes().mode() == SchedulingMode::kGlobal) {
+    return;
+  }
+  for (NodeId node = 0; node < nodes_.size(); ++node) {
+    const std::deque<TaskKey>& queue = nodes_.at(node).queue;
+    const auto is_closed = [&](const TaskKey& task) {
+      return !slots_.job_nodes().is_open_to(*jobs_.running().at(task.job), task.shard, node);
+    };
+    if (!queue.empty() &&
+        !slots_.job_nodes().serves(node, *jobs_.running().at(queue.front().job)) &&
+        std::ranges::any_of(queue, is_closed)) {
+      reclaim_queue(node);
+    }
   }
 }
 

@@ -57,6 +57,8 @@ class Placement {
   struct Waiting;
   /// Whether the policy's pick stands if that node has no free slot.
   [[nodiscard]] bool queues_ahead() const;
+  /// In local mode, what is queued at a node that its job has lost is pending again.
+  void reclaim_closed_queues();
   void assign_pending(TimePoint now, Actions& actions);
   /// Assigns one displaced task of each job whose GuestTurn is due.
   void assign_guests(std::vector<Waiting>& waiting, TimePoint now, Actions& actions);
