@@ -244,6 +244,23 @@ TEST(SchedulerLocal, AJobKeepsTheOnlyNodeThatFitsItThoughThatIsInDoubt) {
   EXPECT_EQ(cluster.scheduler().job_nodes().shares(), (NodeShares{{1, {large}}, {2, {small}}}));
 }
 
+TEST(SchedulerLocal, JobsKeepTheirTurnsWhileTheirOnlyNodeIsSetAside) {
+  Cluster cluster("load-balancing", options());
+  cluster.add_node();
+  cluster.submit("long", 40);
+  cluster.submit("short", 400);
+  step(cluster, 10s);
+  for (int steps = 1; steps <= 100; ++steps) {
+    ASSERT_EQ(cluster.only().job, "short") << steps;
+    if (steps % 10 == 0) {
+      cluster.fail(cluster.only());
+      cluster.pass(100ms);
+    } else {
+      step(cluster, 10ms);
+    }
+  }
+}
+
 TEST(SchedulerLocal, EachNodeWorksForOneJob) {
   for (const char* policy : kPolicies) {
     SCOPED_TRACE(policy);

@@ -82,7 +82,9 @@ void SlotShares::forget_failures(TimePoint now) {
 
 void SlotShares::share_nodes_out(TimePoint now) {
   const auto busy = [&](const Job& job) { return busy_for(job, now); };
-  if (job_nodes_.renew(jobs_.running(), nodes_, seconds_per_work_, busy, now)) {
+  // While there is no node at all, jobs keep their pools, and so their turns.
+  if (job_nodes_.renew(jobs_.running(), nodes_, seconds_per_work_, busy, now) &&
+      !job_nodes_.shares().empty()) {
     shares_.regroup(pools_of(job_nodes_.shares()));
   }
 }
