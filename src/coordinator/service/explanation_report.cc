@@ -109,7 +109,8 @@ class Look {
                              &Look::by_suspects,
                              &Look::by_refusals,
                              &Look::by_slots,
-                             &Look::by_anticipation}) {
+                             &Look::by_anticipation,
+                             &Look::by_failures}) {
       if (std::optional<Reason> reason = (this->*look)()) {
         return *std::move(reason);
       }
@@ -149,9 +150,10 @@ class Look {
                         " more after a fault: " + node_.last_fault};
     }
     if (node_.busy_until > now_) {
-      return Reason{
-          "no_room",
-          "it had no room; asked again in " + milliseconds_in_words(node_.busy_until - now_)};
+      const std::string again =
+          "; asked again in " + milliseconds_in_words(node_.busy_until - now_);
+      return node_.keeps_refusing() ? Reason{"refused", "its simulated load keeps refusing" + again}
+                                    : Reason{"no_room", "it had no room" + again};
     }
     return std::nullopt;
   }
@@ -232,6 +234,15 @@ class Look {
     return kept.are_at(id_)
                ? Finding({"slots_taken",
                           "its free slots are kept for the next round of job " + kept.for_job->id})
+               : std::nullopt;
+  }
+
+  [[nodiscard]] Finding by_failures() const {
+    const auto has_failed = [&](std::uint32_t task) {
+      return std::ranges::count(job_.round->task(task).failed_on, id_) > 0;
+    };
+    return std::ranges::all_of(pending_, has_failed)
+               ? Finding({"set_aside", "it has failed at what waits; another node is preferred"})
                : std::nullopt;
   }
 

@@ -5,6 +5,7 @@
 #include <chrono>
 #include <map>
 #include <random>
+#include <set>
 #include <utility>
 
 #include "coordinator/core/cluster.h"
@@ -55,6 +56,28 @@ MixedJob draw_job(std::mt19937_64& generator, std::size_t number, std::size_t no
   return job;
 }
 
+/// One of several nodes may fail or refuse: for good, now and then, or a few times.
+void draw_trouble(std::mt19937_64& generator, Mix& mix) {
+  enum class Trouble { kNone, kBroken, kFlaky, kMishap, kLoaded };
+  using enum Trouble;
+  const auto node = static_cast<NodeId>(uniform_index(generator, mix.slots.size()));
+  const Trouble trouble =
+      one_of(generator, {kNone, kNone, kNone, kBroken, kFlaky, kMishap, kLoaded});
+  if (trouble == kLoaded) {
+    mix.loaded_node = node;
+    mix.percent_refused = one_of(generator, {60U, 100U});
+  } else if (trouble != kNone) {
+    mix.broken_node = node;
+    mix.percent_spoilt = trouble == kFlaky ? 5 : 100;
+    mix.spoilt_max = trouble == kMishap ? one_of(generator, {1U, 3U}) : mix.spoilt_max;
+  }
+  for (MixedJob& job : mix.jobs) {
+    if (job.too_small && mix.is_useless(node)) {
+      job.too_small = node;  // A job that no node does would end.
+    }
+  }
+}
+
 /// The nodes, the users and the coordinator's own work in one mix.
 class Play {
  public:
@@ -90,12 +113,14 @@ class Play {
       }
       const TimePoint from = cluster_.now();
       const std::vector<double> at_work = slots_at_work();
+      const std::set<std::size_t> stalled = stalled_jobs();
       if (const Duration wait = next_event() - from; !cluster_.pass_to_wakeup(wait)) {
         cluster_.jump(wait);
       }
       const std::chrono::duration<double> passed = cluster_.now() - std::max(from, measured_from_);
       for (std::size_t job = 0; job < at_work.size() && passed.count() > 0; ++job) {
         service_[job].slots += at_work[job] * passed.count() / seconds_measured_;
+        service_[job].stalled += stalled.contains(job) ? passed.count() / seconds_measured_ : 0;
       }
     }
     return service_;
@@ -167,7 +192,8 @@ class Play {
     const bool had_begun = begun_.erase(task) > 0;
     if (offer.cancelled) {
       cluster_.lose(task, std::nullopt);
-    } else if (had_begun && offer.node == mix_.broken_node && cluster_.now() >= measured_from_) {
+    } else if (had_begun && spoils(offer.node)) {
+      ++spoilt_;
       cluster_.fail(task);
     } else if (had_begun) {
       cluster_.finish(task);
@@ -186,9 +212,14 @@ class Play {
       const double seconds = job.seconds_of(job.rows[task.shard % job.rows.size()]);
       const double slowness = offer.node == mix_.slow_node ? mix_.slowness : 1;
       begun_[task] = {.ends_at = cluster_.now() + duration_of(seconds * slowness),
-                      .speed = offer.node == mix_.broken_node ? 0 : 1 / slowness};
+                      .speed = mix_.is_useless(offer.node) ? 0 : 1 / slowness};
       cluster_.accept(task);
     }
+  }
+
+  bool spoils(NodeId node) {
+    return node == mix_.broken_node && cluster_.now() >= measured_from_ &&
+           spoilt_ < mix_.spoilt_max && uniform_index(dice_, 100) < mix_.percent_spoilt;
   }
 
   /// The nodes go on meanwhile; the users' clocks stand still.
@@ -213,6 +244,21 @@ class Play {
     return slots;
   }
 
+  [[nodiscard]] std::set<std::size_t> stalled_jobs() const {
+    std::set<std::size_t> stalled;
+    for (const auto& [number, job] : cluster_.scheduler().jobs().running()) {
+      const bool waits = job->round && !job->round->pending().empty() && job->round->offered() == 0;
+      for (NodeId node = 0; waits && node < mix_.slots.size(); ++node) {
+        const std::size_t index = index_of_.at(job->id);
+        if (cluster_.in_flight(node) == 0 && !mix_.is_useless(node) &&
+            node != mix_.jobs[index].too_small) {
+          stalled.insert(index);
+        }
+      }
+    }
+    return stalled;
+  }
+
   [[nodiscard]] TimePoint next_event() const {
     TimePoint next = std::min({end_, stop_, set_mode_});
     for (const auto& [time, job] : to_submit_) {
@@ -230,6 +276,7 @@ class Play {
   const Mix& mix_;
   Cluster cluster_;
   std::mt19937_64 dice_{1};
+  std::uint32_t spoilt_ = 0;
   std::vector<Service> service_;
   std::multimap<TimePoint, const MixedJob*> to_submit_;
   std::map<TaskId, Begun> begun_;
@@ -249,6 +296,11 @@ double MixedJob::seconds_of(std::uint64_t task_rows) const {
 }
 
 double MixedJob::longest_task() const { return seconds_of(std::ranges::max(rows)); }
+
+bool Mix::is_useless(NodeId node) const {
+  return (node == broken_node && percent_spoilt == 100 && spoilt_max == Mix().spoilt_max) ||
+         (node == loaded_node && percent_refused == 100);
+}
 
 Mix draw_mix(std::uint64_t seed) {
   std::mt19937_64 generator(seed);
@@ -274,6 +326,9 @@ Mix draw_mix(std::uint64_t seed) {
     mix.slowness = one_of(generator, {1.5, 3.0, 30.0});
   }
   mix.percent_refused = one_of(generator, {0U, 0U, 0U, 40U});
+  if (mix.slots.size() > 1) {
+    draw_trouble(generator, mix);
+  }
   return mix;
 }
 
@@ -292,7 +347,8 @@ std::ostream& operator<<(std::ostream& out, const Mix& mix) {
     out << " by node " << *mix.loaded_node;
   }
   if (mix.broken_node) {
-    out << ", node " << *mix.broken_node << " breaks";
+    out << ", node " << *mix.broken_node << " spoils " << mix.percent_spoilt << " %, at most "
+        << mix.spoilt_max;
   }
   if (mix.slow_node) {
     out << ", node " << *mix.slow_node << " takes x" << mix.slowness;

@@ -29,7 +29,7 @@ struct MixedJob {
   [[nodiscard]] double longest_task() const;
 };
 
-/// Healthy nodes, and what they are given to do.
+/// Nodes, and what they are given to do.
 struct Mix {
   std::string policy;
   SchedulingMode mode = SchedulingMode::kGlobal;
@@ -38,16 +38,24 @@ struct Mix {
   std::optional<double> stopped_at{};   ///< Then the coordinator does not run for a minute.
   std::optional<double> mode_set_at{};  ///< Until then it is the other mode.
   std::optional<NodeId> slow_node{};
-  double slowness = 1;                  ///< So many times as long as others that node takes.
-  std::optional<NodeId> broken_node{};  ///< Its results are garbage once service is measured.
-  std::uint32_t percent_refused = 0;    ///< Of the offers to any node, or only to the next one.
+  double slowness = 1;                   ///< So many times as long as others that node takes.
+  std::optional<NodeId> broken_node{};   ///< Its results are garbage once service is measured.
+  std::uint32_t percent_spoilt = 100;    ///< Of these results.
+  std::uint32_t spoilt_max = 1'000'000;  ///< After so many the node is sound again.
+  std::uint32_t percent_refused = 0;     ///< Of the offers to any node, or only to the next one.
   std::optional<NodeId> loaded_node{};
+
+  /// Whether the node never does a task once service is measured.
+  [[nodiscard]] bool is_useless(NodeId node) const;
 };
 
 /// What a job got, once all jobs had been submitted and the tasks from before had ended.
 struct Service {
   double slots = 0;  ///< That worked for it, on average, by their speed; a task counts once.
   int copies = 0;    ///< Of its tasks.
+  /// The part of the time in which its tasks waited and none was out, beside an idle node that
+  /// could have done them.
+  double stalled = 0;
 };
 
 /// The same seed gives the same mix with any standard library.

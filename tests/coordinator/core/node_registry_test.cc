@@ -60,7 +60,7 @@ TEST_F(NodeRegistryTest, ViewsThatAreKeptAreThoseThatALookAtEachNodeFinds) {
     const Node& node = nodes_.at(id);
     const std::array<std::function<void()>, 8> events = {
         [&] { nodes_.up(id, {.hello = hello(std::to_string(id), 1 + id % 2)}, now_); },
-        [&] { random() % 4 == 0 ? nodes_.down(id, "gone") : nodes_.refused(id); },
+        [&] { random() % 4 == 0 ? nodes_.down(id, "gone") : nodes_.refused(id, now_); },
         [&] { node.offers.empty() ? nodes_.offer(id, task(0)) : nodes_.answered(id, task(0)); },
         [&] { nodes_.finished(id, 1ms * (1 + random() % 900), 10, now_); },
         [&] { node.drained || random() % 4 > 0 ? nodes_.undrain(id) : nodes_.drain(id, {}); },
@@ -235,7 +235,7 @@ TEST_F(NodeRegistryTest, AnIdleNodeIsShownNoFasterThanTheFastest) {
 TEST_F(NodeRegistryTest, RefusalsRaiseTheShareAndResultsLowerIt) {
   nodes_.up(node_, {.hello = hello("a")}, now_);
   for (int i = 0; i < 100; ++i) {
-    nodes_.refused(node_);
+    nodes_.refused(node_, now_);
   }
   EXPECT_NEAR(nodes_.view(node_, now_).refusal_share, 1, 1e-9);
   EXPECT_LE(nodes_.view(node_, now_).refusal_share, 1);

@@ -526,6 +526,24 @@ TEST(SchedulerLocal, RefusalsByAllNodesOfAJobLetItAskTheOthers) {
   EXPECT_EQ(cluster.state("refused"), JobState::kSucceeded);
 }
 
+/// For ten seconds the node `good` does its tasks, and all others refuse theirs.
+void refuse_elsewhere(Cluster& cluster, NodeId good) {
+  for (int steps = 0; steps < 200; ++steps) {
+    cluster.pass(50ms);
+    for (const TaskId& task : cluster.wanted()) {
+      if (cluster.node_of(task) == good) {
+        cluster.complete(task);
+      }
+    }
+    const auto is_elsewhere = [&](const Cluster::Offer& offer) { return offer.node != good; };
+    for (auto offer = std::ranges::find_if(cluster.offers(), is_elsewhere);
+         offer != cluster.offers().end();
+         offer = std::ranges::find_if(cluster.offers(), is_elsewhere)) {
+      cluster.refuse(TaskId(offer->task.id));
+    }
+  }
+}
+
 TEST(SchedulerLocal, AJobWhoseNodeRefusesAllGetsHalfOfAnothersSlot) {
   Cluster cluster("load-balancing", options());
   cluster.add_node();
@@ -533,17 +551,14 @@ TEST(SchedulerLocal, AJobWhoseNodeRefusesAllGetsHalfOfAnothersSlot) {
   cluster.submit("host", 1000, 1);
   cluster.submit("guest", 200, 1);
   const NodeId own = *cluster.scheduler().job_nodes().shares().at(2).begin();
-  for (int steps = 0; steps < 200; ++steps) {
-    step(cluster);
-    while (!cluster.wanted(own).empty() && cluster.only(own).job == "guest") {
-      cluster.refuse(cluster.only(own));
-    }
-  }
+  refuse_elsewhere(cluster, 1 - own);
   EXPECT_GT(cluster.tally("host", 1 - own).tasks, 90U);
   EXPECT_GT(cluster.tally("guest", 1 - own).tasks, 80U);
+  EXPECT_FALSE(cluster.scheduler().job_nodes().has_displaced(cluster.job("guest")))
+      << "it shares the good node, and refusals by the other one do not make it a guest there";
 }
 
-TEST(SchedulerLocal, JobsWhoseNodesRefuseAllGetHalfOfOneSlotTogether) {
+TEST(SchedulerLocal, JobsWhoseNodesRefuseAllShareTheOneThatIsLeft) {
   Cluster cluster("load-balancing", options());
   JobSpecification like;
   like.training().rounds = 1;
@@ -552,23 +567,10 @@ TEST(SchedulerLocal, JobsWhoseNodesRefuseAllGetHalfOfOneSlotTogether) {
     cluster.submit(job, std::vector<std::uint64_t>(shards, 10), like);
   }
   const NodeId hosts = *cluster.scheduler().job_nodes().shares().at(1).begin();
-  for (int steps = 0; steps < 200; ++steps) {
-    cluster.pass(50ms);
-    for (const TaskId& task : cluster.wanted()) {
-      if (cluster.node_of(task) == hosts) {
-        cluster.complete(task);
-      }
-    }
-    const auto is_elsewhere = [&](const Cluster::Offer& offer) { return offer.node != hosts; };
-    for (auto offer = std::ranges::find_if(cluster.offers(), is_elsewhere);
-         offer != cluster.offers().end();
-         offer = std::ranges::find_if(cluster.offers(), is_elsewhere)) {
-      cluster.refuse(TaskId(offer->task.id));
-    }
-  }
-  EXPECT_GT(cluster.tally("host", hosts).tasks, 290U) << "of 400";
-  EXPECT_GT(cluster.tally("a", hosts).tasks, 30U);
-  EXPECT_GT(cluster.tally("b", hosts).tasks, 30U);
+  refuse_elsewhere(cluster, hosts);
+  EXPECT_GT(cluster.tally("host", hosts).tasks, 250U) << "of 400";
+  EXPECT_EQ(cluster.tally("a", hosts).tasks, 60U);
+  EXPECT_EQ(cluster.tally("b", hosts).tasks, 60U);
 }
 
 TEST(SchedulerLocal, NodesOfOthersAreNoLackOfCapacity) {

@@ -25,19 +25,22 @@ double width_of(const MixedJob& job, double slots) {
 /// those that more urgent jobs leave, by weighted max-min fairness among its equals. In local mode
 /// all jobs may have been given the smallest node.
 double slots_due(const Mix& mix, const MixedJob& job) {
-  double left = 0;
-  for (NodeId node = 0; node < mix.slots.size(); ++node) {
-    left += node == job.too_small || node == mix.broken_node ? 0 : mix.slots[node];
-  }
-  if (mix.mode == SchedulingMode::kLocal) {
-    left = std::ranges::min(mix.slots);
-  }
-  const double all = left;
+  const auto slots_of_both = [&](const MixedJob& other) {
+    double slots = 0;
+    for (NodeId node = 0; node < mix.slots.size(); ++node) {
+      const bool fits = node != job.too_small && node != other.too_small && !mix.is_useless(node);
+      slots += fits ? mix.slots[node] : 0;
+    }
+    return slots;
+  };
+  const double all =
+      mix.mode == SchedulingMode::kLocal ? std::ranges::min(mix.slots) : slots_of_both(job);
+  double left = all;
   std::vector<const MixedJob*> equals;
   double weights = 0;
   for (const MixedJob& other : mix.jobs) {
     if (other.priority.level > job.priority.level) {
-      left = std::max(0.0, left - width_of(other, all));
+      left = std::max(0.0, left - width_of(other, slots_of_both(other)));
     } else if (other.priority.level == job.priority.level) {
       equals.push_back(&other);
       weights += other.priority.weight;
@@ -266,6 +269,58 @@ TEST(SchedulerMixes, AnUrgentJobDoesNotLoseTheGoodNodeWhileABrokenOneIsTried) {
       }
     }
   }
+}
+
+TEST(SchedulerMixes, ATaskGoesBackToTheNodeThatFailedAtItIfAnUrgentJobNeverLeavesTheOther) {
+  for (const SchedulingMode mode : {SchedulingMode::kGlobal, SchedulingMode::kLocal}) {
+    for (const char* policy : kPolicies) {
+      for (const std::uint32_t failures : {1U, 6U}) {
+        Mix mix = {.policy = policy,
+                   .mode = mode,
+                   .slots = {1, 1},
+                   .jobs = {training("low", 1, 1, {}), training("urgent", 1, 0.05, {.level = 1})},
+                   .broken_node = 0,
+                   .spoilt_max = failures};
+        mix.jobs[1].predicts = true;
+        mix.jobs[1].too_small = 0;
+        EXPECT_GT(play(mix).at(0).slots, failures == 1 ? 0.9 : 0.45) << mix;
+      }
+    }
+  }
+}
+
+TEST(SchedulerMixes, WhatABrokenNodeWastesDoesNotCostAJobItsTurnsAtTheGoodOne) {
+  expect_service({.policy = "load-balancing",
+                  .slots = {4, 1},
+                  .jobs = {training("long", 8, 4, {}), training("other", 1, 0.5, {.weight = 4})},
+                  .broken_node = 0},
+                 0.5);
+}
+
+TEST(SchedulerMixes, LongTasksOfAGuestLeaveTheOwnerOfShortRoundsHalfOfItsNodeAlsoAfterAStop) {
+  Mix mix = {.policy = "load-balancing",
+             .mode = SchedulingMode::kLocal,
+             .slots = {4, 1},
+             .jobs = {training("rows", 1, 0.5, {}), training("host", 2, 0.02, {})},
+             .stopped_at = 5.001,
+             .percent_refused = 80,
+             .loaded_node = 0};
+  mix.jobs[0].predicts = true;
+  mix.jobs[0].overstated = 5;
+  mix.jobs[0].submitted = 2;
+  mix.jobs[1].submitted = 5;
+  EXPECT_GT(play(mix).at(1).slots, 0.4);
+}
+
+TEST(SchedulerMixes, AJobDoesNotWaitForAFasterNodeThatAnUrgentOneHasTakenOver) {
+  Mix mix = {.policy = "load-balancing",
+             .slots = {1, 1},
+             .jobs = {training("low", 2, 0.02, {}), training("urgent", 600, 0.02, {.level = 1})},
+             .slow_node = 0,
+             .slowness = 10};
+  mix.jobs[1].too_small = 0;
+  mix.jobs[1].submitted = 2;
+  EXPECT_LT(play(mix).at(0).stalled, 0.05);
 }
 
 TEST(SchedulerMixes, AFreeSlotOfANodeThatRefusesIsNotTheOneKeptForAnUrgentJob) {

@@ -496,6 +496,25 @@ TEST(SchedulerSharing, ANodeThatDiesOfEveryTaskFailsNoJobWhileAnotherIsBusy) {
   EXPECT_EQ(cluster.node_of(cluster.only()), 0U);
 }
 
+TEST(SchedulerSharing, ANodeThatRefusesAllIsNotAskedForEachOfThousandsOfBatches) {
+  Cluster cluster("load-balancing", side_by_side());
+  cluster.add_node();
+  cluster.add_node();
+  cluster.submit_prediction("rows", 40'000, 10);
+  cluster.accept(cluster.only(0));
+  int refusals = 0;
+  for (int step = 0; step < 100; ++step) {
+    for (; !cluster.wanted(1).empty() && refusals < 1000; ++refusals) {
+      cluster.refuse(cluster.only(1));
+    }
+    cluster.pass(100ms);
+  }
+  EXPECT_LT(refusals, 1000) << "in ten seconds";
+  cluster.pass(1s);
+  cluster.complete(cluster.only(1));
+  EXPECT_EQ(cluster.wanted(1).size(), 1U) << "once it takes one, it gets the next";
+}
+
 TEST(SchedulerSharing, ADivergedJobEndsAloneAndAPausedOneGoesOn) {
   Cluster cluster("load-balancing", side_by_side());
   cluster.add_node();

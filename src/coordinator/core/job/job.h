@@ -62,7 +62,12 @@ struct Job {
   double seconds_per_task = 0;  ///< Measured of a slot: moving average over its tasks; 0: unknown.
   double rows_per_task = 0;     ///< Likewise.
   double seconds_per_row = 0;   ///< The one over the other.
-  std::map<NodeId, double> seconds_per_row_at;  ///< A moving average for each node that did any.
+  /// What one node has taken for its tasks.
+  struct Pace {
+    double seconds_per_row = 0;  ///< A moving average.
+    TimePoint measured_at{};     ///< Its last result.
+  };
+  std::map<NodeId, Pace> pace_at;  ///< For each node that did any.
   Anticipation anticipation;
   GuestTurn guest_turn;
   /// Nodes whose present process was too small for a task of it, or kept failing at them, in any

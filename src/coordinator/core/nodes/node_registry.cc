@@ -14,6 +14,8 @@ namespace {
 
 constexpr std::chrono::milliseconds kAsideFirst{100};
 constexpr std::chrono::seconds kAsideMax{5};
+constexpr std::chrono::milliseconds kRefusalPauseFirst{50};
+constexpr std::chrono::seconds kRefusalPauseMax{1};
 // A node with offers that are not answered is not forgotten yet.
 constexpr std::chrono::seconds kForgetRetry{1};
 
@@ -63,6 +65,7 @@ void NodeRegistry::up(NodeId id, const Heartbeat& beat, TimePoint now) {
   }
   if (!same) {
     node.busy_until = {};
+    node.refusals_in_a_row = 0;
   }
   set_incarnation(id, beat.hello.incarnation);
   node.first_name.reset();
@@ -251,21 +254,29 @@ void NodeRegistry::busy(NodeId id, TimePoint until) {
   all_usable_from_ = std::max(all_usable_from_, until);
 }
 
-void NodeRegistry::refused(NodeId id) {
+void NodeRegistry::refused(NodeId id, TimePoint now) {
   Node& node = nodes_.at(id);
+  if (++node.refusals_in_a_row % Node::kRefusalsPerPause == 0) {
+    const std::uint32_t pauses = node.refusals_in_a_row / Node::kRefusalsPerPause;
+    node.busy_until = now + std::min<Duration>(kRefusalPauseMax, pauses * kRefusalPauseFirst);
+    all_usable_from_ = std::max(all_usable_from_, node.busy_until);
+  }
   ++node.tally.refused;
   node.refusal_share += kAverageWeight * (1 - node.refusal_share);
   refresh(id);
 }
 
-void NodeRegistry::accepted(NodeId id) { nodes_.at(id).busy_in_a_row = 0; }
+void NodeRegistry::accepted(NodeId id) {
+  nodes_.at(id).busy_in_a_row = 0;
+  nodes_.at(id).refusals_in_a_row = 0;
+}
 
 void NodeRegistry::finished(NodeId id, Duration taken, double work, TimePoint now) {
   const double seconds = std::chrono::duration<double>(taken).count();
   Node& node = nodes_.at(id);
   ++node.tally.tasks;
   node.faults_in_a_row = 0;
-  node.busy_in_a_row = 0;
+  accepted(id);
   node.last_fault.clear();
   node.refusal_share -= kAverageWeight * node.refusal_share;
   node.seconds_per_task = moved(node.seconds_per_task, seconds);

@@ -61,7 +61,7 @@ struct alignas(64) Node {
   double refusal_share = 0;  ///< Moving average over its offers, in [0, 1].
   TimePoint measured_at{};
   TimePoint aside_until{};            ///< After a fault.
-  TimePoint busy_until{};             ///< After it had no room for a task.
+  TimePoint busy_until{};             ///< After it had no room for a task, or kept refusing.
   std::optional<JobNumber> reserved;  ///< For one task of the job alone, until that is answered.
   std::optional<TaskKey> drained;     ///< Gets nothing else, so that this task can run alone.
   std::optional<std::uint32_t> view_index;  ///< Among the views of the nodes that serve.
@@ -91,6 +91,7 @@ struct alignas(64) Node {
   std::set<TaskId> offers;    ///< Offers out that have not been answered.
   std::uint32_t faults_in_a_row = 0;
   std::uint32_t busy_in_a_row = 0;
+  std::uint32_t refusals_in_a_row = 0;
   NodeTally tally;  ///< Over all jobs since the start.
   RecentWork recent_work;
   std::uint64_t copies = 0;
@@ -104,7 +105,13 @@ struct alignas(64) Node {
     return state == NodeState::kAlive || state == NodeState::kSuspect;
   }
   /// Whether its last task went wrong or it keeps having no room, so that no job should rely on it.
-  [[nodiscard]] bool is_in_doubt() const { return faults_in_a_row > 0 || busy_in_a_row > 1; }
+  [[nodiscard]] bool is_in_doubt() const {
+    return faults_in_a_row > 0 || busy_in_a_row > 1 || keeps_refusing();
+  }
+  /// More often than a load of 0.8 does in a thousand tasks.
+  [[nodiscard]] bool keeps_refusing() const { return refusals_in_a_row >= kRefusalsPerPause; }
+
+  static constexpr std::uint32_t kRefusalsPerPause = 32;
   [[nodiscard]] std::uint32_t open_slots() const { return reserved ? 1 : slots; }
   /// Whether its silence says that it fails: not once it was told to leave.
   [[nodiscard]] bool is_expected() const {
@@ -209,7 +216,8 @@ class NodeRegistry {
   void doubt(NodeId id, const std::string& why, std::uint32_t failed_before, TimePoint now);
   /// The node has no room: nothing goes to it before `until`.
   void busy(NodeId id, TimePoint until);
-  void refused(NodeId id);
+  /// One that keeps refusing gets pauses, or it would be asked for each of thousands of tasks.
+  void refused(NodeId id, TimePoint now);
   void accepted(NodeId id);
   /// An offer ended in a fault of the node.
   void failed(NodeId id) { ++nodes_.at(id).tally.failed; }

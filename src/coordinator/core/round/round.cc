@@ -12,6 +12,9 @@ namespace {
 
 // From a copy that came to nothing to the next one.
 constexpr std::chrono::milliseconds kCopyPause{250};
+// Between two retries at nodes that have failed.
+constexpr std::chrono::milliseconds kRetryPauseFirst{100};
+constexpr std::chrono::seconds kRetryPauseMax{10};
 
 /// Whether two results have the same bytes. One that is not in memory has its digest.
 bool are_same(const Blob& one, const Blob& other) {
@@ -47,6 +50,7 @@ void Round::queue(std::uint32_t shard, NodeId node) {
   GRADMILL_CHECK(task.place == Place::kPending);
   task.place = Place::kQueued;
   task.node = node;
+  task.retried_on.reset();
   // Most often it is the first of thousands, which takes no search.
   pending_.erase(*pending_.begin() == shard ? pending_.begin() : pending_.find(shard));
   restricted_.erase(shard);
@@ -58,6 +62,14 @@ void Round::unqueue(std::uint32_t shard) {
   task.place = Place::kPending;
   pending_.insert(shard);
   keep_restricted(shard);
+}
+
+void Round::retry(std::uint32_t shard, TimePoint now) {
+  Task& task = at(shard);
+  GRADMILL_CHECK(task.place == Place::kQueued);
+  task.retried_on = task.node;
+  retry_pause_ = std::clamp<Duration>(2 * retry_pause_, kRetryPauseFirst, kRetryPauseMax);
+  retries_from_ = now + retry_pause_;
 }
 
 std::uint64_t Round::offer(std::uint32_t shard, TimePoint now, std::uint64_t rows) {
@@ -111,6 +123,7 @@ bool Round::accept(std::uint32_t shard, std::uint64_t offer, TimePoint now) {
     }
   }
   task.backoffs = 0;
+  task.backoffs_at_home = 0;
   task.refused_by.clear();
   task.retry_at.reset();
   ++accepted_;
@@ -177,7 +190,11 @@ void Round::refuse(std::uint32_t shard, std::uint64_t offer, TimePoint now) {
 
 void Round::fail(std::uint32_t shard, std::uint64_t offer, const std::string& why, TimePoint now) {
   const Lease ended = end_lease(shard, offer, now);
-  at(shard).failed_on.push_back(ended.node);
+  if (at(shard).retried_on == ended.node) {
+    retries_from_ = now + retry_pause_;
+  } else {
+    at(shard).failed_on.push_back(ended.node);
+  }
   at(shard).last_failure = why;
   keep_restricted(shard);
 }
@@ -335,6 +352,10 @@ Verdict Round::complete(std::uint32_t shard,
   Task& task = at(shard);
   const double taken = Seconds(now - known->offered_at).count();
   task.node = known->node;
+  if (task.retried_on == task.node) {
+    retry_pause_ = {};
+    retries_from_ = now;
+  }
   task.wait_seconds = Seconds(known->offered_at - task.added_at).count() + result.delay_seconds;
   task.transfer_seconds = std::max(0.0, taken - result.compute_seconds - result.delay_seconds);
   task.result = std::move(result);

@@ -65,7 +65,9 @@ class Round {
     std::set<NodeId> refused_by;        ///< Nodes that get no offer until they are forgiven.
     std::optional<TimePoint> retry_at;  ///< Backing off: when they are.
     unsigned backoffs = 0;              ///< In a row.
+    unsigned backoffs_at_home = 0;      ///< Those of them that its job's own nodes caused.
     std::vector<NodeId> failed_on;      ///< Nodes that tried and failed, once per failure.
+    std::optional<NodeId> retried_on;   ///< Where its last offer went, if that was by retry().
     std::set<NodeId> diverged_on;       ///< Nodes whose loss became infinite; asked no more.
     std::vector<NodeId> died_on;        ///< Nodes whose process ended with it, once each time.
     unsigned ended_with = 0;            ///< Processes that ended and had it, begun or not.
@@ -80,7 +82,7 @@ class Round {
     /// It may be what ended processes, so it runs alone: no other task shall die, or be blamed.
     [[nodiscard]] bool is_suspect() const { return ended_with >= 2; }
     /// So often that in local mode it may ask the nodes of other jobs.
-    [[nodiscard]] bool is_often_refused() const { return backoffs >= 3; }
+    [[nodiscard]] bool is_often_refused() const { return backoffs_at_home >= 3; }
   };
 
   /// `offers_before`: what the numbers of its offers start behind.
@@ -120,6 +122,10 @@ class Round {
   }
   /// Whether a pending task may go to the node.
   [[nodiscard]] bool wants(NodeId node) const;
+  /// Whether the shard has failed somewhere, and the pause after the last retry() is over.
+  [[nodiscard]] bool may_retry(std::uint32_t shard, TimePoint now) const {
+    return !task(shard).failed_on.empty() && retries_from_ <= now;
+  }
   /// Whether some node is at work, or is being given what it needs for it.
   [[nodiscard]] bool has_takers() const { return taken_ > 0; }
   /// Since when no node is; of use while none is.
@@ -171,6 +177,10 @@ class Round {
   /// Pending to queued, and back.
   void queue(std::uint32_t shard, NodeId node);
   void unqueue(std::uint32_t shard);
+  /// The shard is queued at a node that has failed at it, though another one has not. To fail there
+  /// again proves nothing against the shard, and is not counted. The next retry of any shard waits
+  /// for a pause that doubles until one succeeds.
+  void retry(std::uint32_t shard, TimePoint now);
   /// Queued to offered; returns the new offer's number. By its `rows` the task's time is compared
   /// with that of others.
   std::uint64_t offer(std::uint32_t shard, TimePoint now, std::uint64_t rows = 1);
@@ -203,6 +213,8 @@ class Round {
   [[nodiscard]] std::vector<std::uint32_t> died(NodeId node, TimePoint until = TimePoint::max());
   /// Starts a back-off of a pending task; nodes that refused are asked again from `retry_at` on.
   void back_off(std::uint32_t shard, TimePoint retry_at);
+  /// In local mode: a node of the job's own is among those that have caused it.
+  void blame_own_nodes(std::uint32_t shard) { ++at(shard).backoffs_at_home; }
   /// Ends it: forgets the refusals.
   void forgive(std::uint32_t shard);
 
@@ -262,6 +274,8 @@ class Round {
   std::list<Aging> leases_;  // of all tasks, oldest first
   RunningMedian seconds_;    // of the tasks done, from offer to result
   RunningMedian rows_;       // of those that were offered and done
+  Duration retry_pause_{};   // after the last retry; none once one has succeeded
+  TimePoint retries_from_{};
   std::size_t done_ = 0;
   std::size_t skipped_ = 0;
   std::size_t out_ = 0;       // tasks with an offer, or two

@@ -160,6 +160,11 @@ bool JobNodes::serves(NodeId node, const Job& job) const {
   return mode_ == SchedulingMode::kGlobal || (open != open_.end() && open->second.contains(node));
 }
 
+bool JobNodes::owns(const Job& job, NodeId node) const {
+  const auto own = shares_.find(job.number);
+  return own != shares_.end() && own->second.contains(node);
+}
+
 bool JobNodes::is_unowned(NodeId node) const {
   return std::ranges::none_of(shares_, [&](const auto& own) { return own.second.contains(node); });
 }

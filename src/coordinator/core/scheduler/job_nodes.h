@@ -40,6 +40,8 @@ class JobNodes {
   /// In local mode, the nodes of each job that has any to do with.
   [[nodiscard]] const NodeShares& shares() const { return shares_; }
   [[nodiscard]] bool serves(NodeId node, const Job& job) const;
+  /// Whether the node is in the share of the job; never in global mode.
+  [[nodiscard]] bool owns(const Job& job, NodeId node) const;
   /// In local mode, whether no job has the node as its own.
   [[nodiscard]] bool is_unowned(NodeId node) const;
   /// Whether the two have the same nodes.

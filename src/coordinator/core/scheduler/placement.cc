@@ -1,6 +1,7 @@
 #include "coordinator/core/scheduler/placement.h"
 
 #include <algorithm>
+#include <chrono>
 #include <deque>
 #include <iterator>
 #include <limits>
@@ -12,17 +13,30 @@
 namespace gradmill::coordinator {
 namespace {
 
-/// Those that took more than twice as long for the job's rows as the fastest that it can have.
-std::set<NodeId> nodes_slow_for(const Job& job, const NodeRegistry& nodes, const JobNodes& owners) {
-  double least = std::numeric_limits<double>::max();
-  for (const auto& [node, seconds] : job.seconds_per_row_at) {
+/// Those that took more than twice as long for the job's rows as the fastest that it can have. But
+/// others may never leave it a fast one: no node is slow once the job has had no result from those
+/// for two of its tasks at this node.
+std::set<NodeId> nodes_slow_for(const Job& job,
+                                const NodeRegistry& nodes,
+                                const JobNodes& owners,
+                                TimePoint now) {
+  double least = std::numeric_limits<double>::infinity();
+  for (const auto& [node, pace] : job.pace_at) {
     if (nodes.at(node).reachable() && owners.serves(node, job)) {
-      least = std::min(least, seconds);
+      least = std::min(least, pace.seconds_per_row);
     }
   }
+  TimePoint last_fast{};
+  for (const auto& [node, pace] : job.pace_at) {
+    if (pace.seconds_per_row <= 2 * least) {
+      last_fast = std::max(last_fast, pace.measured_at);
+    }
+  }
+  const double without_fast = std::chrono::duration<double>(now - last_fast).count();
   std::set<NodeId> slow;
-  for (const auto& [node, seconds] : job.seconds_per_row_at) {
-    if (seconds > 2 * least) {
+  for (const auto& [node, pace] : job.pace_at) {
+    if (pace.seconds_per_row > 2 * least &&
+        without_fast < 2 * pace.seconds_per_row * job.rows_per_task) {
       slow.insert(node);
     }
   }
@@ -163,11 +177,15 @@ bool Placement::assign_restricted(Job& job, std::uint32_t shard, TimePoint now) 
   if (round.task(shard).retry_at.value_or(TimePoint::max()) <= now) {
     round.forgive(shard);
   }
-  if (assign(job, shard, now)) {
+  if (assign(job, shard, now) || retry(job, shard, now)) {
     return true;
   }
   if (!round.task(shard).refused_by.empty() && !round.task(shard).retry_at) {
     round.back_off(shard, now + backoff(round.task(shard).backoffs, jitter_));
+    const auto is_own = [&](NodeId node) { return slots_.job_nodes().owns(job, node); };
+    if (std::ranges::any_of(round.task(shard).refused_by, is_own)) {
+      round.blame_own_nodes(shard);
+    }
   }
   return false;
 }
@@ -187,9 +205,25 @@ bool Placement::assign(Job& job, std::uint32_t shard, TimePoint now) {
   return node.has_value();
 }
 
+bool Placement::retry(Job& job, std::uint32_t shard, TimePoint now) {
+  if (jobs_.running().size() < 2 || !job.round->may_retry(shard, now) || !nodes_.has_free_slot()) {
+    return false;
+  }
+  const std::vector<NodeId>& failed_on = job.round->task(shard).failed_on;
+  std::set<NodeId> others = nodes_.alive();
+  std::erase_if(others, [&](NodeId node) { return std::ranges::count(failed_on, node) > 0; });
+  const std::optional<NodeId> node = pick_idle(job, shard, others, now);
+  if (node) {
+    queue_at(job, shard, *node);
+    job.round->retry(shard, now);
+  }
+  return node.has_value();
+}
+
 std::optional<NodeId> Placement::pick(const Job& job, std::uint32_t shard, TimePoint now) {
   const std::vector<NodeId>& failed_on = job.round->task(shard).failed_on;
   std::set<NodeId> closed = job.round->closed_to(shard);
+  closed.merge(kept_for_owners(job, shard, now));
   const auto ask_policy = [&] {
     Candidates candidates =
         nodes_.candidates(closed, failed_on, now, slots_.job_nodes().open_to(job, shard));
@@ -203,7 +237,7 @@ std::optional<NodeId> Placement::pick(const Job& job, std::uint32_t shard, TimeP
   // The policy takes all tasks for alike. So a node may seem slow for what other jobs gave it, and
   // the one that it waits for may not be free for long.
   std::optional<NodeId> node =
-      pick_idle(job, shard, nodes_slow_for(job, nodes_, slots_.job_nodes()), now);
+      pick_idle(job, shard, nodes_slow_for(job, nodes_, slots_.job_nodes(), now), now);
   const std::size_t closed_before = closed.size();
   for (NodeId held = 0; !node && held < nodes_.size(); ++held) {
     if (slots_.is_held_for_long(held, job, now)) {
@@ -215,6 +249,14 @@ std::optional<NodeId> Placement::pick(const Job& job, std::uint32_t shard, TimeP
   }
   // For a task that has failed it matters more to be tried at another node than soon.
   return node && std::ranges::count(failed_on, *node) == 0 ? node : std::nullopt;
+}
+
+std::set<NodeId> Placement::kept_for_owners(const Job& job,
+                                            std::uint32_t shard,
+                                            TimePoint now) const {
+  const bool is_guest =
+      slots_.job_nodes().is_displaced(job, shard) && !job.round->task(shard).is_suspect();
+  return is_guest ? slots_.kept_from_guest(job, now) : std::set<NodeId>();
 }
 
 void Placement::queue_at(Job& job, std::uint32_t shard, NodeId node) {
@@ -263,6 +305,7 @@ std::optional<NodeId> Placement::pick_idle(const Job& job,
   const Round::Task& task = job.round->task(shard);
   std::set<NodeId> closed = job.round->closed_to(shard, nodes_);
   closed.insert(but.begin(), but.end());
+  closed.merge(kept_for_owners(job, shard, now));
   const Candidates candidates =
       nodes_.candidates(closed, task.failed_on, now, slots_.job_nodes().open_to(job, shard));
   std::vector<NodeView> idle;

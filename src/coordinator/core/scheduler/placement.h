@@ -70,9 +70,16 @@ class Placement {
   bool assign_restricted(Job& job, std::uint32_t shard, TimePoint now);
   /// Queues the task at the node that the policy picks, if it picks one.
   bool assign(Job& job, std::uint32_t shard, TimePoint now);
+  /// Queues the task at an idle node that has failed at it, if it is time: other jobs may never
+  /// leave it any other.
+  bool retry(Job& job, std::uint32_t shard, TimePoint now);
   /// The node that the policy picks for the shard. Beside other jobs it does not wait for far
   /// longer tasks, nor while a node is free that the job has not found slow.
   std::optional<NodeId> pick(const Job& job, std::uint32_t shard, TimePoint now);
+  /// The nodes of others that the shard may not have for the moment, if it is displaced.
+  [[nodiscard]] std::set<NodeId> kept_for_owners(const Job& job,
+                                                 std::uint32_t shard,
+                                                 TimePoint now) const;
   void offer_queued(TimePoint now, Actions& actions);
   /// Gives nodes that would stay idle what waits behind the late tasks of others.
   void relieve_late_nodes(TimePoint now, Actions& actions);

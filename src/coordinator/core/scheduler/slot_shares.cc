@@ -35,6 +35,11 @@ bool is_held_by_others(const Node& node, const Job& job) {
           std::any_of(node.offers.begin(), node.offers.end(), is_other));
 }
 
+/// Whether the job will have more tasks soon.
+bool is_expected(const Job& job, TimePoint now) {
+  return job.anticipation.is_expected(now) && !job.move && job.work->has_more();
+}
+
 /// Jobs on the same nodes compete, and no others do.
 std::map<JobNumber, std::uint64_t> pools_of(const NodeShares& shares) {
   std::map<JobNumber, std::uint64_t> pools;
@@ -206,6 +211,7 @@ void SlotShares::excuse_silence(Duration gap, TimePoint now) {
   }
   for (const auto& [number, job] : jobs_.running()) {
     job->anticipation.excuse_silence(gap, now);
+    job->guest_turn.excuse_silence(gap);
   }
 }
 
@@ -221,7 +227,7 @@ void SlotShares::measure(
   job.seconds_per_task = moved(job.seconds_per_task, seconds(taken));
   job.rows_per_task = moved(job.rows_per_task, rows);
   job.seconds_per_row = job.seconds_per_task / job.rows_per_task;
-  job.seconds_per_row_at[node] = moved(job.seconds_per_row_at[node], seconds(taken) / rows);
+  job.pace_at[node] = {moved(job.pace_at[node].seconds_per_row, seconds(taken) / rows), now};
   job.anticipation.task_ended(taken, now);
   for (const NodeId other : job.round->task(shard).failed_on) {
     const NodeTally& tally = job.tallies[other];
@@ -238,8 +244,7 @@ void SlotShares::measure(
 }
 
 bool SlotShares::awaits(const Job& job, const Job& other, TimePoint now) const {
-  if (&other == &job || !other.anticipation.is_expected(now) || other.move ||
-      !other.work->has_more() || !job.round || job.round->complete()) {
+  if (&other == &job || !is_expected(other, now) || !job.round || job.round->complete()) {
     return false;
   }
   // A guess may be far too high, and only a task of the job puts it right.
@@ -387,6 +392,28 @@ SlotShares::KeptSlots SlotShares::kept_from(const Job& job, TimePoint now) const
   return kept;
 }
 
+std::set<NodeId> SlotShares::kept_from_guest(const Job& job, TimePoint now) const {
+  std::set<NodeId> kept;
+  if (job.guest_turn.is_due(now)) {
+    return kept;
+  }
+  for (const auto& [number, own] : job_nodes_.shares()) {
+    const auto found = jobs_.running().find(number);
+    if (found == jobs_.running().end() || job_nodes_.are_rivals(job, *found->second)) {
+      continue;
+    }
+    const Job& owner = *found->second;
+    if (owner.priority.level >= job.priority.level && is_expected(owner, now) &&
+        is_worth_a_wait(owner, job, now)) {
+      const Slots slots = slots_of(owner, now);
+      if (claim_of(owner, job, slots.all) >= slots.own + slots.free) {
+        kept.insert(own.begin(), own.end());
+      }
+    }
+  }
+  return kept;
+}
+
 bool SlotShares::is_held_for_long(NodeId node, const Job& job, TimePoint now) const {
   const auto is_long = [&](const TaskId& task) {
     if (task.job == job.id) {
@@ -414,7 +441,7 @@ bool SlotShares::is_crowded_out(const Job& job, TimePoint now) const {
       return true;
     }
   }
-  return stands_back(job, now);
+  return stands_back(job, now) || (!is_confined && !kept_from_guest(job, now).empty());
 }
 
 void SlotShares::check_invariants() const {

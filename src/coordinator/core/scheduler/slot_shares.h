@@ -73,6 +73,9 @@ class SlotShares {
   [[nodiscard]] bool stands_back(const Job& job, TimePoint now) const {
     return kept_from(job, now).for_job != nullptr;
   }
+  /// The nodes whose free slots a displaced task of the job must leave to the next round of their
+  /// owner. None while its GuestTurn is due, so that it gets on.
+  [[nodiscard]] std::set<NodeId> kept_from_guest(const Job& job, TimePoint now) const;
   /// Whether all slots of the node have tasks of other jobs that take far longer than one of this
   /// job: as they were expected to, or as they have so far.
   [[nodiscard]] bool is_held_for_long(NodeId node, const Job& job, TimePoint now) const;

@@ -71,7 +71,10 @@ Actions Scheduler::task_accepted(const TaskId& task, TimePoint now) {
 
 Actions Scheduler::task_refused(NodeId node, const TaskId& task, TimePoint now) {
   slots_.end_offer(node, task, SlotShares::SlotTime::kWasted, now);
-  nodes_.refused(node);
+  nodes_.refused(node, now);
+  if (!nodes_.usable(node, now)) {
+    placement_.reclaim_queue(node);
+  }
   Actions actions;
   if (Job* const job = holder_of(task)) {
     job->round->refuse(task.shard, task.offer, now);
@@ -132,7 +135,12 @@ Actions Scheduler::task_done(NodeId node, const TaskId& task, TaskResult result,
 
 Actions Scheduler::task_failed(
     NodeId node, const TaskId& task, LossReason reason, const std::string& why, TimePoint now) {
-  slots_.end_offer(node, task, SlotShares::SlotTime::kUsed, now);
+  // A job that paid for its tries at a broken node would never have its turn at a good one.
+  const bool is_node_to_blame = nodes_.at(node).faults_in_a_row > 0;
+  slots_.end_offer(node,
+                   task,
+                   is_node_to_blame ? SlotShares::SlotTime::kWasted : SlotShares::SlotTime::kUsed,
+                   now);
   const Job* const holder = holder_of(task);
   const bool is_too_small =
       reason == LossReason::kTooLarge ||

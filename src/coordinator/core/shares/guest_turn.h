@@ -20,6 +20,8 @@ class GuestTurn {
 
   /// The job has no displaced task that waits: it saves no time up meanwhile.
   void pass(TimePoint now) { due_at_ = shard_ ? due_at_ : std::max(due_at_, now); }
+  /// Nor does it while the coordinator is stopped, as it was for the last `gap`.
+  void excuse_silence(Duration gap) { due_at_ += gap; }
   /// The shard is offered out of turn, while so many jobs have displaced tasks.
   void take(std::uint32_t shard, int guests, TimePoint now) {
     shard_ = shard;
