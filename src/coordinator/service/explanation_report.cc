@@ -230,6 +230,10 @@ class Look {
   }
 
   [[nodiscard]] Finding by_anticipation() const {
+    if (!scheduler_.job_nodes().serves(id_, job_) &&
+        scheduler_.slots().kept_from_guest(job_, now_).contains(id_)) {
+      return Reason{"slots_taken", "its free slots are kept for the next round of its owner"};
+    }
     const SlotShares::KeptSlots kept = scheduler_.slots().kept_from(job_, now_);
     return kept.are_at(id_)
                ? Finding({"slots_taken",

@@ -274,11 +274,11 @@ TEST(SchedulerMixes, AnUrgentJobDoesNotLoseTheGoodNodeWhileABrokenOneIsTried) {
 TEST(SchedulerMixes, ATaskGoesBackToTheNodeThatFailedAtItIfAnUrgentJobNeverLeavesTheOther) {
   for (const SchedulingMode mode : {SchedulingMode::kGlobal, SchedulingMode::kLocal}) {
     for (const char* policy : kPolicies) {
-      for (const std::uint32_t failures : {1U, 6U}) {
+      for (const std::uint32_t failures : {1U, 5U}) {
         Mix mix = {.policy = policy,
                    .mode = mode,
                    .slots = {1, 1},
-                   .jobs = {training("low", 1, 1, {}), training("urgent", 1, 0.05, {.level = 1})},
+                   .jobs = {training("low", 1, 0.2, {}), training("urgent", 1, 0.05, {.level = 1})},
                    .broken_node = 0,
                    .spoilt_max = failures};
         mix.jobs[1].predicts = true;
@@ -287,6 +287,14 @@ TEST(SchedulerMixes, ATaskGoesBackToTheNodeThatFailedAtItIfAnUrgentJobNeverLeave
       }
     }
   }
+}
+
+TEST(SchedulerMixes, LongTriesAtABrokenNodeDoNotKeepATaskFromTheGoodOne) {
+  expect_service({.policy = "load-balancing",
+                  .slots = {1, 1},
+                  .jobs = {training("a", 1, 600, {}), training("b", 8, 70, {})},
+                  .broken_node = 0},
+                 0.6);
 }
 
 TEST(SchedulerMixes, WhatABrokenNodeWastesDoesNotCostAJobItsTurnsAtTheGoodOne) {

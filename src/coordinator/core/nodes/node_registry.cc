@@ -258,7 +258,8 @@ void NodeRegistry::refused(NodeId id, TimePoint now) {
   Node& node = nodes_.at(id);
   if (++node.refusals_in_a_row % Node::kRefusalsPerPause == 0) {
     const std::uint32_t pauses = node.refusals_in_a_row / Node::kRefusalsPerPause;
-    node.busy_until = now + std::min<Duration>(kRefusalPauseMax, pauses * kRefusalPauseFirst);
+    const Duration pause = std::min<Duration>(kRefusalPauseMax, pauses * kRefusalPauseFirst);
+    node.busy_until = std::max(node.busy_until, now + pause);
     all_usable_from_ = std::max(all_usable_from_, node.busy_until);
   }
   ++node.tally.refused;

@@ -195,6 +195,7 @@ void Round::fail(std::uint32_t shard, std::uint64_t offer, const std::string& wh
   } else {
     at(shard).failed_on.push_back(ended.node);
   }
+  at(shard).retry_from = now + (now - ended.offered_at);
   at(shard).last_failure = why;
   keep_restricted(shard);
 }
@@ -260,7 +261,7 @@ std::vector<std::uint32_t> Round::died(NodeId node, TimePoint until) {
 
 void Round::give_back(std::uint32_t shard, std::uint64_t offer, TimePoint now) {
   const Lease ended = end_lease(shard, offer, now);
-  at(shard).given_back += ended.accepted ? 1U : 0U;
+  at(shard).given_back += ended.accepted && at(shard).retried_on != ended.node ? 1U : 0U;
 }
 
 void Round::back_off(std::uint32_t shard, TimePoint retry_at) {

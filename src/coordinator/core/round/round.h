@@ -1,6 +1,7 @@
 // The bookkeeping of one round: which shard is where, and which results have counted.
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <deque>
@@ -74,6 +75,7 @@ class Round {
     unsigned given_back = 0;            ///< Times a node accepted, and gave it back unharmed.
     std::string last_failure;           ///< For people.
     TimePoint copy_from{};              ///< Not before this is it copied again.
+    TimePoint retry_from{};             ///< Nor before this does it go back to where it failed.
     TimePoint added_at{};               ///< To the round.
     TaskResult result;
     double wait_seconds = 0;      ///< Once done.
@@ -122,9 +124,10 @@ class Round {
   }
   /// Whether a pending task may go to the node.
   [[nodiscard]] bool wants(NodeId node) const;
-  /// Whether the shard has failed somewhere, and the pause after the last retry() is over.
+  /// Whether the shard has failed somewhere, has since waited for as long as that try took, and
+  /// the pause after the last retry() is over.
   [[nodiscard]] bool may_retry(std::uint32_t shard, TimePoint now) const {
-    return !task(shard).failed_on.empty() && retries_from_ <= now;
+    return !task(shard).failed_on.empty() && std::max(retries_from_, task(shard).retry_from) <= now;
   }
   /// Whether some node is at work, or is being given what it needs for it.
   [[nodiscard]] bool has_takers() const { return taken_ > 0; }

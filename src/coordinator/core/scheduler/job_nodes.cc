@@ -60,7 +60,8 @@ std::vector<NodeSupply> supplies_of(const NodeRegistry& nodes, TimePoint now) {
   return supplies;
 }
 
-/// Takes the nodes that are in doubt out of `supplies`, unless some job has no other that fits.
+/// Takes the nodes that are in doubt out of `supplies`, but for those that fit a job which has no
+/// other.
 std::set<NodeId> take_doubtful(std::vector<NodeSupply>& supplies,
                                const NodeRegistry& nodes,
                                const std::map<JobNumber, Job*>& running) {
@@ -70,14 +71,17 @@ std::set<NodeId> take_doubtful(std::vector<NodeSupply>& supplies,
       doubtful.insert(supply.node);
     }
   }
-  const auto can_do_without = [&](const auto& job) {
-    return std::ranges::any_of(supplies, [&](const NodeSupply& one) {
-      return !doubtful.contains(one.node) && !job.second->unfit_nodes.contains(one.node);
-    });
-  };
-  if (doubtful.empty() || !std::ranges::all_of(running, can_do_without)) {
-    return {};
+  std::set<NodeId> needed;
+  for (auto next = running.begin(); next != running.end() && !doubtful.empty(); ++next) {
+    const std::set<NodeId>& unfit = next->second->unfit_nodes;
+    const auto is_sound_and_fits = [&](const NodeSupply& one) {
+      return !doubtful.contains(one.node) && !unfit.contains(one.node);
+    };
+    if (std::ranges::none_of(supplies, is_sound_and_fits)) {
+      std::ranges::set_difference(doubtful, unfit, std::inserter(needed, needed.end()));
+    }
   }
+  std::erase_if(doubtful, [&](NodeId node) { return needed.contains(node); });
   std::erase_if(supplies, [&](const NodeSupply& one) { return doubtful.contains(one.node); });
   return doubtful;
 }

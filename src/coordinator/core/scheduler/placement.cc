@@ -196,7 +196,8 @@ bool Placement::assign(Job& job, std::uint32_t shard, TimePoint now) {
   if (!node && (queues_ahead() || nodes_.has_free_slot())) {
     const bool may_wait_for_node =
         !task.is_suspect() &&
-        (queues_ahead() || (policy_->waits_for_slots() && !slots_.stands_back(job, now)));
+        (queues_ahead() ||
+         (policy_->waits_for_slots() && !slots_.stands_back(job, now) && !is_guest(job, shard)));
     node = may_wait_for_node ? pick(job, shard, now) : pick_idle(job, shard, {}, now);
   }
   if (node) {
@@ -215,7 +216,9 @@ bool Placement::retry(Job& job, std::uint32_t shard, TimePoint now) {
   const std::optional<NodeId> node = pick_idle(job, shard, others, now);
   if (node) {
     queue_at(job, shard, *node);
-    job.round->retry(shard, now);
+    if (!others.empty()) {
+      job.round->retry(shard, now);
+    }
   }
   return node.has_value();
 }
@@ -223,7 +226,6 @@ bool Placement::retry(Job& job, std::uint32_t shard, TimePoint now) {
 std::optional<NodeId> Placement::pick(const Job& job, std::uint32_t shard, TimePoint now) {
   const std::vector<NodeId>& failed_on = job.round->task(shard).failed_on;
   std::set<NodeId> closed = job.round->closed_to(shard);
-  closed.merge(kept_for_owners(job, shard, now));
   const auto ask_policy = [&] {
     Candidates candidates =
         nodes_.candidates(closed, failed_on, now, slots_.job_nodes().open_to(job, shard));
@@ -251,12 +253,8 @@ std::optional<NodeId> Placement::pick(const Job& job, std::uint32_t shard, TimeP
   return node && std::ranges::count(failed_on, *node) == 0 ? node : std::nullopt;
 }
 
-std::set<NodeId> Placement::kept_for_owners(const Job& job,
-                                            std::uint32_t shard,
-                                            TimePoint now) const {
-  const bool is_guest =
-      slots_.job_nodes().is_displaced(job, shard) && !job.round->task(shard).is_suspect();
-  return is_guest ? slots_.kept_from_guest(job, now) : std::set<NodeId>();
+bool Placement::is_guest(const Job& job, std::uint32_t shard) const {
+  return slots_.job_nodes().is_displaced(job, shard) && !job.round->task(shard).is_suspect();
 }
 
 void Placement::queue_at(Job& job, std::uint32_t shard, NodeId node) {
@@ -305,13 +303,16 @@ std::optional<NodeId> Placement::pick_idle(const Job& job,
   const Round::Task& task = job.round->task(shard);
   std::set<NodeId> closed = job.round->closed_to(shard, nodes_);
   closed.insert(but.begin(), but.end());
-  closed.merge(kept_for_owners(job, shard, now));
   const Candidates candidates =
       nodes_.candidates(closed, task.failed_on, now, slots_.job_nodes().open_to(job, shard));
   std::vector<NodeView> idle;
   std::ranges::copy_if(candidates.free, std::back_inserter(idle), [&](const NodeView& view) {
     return view.in_flight < (task.is_suspect() ? 1U : view.slots) && !kept.are_at(view.id);
   });
+  if (!idle.empty() && is_guest(job, shard)) {
+    const std::set<NodeId> for_owners = slots_.kept_from_guest(job, now);
+    std::erase_if(idle, [&](const NodeView& view) { return for_owners.contains(view.id); });
+  }
   return policy_->pick(idle, 1);
 }
 
@@ -389,10 +390,11 @@ bool Placement::holds_back(const Job& job, TimePoint now) const {
   if (round.pending().empty() || !nodes_.has_free_slot()) {
     return false;
   }
+  const bool is_confined = !slots_.job_nodes().has_displaced(job);
   const std::vector<NodeView>& views = nodes_.views({}, {}, now);
   return std::any_of(views.begin(), views.end(), [&](const NodeView& view) {
     return view.in_flight < view.slots && round.wants(view.id) &&
-           slots_.job_nodes().serves(view.id, job);
+           (!is_confined || slots_.job_nodes().serves(view.id, job));
   });
 }
 

@@ -40,7 +40,7 @@ class Placement {
 
   /// Gives every task that can go somewhere to a node, and offers what has a slot.
   void place_tasks(TimePoint now, Actions& actions);
-  /// Whether the policy keeps a task back although some node has a free slot for it.
+  /// Whether a task waits although some node has a free slot for it.
   [[nodiscard]] bool holds_back(const Job& job, TimePoint now) const;
 
   /// What is queued at the node is pending again.
@@ -76,10 +76,8 @@ class Placement {
   /// The node that the policy picks for the shard. Beside other jobs it does not wait for far
   /// longer tasks, nor while a node is free that the job has not found slow.
   std::optional<NodeId> pick(const Job& job, std::uint32_t shard, TimePoint now);
-  /// The nodes of others that the shard may not have for the moment, if it is displaced.
-  [[nodiscard]] std::set<NodeId> kept_for_owners(const Job& job,
-                                                 std::uint32_t shard,
-                                                 TimePoint now) const;
+  /// Whether the shard may go to the nodes of others, and leaves their owners the slots kept there.
+  [[nodiscard]] bool is_guest(const Job& job, std::uint32_t shard) const;
   void offer_queued(TimePoint now, Actions& actions);
   /// Gives nodes that would stay idle what waits behind the late tasks of others.
   void relieve_late_nodes(TimePoint now, Actions& actions);

@@ -212,6 +212,9 @@ void SlotShares::excuse_silence(Duration gap, TimePoint now) {
   for (const auto& [number, job] : jobs_.running()) {
     job->anticipation.excuse_silence(gap, now);
     job->guest_turn.excuse_silence(gap);
+    for (auto& [node, pace] : job->pace_at) {
+      pace.measured_at = std::min(now, pace.measured_at + gap);
+    }
   }
 }
 
