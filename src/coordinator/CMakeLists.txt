@@ -6,10 +6,10 @@ add_library(gradmill_core OBJECT
   core/policy/policy.cc core/policy/random_policy.cc core/policy/round_robin_policy.cc
   core/round/result_check.cc core/round/round.cc core/round/round_check.cc
   core/round/round_judgement.cc core/scheduler/job_events.cc core/scheduler/job_life.cc
-  core/scheduler/job_nodes.cc core/scheduler/node_events.cc core/scheduler/placement.cc
-  core/scheduler/save_tickets.cc core/scheduler/scheduler.cc core/scheduler/slot_shares.cc
-  core/scheduler/task_events.cc core/scheduler/turns.cc core/shares/anticipation.cc
-  core/shares/fair_share.cc core/shares/node_shares.cc core/offer.cc)
+  core/scheduler/job_nodes.cc core/scheduler/kept_slots.cc core/scheduler/node_events.cc
+  core/scheduler/placement.cc core/scheduler/save_tickets.cc core/scheduler/scheduler.cc
+  core/scheduler/slot_shares.cc core/scheduler/task_events.cc core/scheduler/turns.cc
+  core/shares/anticipation.cc core/shares/fair_share.cc core/shares/node_shares.cc core/offer.cc)
 gradmill_compile_together(gradmill_core)
 target_link_libraries(gradmill_core PRIVATE gradmill_options gradmill_warnings)
 gradmill_sources(gradmill_coordinator SOURCES $<TARGET_OBJECTS:gradmill_core>)

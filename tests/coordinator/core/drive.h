@@ -2,7 +2,9 @@
 #pragma once
 
 #include <array>
+#include <chrono>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -65,6 +67,34 @@ inline SchedulerOptions side_by_side(std::size_t jobs = 16) {
   return {.capacity_timeout = std::chrono::seconds(60),
           .detection = Cluster::no_detection(),
           .running_jobs_max = jobs};
+}
+
+inline SchedulerOptions in_mode(SchedulingMode mode = SchedulingMode::kLocal) {
+  SchedulerOptions options = side_by_side();
+  options.scheduling = mode;
+  return options;
+}
+
+/// Nodes with an offer of the job.
+inline std::set<NodeId> nodes_of(const Cluster& cluster, const std::string& job) {
+  std::set<NodeId> nodes;
+  for (const TaskId& task : cluster.wanted()) {
+    if (task.job == job) {
+      nodes.insert(cluster.node_of(task));
+    }
+  }
+  return nodes;
+}
+
+/// Completes what is out, as if all tasks took `each`, and closes rounds.
+inline void complete_all(Cluster& cluster, Duration each = std::chrono::milliseconds(50)) {
+  cluster.pass(each);
+  for (const TaskId& task : cluster.wanted()) {
+    cluster.complete(task);
+  }
+  while (cluster.has_round_to_advance()) {
+    cluster.close_round();
+  }
 }
 
 /// Completes the offer that is out for longest, as if every task took `each`; closes rounds.

@@ -1,6 +1,7 @@
 // How the running jobs share the slots of the nodes.
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 #include <optional>
 #include <set>
@@ -86,6 +87,9 @@ class SlotShares {
   void check_invariants() const;
 
  private:
+  /// Tasks that take more than so many times as long as others, or as a pause, are far longer.
+  static constexpr double kTimesOfFarLonger = 4;
+
   /// An offer that is out, as its job was charged for it.
   struct TaskCharge {
     FairShare::Charge charge;
@@ -98,6 +102,9 @@ class SlotShares {
     }
   };
 
+  [[nodiscard]] static double seconds(Duration duration) {
+    return std::chrono::duration<double>(duration).count();
+  }
   /// What it was expected to take, or what it has taken so far if that is more.
   [[nodiscard]] static double seconds_of(const TaskCharge& offer, TimePoint now);
   [[nodiscard]] TaskCost expected_cost(const Job& job, std::uint64_t task_rows) const;
