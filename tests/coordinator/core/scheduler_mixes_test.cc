@@ -289,6 +289,18 @@ TEST(SchedulerMixes, ATaskGoesBackToTheNodeThatFailedAtItIfAnUrgentJobNeverLeave
   }
 }
 
+TEST(SchedulerMixes, RefusedOffersDoNotCostAPredictionJobTheRowsThatItIsOwed) {
+  for (const char* policy : kPolicies) {
+    Mix mix = {.policy = policy,
+               .slots = {4, 1},
+               .jobs = {training("a", 1, 1, {}), training("b", 1, 0.5, {})},
+               .percent_refused = 100,
+               .loaded_node = 0};
+    mix.jobs[0].predicts = mix.jobs[1].predicts = true;
+    EXPECT_NEAR(play(mix).at(1).slots, 1.0 / 3, 0.05) << mix;
+  }
+}
+
 TEST(SchedulerMixes, LongTriesAtABrokenNodeDoNotKeepATaskFromTheGoodOne) {
   expect_service({.policy = "load-balancing",
                   .slots = {1, 1},

@@ -50,6 +50,7 @@ void FairShare::join_tier(Member& member) {
   Tier& tier = tiers_[tier_of(member)];
   member.membership = ++memberships_;
   member.unsettled = 0;
+  member.unsettled_rows = 0;
   member.longest_task = 0;
   member.new_ones = 0;
   tier.weight += member.priority.weight;
@@ -213,9 +214,9 @@ FairShare::Charge FairShare::charge(JobNumber job, const TaskCost& expected) {
   tier.rearmost = std::max(tier.rearmost, start - std::max(cost, longest_task(member)) / 2);
   if (!is_training) {
     tier.group_unsettled += cost;
-    tier.rows_served = std::max(tier.rows_served, member.clock.time);
     member.clock.step = expected.rows / member.priority.weight;
     member.clock.time += member.clock.step;
+    member.unsettled_rows += member.clock.step;
   }
   return charge;
 }
@@ -239,6 +240,11 @@ void FairShare::settle(const Charge& charge, const TaskCost& cost) {
   member.unsettled -= expected;
   if (!is_training) {
     tier.group_unsettled -= expected;
+    // Offers that come to nothing move no time on, or those who are behind would lose their due.
+    if (cost.rows > 0) {
+      tier.rows_served = std::max(tier.rows_served, member.clock.time - member.unsettled_rows);
+    }
+    member.unsettled_rows -= charge.cost.rows / member.priority.weight;
     member.clock.time += (cost.rows - charge.cost.rows) / member.priority.weight;
   }
 }

@@ -95,6 +95,7 @@ class FairShare {
     std::uint64_t pool = 0;
     Clock clock{};                 // of slot time, or, of prediction jobs, of rows
     double unsettled = 0;          // what its tasks that are out have added to its slot time
+    double unsettled_rows = 0;     // what they have added to its clock of rows
     double longest_task = 0;       // the most that a recent task has added to it
     std::uint64_t membership = 0;  // another one each time that it joins a tier
     int new_ones = 0;              // new_since_turn of its tier, once it had its first task
@@ -107,7 +108,8 @@ class FairShare {
     double rearmost = 0;  // half of its longest task before that
     Clock group;          // that of all prediction jobs together
     double group_unsettled = 0;
-    double rows_served = 0;  // the virtual time, of rows, of the prediction job served last
+    double rows_served =
+        0;  // the virtual time, of rows, at which the last batch with a result began
     std::uint64_t group_weight = 0;
     std::uint64_t weight = 0;  // of all members
     int new_since_turn = 0;    // since nothing was owed to older jobs, up to kNewPerTurn
