@@ -432,6 +432,51 @@ TEST(SmallNode, IsNotAskedAgainAndAgainWhileTheJobWaitsForABusyOne) {
   EXPECT_EQ(cluster.state("rows"), JobState::kRunning) << cluster.job("rows").end.message;
 }
 
+TEST(SmallNode, WorksForOthersWhileAJobThatItHasNoMemoryForWaitsForItsFirstResult) {
+  Cluster cluster("load-balancing", side_by_side());
+  cluster.add_node();
+  cluster.submit("long", 1, 1);
+  cluster.accept(cluster.only());
+  const NodeId tight = cluster.add_node();
+  cluster.submit("short", 1000, 1);
+  cluster.set_priority({.level = 1});
+  cluster.submit_prediction("rows", 1'000'000, 10);
+  for (int step = 0; step < 700; ++step) {
+    cluster.pass(10ms);
+    for (const TaskId& task : cluster.wanted(tight)) {
+      if (task.job == "rows" && step < 300) {
+        cluster.lack_memory(task);
+      } else {
+        cluster.complete(task);
+      }
+    }
+    if (step == 300) {
+      EXPECT_GT(cluster.tally("short", tight).tasks, 240U) << "of 300";
+    }
+  }
+  EXPECT_GT(cluster.tally("rows", tight).tasks, 0U) << "soon after it has the memory";
+}
+
+TEST(SmallNode, FailsNoJobWhileAnotherNodeWorksForAnotherCoordinator) {
+  Cluster cluster("load-balancing", side_by_side());
+  const NodeId tight = cluster.add_node();
+  const NodeId shared = cluster.add_node();
+  cluster.submit("job", 1, 1);
+  for (int step = 0; step < 3000; ++step) {
+    for (const TaskId& task : cluster.wanted()) {
+      if (cluster.node_of(task) == tight) {
+        cluster.lack_memory(task);
+      } else {
+        cluster.turn_away(task);
+      }
+    }
+    cluster.pass(100ms);
+  }
+  ASSERT_EQ(cluster.state("job"), JobState::kRunning) << cluster.job("job").end.message;
+  cluster.down(shared);
+  time_until_end(cluster, "job", [&](const TaskId& task) { cluster.lack_memory(task); });
+}
+
 TEST(SmallNode, IsAskedAgainAsANewProcess) {
   Cluster cluster("load-balancing", side_by_side(2));
   const NodeId node = cluster.add_node();

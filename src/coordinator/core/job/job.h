@@ -75,6 +75,12 @@ struct Job {
   std::set<NodeId> unfit_nodes;
   /// Those of them that kept failing, which may pass: when each is to be tried again.
   std::map<NodeId, TimePoint> unfit_until;
+  /// What has gone wrong at a node since it last did a task of the job.
+  struct Trouble {
+    std::uint32_t errors = 0;    ///< Times it said that it cannot do one.
+    std::uint32_t given_up = 0;  ///< Times it became unfit for a while.
+  };
+  std::map<NodeId, Trouble> trouble_at;
   JobState state = JobState::kPending;
   std::uint64_t version = 1;  ///< Rises with every change that a follower may see.
   std::int64_t submitted_ms = 0;

@@ -270,6 +270,7 @@ void NodeRegistry::refused(NodeId id, TimePoint now) {
 void NodeRegistry::accepted(NodeId id) {
   nodes_.at(id).busy_in_a_row = 0;
   nodes_.at(id).refusals_in_a_row = 0;
+  nodes_.at(id).works_for_others = false;
 }
 
 void NodeRegistry::finished(NodeId id, Duration taken, double work, TimePoint now) {

@@ -92,7 +92,8 @@ struct alignas(64) Node {
   std::uint32_t faults_in_a_row = 0;
   std::uint32_t busy_in_a_row = 0;
   std::uint32_t refusals_in_a_row = 0;
-  NodeTally tally;  ///< Over all jobs since the start.
+  bool works_for_others = false;  ///< It had no room for the last offer, for another coordinator.
+  NodeTally tally;                ///< Over all jobs since the start.
   RecentWork recent_work;
   std::uint64_t copies = 0;
   std::uint64_t heartbeats_missed = 0;
@@ -216,6 +217,7 @@ class NodeRegistry {
   void doubt(NodeId id, const std::string& why, std::uint32_t failed_before, TimePoint now);
   /// The node has no room: nothing goes to it before `until`.
   void busy(NodeId id, TimePoint until);
+  void set_works_for_others(NodeId id, bool does) { nodes_.at(id).works_for_others = does; }
   /// One that keeps refusing gets pauses, or it would be asked for each of thousands of tasks.
   void refused(NodeId id, TimePoint now);
   void accepted(NodeId id);

@@ -84,7 +84,8 @@ std::optional<EndReason> Round::hopeless(std::uint32_t shard,
   }
   std::set<NodeId> failed(task.failed_on.begin(), task.failed_on.end());
   failed.insert(task.diverged_on.begin(), task.diverged_on.end());
-  const std::set<NodeId> alive = nodes.alive();
+  std::set<NodeId> alive = nodes.alive();
+  std::erase_if(alive, [&](NodeId node) { return too_small_.contains(node); });
   const bool everywhere = std::includes(failed.begin(), failed.end(), alive.begin(), alive.end());
   if ((task.failed_on.size() >= kFailuresMax && everywhere) || task.failed_on.size() >= kTriesMax) {
     return EndReason{"shard_failed",

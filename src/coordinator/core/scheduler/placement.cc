@@ -43,6 +43,15 @@ std::set<NodeId> nodes_slow_for(const Job& job,
   return slow;
 }
 
+/// Whether the task is queued at a node that has failed at it, while one that has not is taken up
+/// by another coordinator.
+bool is_back_for_want_of_room(const Round::Task& task, const NodeRegistry& nodes, TimePoint now) {
+  const auto has_failed = [&](NodeId node) { return std::ranges::count(task.failed_on, node) > 0; };
+  return has_failed(task.node) && std::ranges::any_of(nodes.alive(), [&](NodeId node) {
+           return nodes.at(node).works_for_others && !nodes.usable(node, now) && !has_failed(node);
+         });
+}
+
 }  // namespace
 
 /// What of a job's pending tasks has not been tried yet: first the restricted ones, then the
@@ -177,7 +186,13 @@ bool Placement::assign_restricted(Job& job, std::uint32_t shard, TimePoint now) 
   if (round.task(shard).retry_at.value_or(TimePoint::max()) <= now) {
     round.forgive(shard);
   }
-  if (assign(job, shard, now) || retry(job, shard, now)) {
+  if (assign(job, shard, now)) {
+    if (is_back_for_want_of_room(round.task(shard), nodes_, now)) {
+      round.retry(shard, now);
+    }
+    return true;
+  }
+  if (retry(job, shard, now)) {
     return true;
   }
   if (!round.task(shard).refused_by.empty() && !round.task(shard).retry_at) {

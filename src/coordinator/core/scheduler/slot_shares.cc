@@ -1,6 +1,7 @@
 #include "coordinator/core/scheduler/slot_shares.h"
 
 #include <algorithm>
+#include <array>
 #include <chrono>
 #include <map>
 
@@ -10,13 +11,15 @@
 namespace gradmill::coordinator {
 namespace {
 
+using namespace std::chrono_literals;
+
 // What a task is thought to cost while none was ever measured.
 constexpr double kSecondsGuessed = 0.1;
 // A node that has failed or lost so many tasks of a job, and did none, is unfit for it once another
 // node does one that failed there.
 constexpr std::uint64_t kFailuresOfUnfit = 3;
 // Only another try tells whether such a node has recovered.
-constexpr std::chrono::seconds kUnfitByFailures{30};
+constexpr std::array<std::chrono::seconds, 4> kUnfitByFailures = {1s, 4s, 16s, 30s};
 
 /// Whether other jobs keep `job` from the node: one has it drained, or they have tasks there while
 /// it is full or drained for `job`.
@@ -44,10 +47,12 @@ void SlotShares::set_mode(SchedulingMode mode) {
 }
 
 void SlotShares::keeps_failing(Job& job, NodeId node, TimePoint now) {
-  if (job.unfit_nodes.insert(node).second || job.unfit_until.contains(node)) {
+  if (job.unfit_nodes.insert(node).second) {
+    const std::size_t times = job.trouble_at[node].given_up++;
+    const Duration least = kUnfitByFailures.at(std::min(times, kUnfitByFailures.size() - 1));
     // A job that waits for a busy node would else use up the tries of one task at this one.
     const Duration still = now - job.anticipation.last_result().value_or(job.started_at);
-    job.unfit_until[node] = now + std::max<Duration>(kUnfitByFailures, still);
+    job.unfit_until[node] = now + std::max(least, still);
   }
 }
 
@@ -108,6 +113,7 @@ void SlotShares::add(Job& job) {
   job.anticipation = {};
   job.guest_turn = {};
   job.unfit_nodes.clear();  // Nodes may have been started again since it last ran.
+  job.trouble_at.clear();
 }
 
 void SlotShares::remove(const Job& job) {
@@ -179,6 +185,7 @@ void SlotShares::measure(
   nodes_.finished(node, taken, work, now);
   if (!job.round->too_small().contains(node)) {
     job.unfit_nodes.erase(node);
+    job.trouble_at.erase(node);
   }
   // A task of a few rows is mostly overhead, so each task counts by its rows.
   job.seconds_per_task = moved(job.seconds_per_task, seconds(taken));

@@ -32,16 +32,16 @@ bool has_a_task_done(const Job& job) {
   });
 }
 
-/// Whether the node keeps saying that it cannot do the job, while another one does it. To set it
-/// aside for that would keep it from all jobs.
+/// Whether the node keeps saying that it cannot do the job, while there is hope of another one. To
+/// set it aside for that would keep it from all jobs.
 bool is_better_left_to_others(const Job& job, NodeId node, const NodeRegistry& nodes) {
-  constexpr std::uint32_t kFaultsBefore = 3;
-  const auto does_it = [&](const auto& one) {
-    return one.first != node && one.second.tasks > 0 && nodes.at(one.first).reachable() &&
-           !job.unfit_nodes.contains(one.first);
+  const auto keeps_failing = [&](NodeId one) {
+    constexpr std::uint32_t kErrorsBefore = 3;
+    const auto trouble = job.trouble_at.find(one);
+    return job.unfit_nodes.contains(one) ||
+           (trouble != job.trouble_at.end() && trouble->second.errors >= kErrorsBefore);
   };
-  return (job.unfit_nodes.contains(node) || nodes.at(node).faults_in_a_row >= kFaultsBefore) &&
-         std::ranges::any_of(job.tallies, does_it);
+  return keeps_failing(node) && !std::ranges::all_of(nodes.alive(), keeps_failing);
 }
 
 }  // namespace
@@ -141,12 +141,14 @@ Actions Scheduler::task_failed(
                    task,
                    is_node_to_blame ? SlotShares::SlotTime::kWasted : SlotShares::SlotTime::kUsed,
                    now);
-  const Job* const holder = holder_of(task);
-  const bool is_too_small =
-      reason == LossReason::kTooLarge ||
-      (reason == LossReason::kNodeError && holder != nullptr && jobs_.running().size() > 1 &&
-       is_better_left_to_others(*holder, node, nodes_));
-  if (reason == LossReason::kNodeError && holder != nullptr && !has_a_task_done(*holder)) {
+  Job* const holder = holder_of(task);
+  bool is_too_small = reason == LossReason::kTooLarge;
+  const bool is_error = reason == LossReason::kNodeError && holder != nullptr;
+  if (is_error) {
+    is_too_small = jobs_.running().size() > 1 && is_better_left_to_others(*holder, node, nodes_);
+    ++holder->trouble_at[node].errors;
+  }
+  if (is_error && !is_too_small && !has_a_task_done(*holder)) {
     const auto before = std::ranges::count(holder->round->task(task.shard).failed_on, node);
     nodes_.doubt(node, why, static_cast<std::uint32_t>(before), now);
   } else if (!is_too_small) {
@@ -219,6 +221,7 @@ Actions Scheduler::task_lost(NodeId node,
       if (reason == LossReason::kWorksForOthers) {
         job->round->excuse_idleness(now);  // It waits for its turn there, as among our own jobs.
       }
+      nodes_.set_works_for_others(node, reason == LossReason::kWorksForOthers);
       placement_.leave_alone(node, now);
     }
     ++job->version;
