@@ -243,7 +243,7 @@ class Look {
 
   [[nodiscard]] Finding by_failures() const {
     const auto has_failed = [&](std::uint32_t task) {
-      return std::ranges::count(job_.round->task(task).failed_on, id_) > 0;
+      return job_.round->failed_before_at(task, id_);
     };
     return std::ranges::all_of(pending_, has_failed)
                ? Finding({"set_aside", "it has failed at what waits; another node is preferred"})

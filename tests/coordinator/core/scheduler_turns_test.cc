@@ -477,6 +477,31 @@ TEST(SmallNode, FailsNoJobWhileAnotherNodeWorksForAnotherCoordinator) {
   time_until_end(cluster, "job", [&](const TaskId& task) { cluster.lack_memory(task); });
 }
 
+TEST(SmallNode, FailsNoJobAndStopsNoOtherWhileTheLargeOneIsAwayForLessThanTheCapacityTimeout) {
+  for (const int seconds_away : {50, 200}) {
+    Cluster cluster("load-balancing", side_by_side());
+    const NodeId tight = cluster.add_node();
+    const NodeId large = cluster.add_node();
+    cluster.submit("other", 2100, 1);
+    cluster.set_priority({.level = 1});
+    cluster.submit("job", 20, 1);
+    cluster.down(large);
+    answer_cancelled(cluster);
+    for (int step = 0; step < 10 * seconds_away; ++step) {
+      cluster.pass(100ms);
+      for (const TaskId& task : cluster.wanted(tight)) {
+        if (task.job == "job") {
+          cluster.lack_memory(task);
+        } else {
+          cluster.complete(task);
+        }
+      }
+    }
+    EXPECT_EQ(cluster.state("job"), seconds_away < 60 ? JobState::kRunning : JobState::kFailed);
+    EXPECT_GT(cluster.tally("other", tight).tasks, 450U);
+  }
+}
+
 TEST(SmallNode, IsAskedAgainAsANewProcess) {
   Cluster cluster("load-balancing", side_by_side(2));
   const NodeId node = cluster.add_node();

@@ -85,6 +85,7 @@ void NodeRegistry::up(NodeId id, const Heartbeat& beat, TimePoint now) {
   } else if (beat.leaving) {
     node.state = NodeState::kLeft;
     node.trouble = "is leaving";
+    node.sound_at = now;
   } else if (beat.hello.kernel_id != ml::kernel_id()) {
     node.state = NodeState::kFailed;
     node.trouble = "its kernel '" + beat.hello.kernel_id + "' may give other bits than '" +
@@ -96,6 +97,7 @@ void NodeRegistry::up(NodeId id, const Heartbeat& beat, TimePoint now) {
   } else {
     node.state = NodeState::kAlive;
     node.trouble.clear();
+    node.sound_at = now;
   }
   if (const auto due = after(now, std::min(detection_.suspect_after, detection_.failed_after))) {
     expect_judgement(*due);

@@ -84,6 +84,7 @@ struct alignas(64) Node {
   NodeHello hello;
   TimePoint member_since{};
   std::optional<TimePoint> heard_at{};
+  std::optional<TimePoint> sound_at{};  ///< When it was last heard of as one that works for us.
   std::chrono::milliseconds uptime{0};
   std::string trouble = "has not answered yet";  ///< Why it is not alive, for people.
   std::string last_fault;                        ///< Since its last good result, for people.
@@ -120,6 +121,13 @@ struct alignas(64) Node {
   }
   /// Whether it takes no more tasks, and has some to finish.
   [[nodiscard]] bool is_finishing() const { return state == NodeState::kLeft && !offers.empty(); }
+  /// Whether it takes no task at present, but may soon: it works for another coordinator, or has
+  /// been away for less than `patience`.
+  [[nodiscard]] bool may_be_back(Duration patience, TimePoint now) const {
+    return state == NodeState::kAlive
+               ? works_for_others && busy_until > now
+               : !removed && !first_name && sound_at && now - *sound_at < patience;
+  }
   /// Whether people are to hear of it as a node.
   [[nodiscard]] bool counts() const { return !forgotten && !foreign; }
   /// A node that leaves keeps what it has begun.
@@ -168,6 +176,8 @@ class NodeRegistry {
   [[nodiscard]] bool has_free_slot() const { return !free_.empty(); }
   /// Nodes that answer, or may do so again any moment, also those set aside.
   [[nodiscard]] std::set<NodeId> alive() const;
+  /// Those, and the ones that may be back: see Node::may_be_back().
+  [[nodiscard]] std::set<NodeId> hoped_for(Duration patience, TimePoint now) const;
   /// How many these are if all names of one node count as one.
   [[nodiscard]] std::size_t count_nodes(const std::set<NodeId>& names) const;
   /// All members that were the same process when they last answered; this one among them.

@@ -205,6 +205,16 @@ std::set<NodeId> NodeRegistry::alive() const {
   return ids;
 }
 
+std::set<NodeId> NodeRegistry::hoped_for(Duration patience, TimePoint now) const {
+  std::set<NodeId> ids;
+  for (NodeId id = 0; id < nodes_.size(); ++id) {
+    if (nodes_[id].reachable() || nodes_[id].may_be_back(patience, now)) {
+      ids.insert(ids.end(), id);
+    }
+  }
+  return ids;
+}
+
 bool NodeRegistry::has_open_offers(const std::string& job) const {
   return std::any_of(nodes_.begin(), nodes_.end(), [&](const Node& node) {
     const auto first = node.offers.lower_bound(TaskId{.job = job});

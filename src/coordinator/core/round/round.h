@@ -124,6 +124,9 @@ class Round {
   }
   /// Whether a pending task may go to the node.
   [[nodiscard]] bool wants(NodeId node) const;
+  [[nodiscard]] bool failed_before_at(std::uint32_t shard, NodeId node) const {
+    return std::ranges::count(task(shard).failed_on, node) > 0;
+  }
   /// Whether the shard has failed somewhere, has since waited for as long as that try took, and
   /// the pause after the last retry() is over.
   [[nodiscard]] bool may_retry(std::uint32_t shard, TimePoint now) const {
@@ -154,9 +157,10 @@ class Round {
   /// have the same bits, but a broken one must not end a job alone.
   [[nodiscard]] bool diverged(std::uint32_t shard, const NodeRegistry& nodes) const;
   /// Why the job must end, if there is no hope of a result for the shard, called `name`: it failed
-  /// too often, or ended too many processes that had begun it.
+  /// too often, at all nodes `hoped_for`, or ended too many processes that had begun it.
   [[nodiscard]] std::optional<EndReason> hopeless(std::uint32_t shard,
                                                   const std::string& name,
+                                                  std::set<NodeId> hoped_for,
                                                   const NodeRegistry& nodes) const;
   /// Shards whose only offer is so late by `now` that another node should try them as well, oldest
   /// offer first: three quarters of the shards are done, and it takes more than twice their median,

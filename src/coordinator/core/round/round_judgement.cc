@@ -8,7 +8,7 @@
 namespace gradmill::coordinator {
 namespace {
 
-// Failures of a shard that end the job once every node alive has failed at it.
+// Failures of a shard that end the job once every node that is hoped for has failed at it.
 constexpr std::size_t kFailuresMax = 4;
 // Processes that a shard ended, on at least two nodes, that end the job.
 constexpr std::size_t kDeathsMax = 4;
@@ -66,6 +66,7 @@ std::set<NodeId> Round::closed_to(std::uint32_t shard, const NodeRegistry& nodes
 
 std::optional<EndReason> Round::hopeless(std::uint32_t shard,
                                          const std::string& name,
+                                         std::set<NodeId> hoped_for,
                                          const NodeRegistry& nodes) const {
   const Task& task = this->task(shard);
   const std::size_t dead = nodes.count_nodes({task.died_on.begin(), task.died_on.end()});
@@ -84,9 +85,8 @@ std::optional<EndReason> Round::hopeless(std::uint32_t shard,
   }
   std::set<NodeId> failed(task.failed_on.begin(), task.failed_on.end());
   failed.insert(task.diverged_on.begin(), task.diverged_on.end());
-  std::set<NodeId> alive = nodes.alive();
-  std::erase_if(alive, [&](NodeId node) { return too_small_.contains(node); });
-  const bool everywhere = std::includes(failed.begin(), failed.end(), alive.begin(), alive.end());
+  std::erase_if(hoped_for, [&](NodeId node) { return too_small_.contains(node); });
+  const bool everywhere = std::ranges::includes(failed, hoped_for);
   if ((task.failed_on.size() >= kFailuresMax && everywhere) || task.failed_on.size() >= kTriesMax) {
     return EndReason{"shard_failed",
                      name + " failed " + std::to_string(task.failed_on.size()) +

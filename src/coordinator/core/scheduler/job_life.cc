@@ -79,7 +79,10 @@ void JobLife::end_if_hopeless(Job& job, std::uint32_t shard, TimePoint now, Acti
     return;
   }
   if (const std::optional<EndReason> end =
-          job.round->hopeless(shard, job.work->name_of(job, shard), nodes_)) {
+          job.round->hopeless(shard,
+                              job.work->name_of(job, shard),
+                              nodes_.hoped_for(options_.capacity_timeout, now),
+                              nodes_)) {
     begin_move(job, {JobState::kFailed, *end}, now, actions);
   }
 }

@@ -149,7 +149,7 @@ const std::set<NodeId>* JobNodes::open_to(const Job& job, std::uint32_t shard) c
   // What went wrong at all nodes of the job is tried elsewhere: it may be the nodes.
   const bool is_spoilt = std::all_of(own->second.begin(), own->second.end(), [&](NodeId node) {
     return job.round->too_small().contains(node) || task.diverged_on.contains(node) ||
-           std::find(task.failed_on.begin(), task.failed_on.end(), node) != task.failed_on.end();
+           job.round->failed_before_at(shard, node);
   });
   return is_spoilt ? nullptr : &open_.at(job.number);
 }

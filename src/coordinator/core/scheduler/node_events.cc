@@ -238,11 +238,6 @@ void Scheduler::release_node(NodeId node, LossReason reason, TimePoint now, Acti
   for (const auto& [number, job] : jobs_.running()) {
     job->unfit_nodes.erase(node);  // Its next process may be larger.
     job->trouble_at.erase(node);
-    if (!job->unfit_until.empty() && std::ranges::includes(job->unfit_nodes, nodes_.alive())) {
-      for (auto& [other, until] : job->unfit_until) {
-        until = now;  // It was given up in the hope of this one.
-      }
-    }
     if (job->round) {
       job->round->reopen_to(node);
       // What was left to this node must be tried at the others again: their want may have passed.

@@ -43,15 +43,6 @@ std::set<NodeId> nodes_slow_for(const Job& job,
   return slow;
 }
 
-/// Whether the task is queued at a node that has failed at it, while one that has not is taken up
-/// by another coordinator.
-bool is_back_for_want_of_room(const Round::Task& task, const NodeRegistry& nodes, TimePoint now) {
-  const auto has_failed = [&](NodeId node) { return std::ranges::count(task.failed_on, node) > 0; };
-  return has_failed(task.node) && std::ranges::any_of(nodes.alive(), [&](NodeId node) {
-           return nodes.at(node).works_for_others && !nodes.usable(node, now) && !has_failed(node);
-         });
-}
-
 }  // namespace
 
 /// What of a job's pending tasks has not been tried yet: first the restricted ones, then the
@@ -187,7 +178,8 @@ bool Placement::assign_restricted(Job& job, std::uint32_t shard, TimePoint now) 
     round.forgive(shard);
   }
   if (assign(job, shard, now)) {
-    if (is_back_for_want_of_room(round.task(shard), nodes_, now)) {
+    if (round.failed_before_at(shard, round.task(shard).node) &&
+        has_hope_elsewhere(job, shard, now)) {
       round.retry(shard, now);
     }
     return true;
@@ -225,17 +217,26 @@ bool Placement::retry(Job& job, std::uint32_t shard, TimePoint now) {
   if (jobs_.running().size() < 2 || !job.round->may_retry(shard, now) || !nodes_.has_free_slot()) {
     return false;
   }
-  const std::vector<NodeId>& failed_on = job.round->task(shard).failed_on;
   std::set<NodeId> others = nodes_.alive();
-  std::erase_if(others, [&](NodeId node) { return std::ranges::count(failed_on, node) > 0; });
+  std::erase_if(others, [&](NodeId node) { return job.round->failed_before_at(shard, node); });
   const std::optional<NodeId> node = pick_idle(job, shard, others, now);
   if (node) {
     queue_at(job, shard, *node);
-    if (!others.empty()) {
+    if (!others.empty() || has_hope_elsewhere(job, shard, now)) {
       job.round->retry(shard, now);
     }
   }
   return node.has_value();
+}
+
+bool Placement::has_hope_elsewhere(const Job& job, std::uint32_t shard, TimePoint now) const {
+  for (NodeId node = 0; node < nodes_.size(); ++node) {
+    if (nodes_.at(node).may_be_back(patience_, now) && !job.round->failed_before_at(shard, node) &&
+        !job.round->too_small().contains(node)) {
+      return true;
+    }
+  }
+  return false;
 }
 
 std::optional<NodeId> Placement::pick(const Job& job, std::uint32_t shard, TimePoint now) {
@@ -265,7 +266,7 @@ std::optional<NodeId> Placement::pick(const Job& job, std::uint32_t shard, TimeP
     node = ask_policy();
   }
   // For a task that has failed it matters more to be tried at another node than soon.
-  return node && std::ranges::count(failed_on, *node) == 0 ? node : std::nullopt;
+  return node && !job.round->failed_before_at(shard, *node) ? node : std::nullopt;
 }
 
 bool Placement::is_guest(const Job& job, std::uint32_t shard) const {

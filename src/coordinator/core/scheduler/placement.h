@@ -26,13 +26,20 @@ namespace gradmill::coordinator {
 /// node when a slot is free there, so that each slot goes to the job whose turn it is by then.
 class Placement {
  public:
-  /// `seed` is that of the jitter of pauses. The last three must outlive it.
+  /// `seed` is that of the jitter of pauses; a node that is away is hoped for for `patience`. The
+  /// last three must outlive it.
   Placement(std::unique_ptr<Policy> policy,
             std::uint64_t seed,
+            Duration patience,
             NodeRegistry& nodes,
             const JobTable& jobs,
             SlotShares& slots)
-      : policy_(std::move(policy)), jitter_(seed), nodes_(nodes), jobs_(jobs), slots_(slots) {}
+      : policy_(std::move(policy)),
+        jitter_(seed),
+        patience_(patience),
+        nodes_(nodes),
+        jobs_(jobs),
+        slots_(slots) {}
 
   [[nodiscard]] std::string_view policy() const { return policy_->name(); }
   /// For the tasks that were not offered yet.
@@ -73,6 +80,8 @@ class Placement {
   /// Queues the task at an idle node that has failed at it, if it is time: other jobs may never
   /// leave it any other.
   bool retry(Job& job, std::uint32_t shard, TimePoint now);
+  /// Whether a node that has not failed at the shard may be back soon.
+  [[nodiscard]] bool has_hope_elsewhere(const Job& job, std::uint32_t shard, TimePoint now) const;
   /// The node that the policy picks for the shard. Beside other jobs it does not wait for far
   /// longer tasks, nor while a node is free that the job has not found slow.
   std::optional<NodeId> pick(const Job& job, std::uint32_t shard, TimePoint now);
@@ -116,6 +125,7 @@ class Placement {
 
   std::unique_ptr<Policy> policy_;
   std::mt19937_64 jitter_;
+  Duration patience_;
   NodeRegistry& nodes_;
   const JobTable& jobs_;
   SlotShares& slots_;

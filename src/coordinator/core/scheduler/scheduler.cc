@@ -26,7 +26,7 @@ Scheduler::Scheduler(const SchedulerOptions& options, std::unique_ptr<Policy> po
       nodes_(options.detection),
       turns_(options_, jobs_),
       slots_(options.scheduling, nodes_, jobs_),
-      placement_(std::move(policy), options.seed, nodes_, jobs_, slots_),
+      placement_(std::move(policy), options.seed, options.capacity_timeout, nodes_, jobs_, slots_),
       life_(options_, jobs_, nodes_, slots_, placement_, turns_) {
   options_.capacity_timeout = std::min<Duration>(options_.capacity_timeout, kCapacityTimeoutMax);
 }

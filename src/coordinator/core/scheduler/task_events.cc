@@ -34,14 +34,14 @@ bool has_a_task_done(const Job& job) {
 
 /// Whether the node keeps saying that it cannot do the job, while there is hope of another one. To
 /// set it aside for that would keep it from all jobs.
-bool is_better_left_to_others(const Job& job, NodeId node, const NodeRegistry& nodes) {
+bool is_better_left_to_others(const Job& job, NodeId node, const std::set<NodeId>& hoped_for) {
   const auto keeps_failing = [&](NodeId one) {
     constexpr std::uint32_t kErrorsBefore = 3;
     const auto trouble = job.trouble_at.find(one);
     return job.unfit_nodes.contains(one) ||
            (trouble != job.trouble_at.end() && trouble->second.errors >= kErrorsBefore);
   };
-  return keeps_failing(node) && !std::ranges::all_of(nodes.alive(), keeps_failing);
+  return keeps_failing(node) && !std::ranges::all_of(hoped_for, keeps_failing);
 }
 
 }  // namespace
@@ -145,7 +145,9 @@ Actions Scheduler::task_failed(
   bool is_too_small = reason == LossReason::kTooLarge;
   const bool is_error = reason == LossReason::kNodeError && holder != nullptr;
   if (is_error) {
-    is_too_small = jobs_.running().size() > 1 && is_better_left_to_others(*holder, node, nodes_);
+    is_too_small =
+        jobs_.running().size() > 1 &&
+        is_better_left_to_others(*holder, node, nodes_.hoped_for(options_.capacity_timeout, now));
     ++holder->trouble_at[node].errors;
   }
   if (is_error && !is_too_small && !has_a_task_done(*holder)) {
