@@ -5,6 +5,6 @@ gradmill_test(coordinator_core_test unit
           scheduler_durability_test.cc scheduler_faults_test.cc scheduler_history_test.cc
           scheduler_jobs_test.cc scheduler_local_faults_test.cc scheduler_local_test.cc
           scheduler_membership_test.cc scheduler_mixes_test.cc scheduler_rounds_test.cc
-          scheduler_sharing_test.cc scheduler_stragglers_test.cc scheduler_test.cc
-          scheduler_turns_test.cc scheduler_world_test.cc
+          scheduler_sharing_test.cc scheduler_small_node_test.cc scheduler_stragglers_test.cc
+          scheduler_test.cc scheduler_turns_test.cc scheduler_world_test.cc
   LINK gradmill_coordinator)

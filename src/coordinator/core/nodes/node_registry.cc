@@ -144,6 +144,9 @@ void NodeRegistry::excuse_silence(Duration gap, TimePoint now) {
     if (node.heard_at && (node.is_expected() || node.is_finishing())) {
       node.heard_at = std::min(now, *node.heard_at + gap);
     }
+    if (node.sound_at) {
+      node.sound_at = std::min(now, *node.sound_at + gap);
+    }
   }
 }
 
@@ -265,6 +268,7 @@ void NodeRegistry::refused(NodeId id, TimePoint now) {
     all_usable_from_ = std::max(all_usable_from_, node.busy_until);
   }
   ++node.tally.refused;
+  node.works_for_others = false;
   node.refusal_share += kAverageWeight * (1 - node.refusal_share);
   refresh(id);
 }

@@ -122,11 +122,11 @@ struct alignas(64) Node {
   /// Whether it takes no more tasks, and has some to finish.
   [[nodiscard]] bool is_finishing() const { return state == NodeState::kLeft && !offers.empty(); }
   /// Whether it takes no task at present, but may soon: it works for another coordinator, or has
-  /// been away for less than `patience`.
+  /// been away, or a member without a word, for less than `patience`.
   [[nodiscard]] bool may_be_back(Duration patience, TimePoint now) const {
-    return state == NodeState::kAlive
-               ? works_for_others && busy_until > now
-               : !removed && !first_name && sound_at && now - *sound_at < patience;
+    return state == NodeState::kAlive ? works_for_others && busy_until > now
+                                      : !removed && !first_name && counts() &&
+                                            now - sound_at.value_or(member_since) < patience;
   }
   /// Whether people are to hear of it as a node.
   [[nodiscard]] bool counts() const { return !forgotten && !foreign; }

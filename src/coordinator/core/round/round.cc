@@ -261,7 +261,11 @@ std::vector<std::uint32_t> Round::died(NodeId node, TimePoint until) {
 
 void Round::give_back(std::uint32_t shard, std::uint64_t offer, TimePoint now) {
   const Lease ended = end_lease(shard, offer, now);
-  at(shard).given_back += ended.accepted && at(shard).retried_on != ended.node ? 1U : 0U;
+  at(shard).given_back += ended.accepted ? 1U : 0U;
+}
+
+void Round::leave_to_others(std::uint32_t shard, std::uint64_t offer, TimePoint now) {
+  end_lease(shard, offer, now);
 }
 
 void Round::back_off(std::uint32_t shard, TimePoint retry_at) {

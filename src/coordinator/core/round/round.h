@@ -160,7 +160,7 @@ class Round {
   /// too often, at all nodes `hoped_for`, or ended too many processes that had begun it.
   [[nodiscard]] std::optional<EndReason> hopeless(std::uint32_t shard,
                                                   const std::string& name,
-                                                  std::set<NodeId> hoped_for,
+                                                  const std::set<NodeId>& hoped_for,
                                                   const NodeRegistry& nodes) const;
   /// Shards whose only offer is so late by `now` that another node should try them as well, oldest
   /// offer first: three quarters of the shards are done, and it takes more than twice their median,
@@ -205,6 +205,8 @@ class Round {
   void fail(std::uint32_t shard, std::uint64_t offer, const std::string& why, TimePoint now);
   void lose(std::uint32_t shard, std::uint64_t offer, TimePoint now);
   void give_back(std::uint32_t shard, std::uint64_t offer, TimePoint now);
+  /// As give_back(), where the node has failed and others are hoped for: it counts as no try.
+  void leave_to_others(std::uint32_t shard, std::uint64_t offer, TimePoint now);
   /// Adds the node to too_small(); takes it out, if it is there.
   void close_to(NodeId node, const std::string& why) { too_small_[node] = why; }
   void reopen_to(NodeId node) { too_small_.erase(node); }

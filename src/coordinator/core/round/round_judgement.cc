@@ -66,7 +66,7 @@ std::set<NodeId> Round::closed_to(std::uint32_t shard, const NodeRegistry& nodes
 
 std::optional<EndReason> Round::hopeless(std::uint32_t shard,
                                          const std::string& name,
-                                         std::set<NodeId> hoped_for,
+                                         const std::set<NodeId>& hoped_for,
                                          const NodeRegistry& nodes) const {
   const Task& task = this->task(shard);
   const std::size_t dead = nodes.count_nodes({task.died_on.begin(), task.died_on.end()});
@@ -85,7 +85,6 @@ std::optional<EndReason> Round::hopeless(std::uint32_t shard,
   }
   std::set<NodeId> failed(task.failed_on.begin(), task.failed_on.end());
   failed.insert(task.diverged_on.begin(), task.diverged_on.end());
-  std::erase_if(hoped_for, [&](NodeId node) { return too_small_.contains(node); });
   const bool everywhere = std::ranges::includes(failed, hoped_for);
   if ((task.failed_on.size() >= kFailuresMax && everywhere) || task.failed_on.size() >= kTriesMax) {
     return EndReason{"shard_failed",

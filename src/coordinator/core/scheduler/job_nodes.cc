@@ -71,6 +71,9 @@ std::set<NodeId> take_doubtful(std::vector<NodeSupply>& supplies,
       doubtful.insert(supply.node);
     }
   }
+  if (doubtful.size() == supplies.size()) {
+    return {};
+  }
   std::set<NodeId> needed;
   for (auto next = running.begin(); next != running.end() && !doubtful.empty(); ++next) {
     const std::set<NodeId>& unfit = next->second->unfit_nodes;

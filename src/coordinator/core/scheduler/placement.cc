@@ -177,7 +177,7 @@ bool Placement::assign_restricted(Job& job, std::uint32_t shard, TimePoint now) 
   if (round.task(shard).retry_at.value_or(TimePoint::max()) <= now) {
     round.forgive(shard);
   }
-  if (assign(job, shard, now)) {
+  if (!awaits_absent_node(job, shard, now) && assign(job, shard, now)) {
     if (round.failed_before_at(shard, round.task(shard).node) &&
         has_hope_elsewhere(job, shard, now)) {
       round.retry(shard, now);
@@ -227,6 +227,18 @@ bool Placement::retry(Job& job, std::uint32_t shard, TimePoint now) {
     }
   }
   return node.has_value();
+}
+
+bool Placement::awaits_absent_node(const Job& job, std::uint32_t shard, TimePoint now) const {
+  const Round& round = *job.round;
+  if (round.task(shard).failed_on.empty() || round.may_retry(shard, now)) {
+    return false;
+  }
+  const auto has_failed = [&](const NodeView& view) {
+    return round.failed_before_at(shard, view.id);
+  };
+  return std::ranges::all_of(nodes_.views(round.closed_to(shard), {}, now), has_failed) &&
+         has_hope_elsewhere(job, shard, now);
 }
 
 bool Placement::has_hope_elsewhere(const Job& job, std::uint32_t shard, TimePoint now) const {

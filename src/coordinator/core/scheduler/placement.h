@@ -80,6 +80,8 @@ class Placement {
   /// Queues the task at an idle node that has failed at it, if it is time: other jobs may never
   /// leave it any other.
   bool retry(Job& job, std::uint32_t shard, TimePoint now);
+  /// Whether the shard has failed at all nodes that it can have, and pauses in hope of another.
+  [[nodiscard]] bool awaits_absent_node(const Job& job, std::uint32_t shard, TimePoint now) const;
   /// Whether a node that has not failed at the shard may be back soon.
   [[nodiscard]] bool has_hope_elsewhere(const Job& job, std::uint32_t shard, TimePoint now) const;
   /// The node that the policy picks for the shard. Beside other jobs it does not wait for far

@@ -50,7 +50,7 @@ void SlotShares::keeps_failing(Job& job, NodeId node, TimePoint now) {
   if (job.unfit_nodes.insert(node).second) {
     const std::size_t times = job.trouble_at[node].given_up++;
     const Duration least = kUnfitByFailures.at(std::min(times, kUnfitByFailures.size() - 1));
-    // A job that waits for a busy node would else use up the tries of one task at this one.
+    // Each try is a sign of life: at even pauses a job that no node takes would never time out.
     const Duration still = now - job.anticipation.last_result().value_or(job.started_at);
     job.unfit_until[node] = now + std::max(least, still);
   }
@@ -58,6 +58,11 @@ void SlotShares::keeps_failing(Job& job, NodeId node, TimePoint now) {
 
 void SlotShares::forget_failures(TimePoint now) {
   for (const auto& [number, job] : jobs_.running()) {
+    if (!job->unfit_until.empty() && std::ranges::includes(job->unfit_nodes, nodes_.alive())) {
+      for (auto& [node, until] : job->unfit_until) {
+        until = std::min(until, now + kUnfitByFailures.front());  // It has no other at present.
+      }
+    }
     for (auto next = job->unfit_until.begin(); next != job->unfit_until.end();) {
       const auto [node, until] = *next++;
       if (until <= now && job->unfit_nodes.erase(node) > 0 && job->round) {

@@ -162,12 +162,13 @@ Actions Scheduler::task_failed(
   note_loss(node, task, reason, why, actions);
   if (Job* const job = holder_of(task)) {
     if (is_too_small) {
-      job->round->give_back(task.shard, task.offer, now);
       job->round->close_to(node, why);
       if (reason == LossReason::kTooLarge) {
+        job->round->give_back(task.shard, task.offer, now);
         job->unfit_nodes.insert(node);
         job->unfit_until.erase(node);
       } else {
+        job->round->leave_to_others(task.shard, task.offer, now);
         SlotShares::keeps_failing(*job, node, now);
       }
       life_.end_if_diverged(*job, task.shard, now, actions);

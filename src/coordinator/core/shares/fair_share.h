@@ -109,7 +109,7 @@ class FairShare {
     Clock group;          // that of all prediction jobs together
     double group_unsettled = 0;
     double rows_served =
-        0;  // the virtual time, of rows, at which the last batch with a result began
+        0;  // the virtual time, of rows, at which the last batch that was run began
     std::uint64_t group_weight = 0;
     std::uint64_t weight = 0;  // of all members
     int new_since_turn = 0;    // since nothing was owed to older jobs, up to kNewPerTurn
