@@ -515,6 +515,24 @@ TEST(SchedulerSharing, ANodeThatRefusesAllIsNotAskedForEachOfThousandsOfBatches)
   EXPECT_EQ(cluster.wanted(1).size(), 1U) << "once it takes one, it gets the next";
 }
 
+TEST(SchedulerSharing, ANodeOfWhichAnotherCoordinatorHoldsOneSlotGetsTasksForTheOther) {
+  Cluster cluster("load-balancing", side_by_side());
+  cluster.add_node(2);
+  cluster.submit("job", 10, 1);
+  for (int step = 0; step < 8; ++step) {
+    cluster.pass(1ms);
+    const std::vector<TaskId> tasks = cluster.wanted();
+    ASSERT_GE(tasks.size(), 2U) << "no pause after " << step << " tasks";
+    if (step % 2 == 0) {
+      cluster.turn_away(tasks[1]);
+      cluster.complete(tasks[0]);
+    } else {
+      cluster.complete(tasks[0]);
+      cluster.turn_away(tasks[1]);
+    }
+  }
+}
+
 TEST(SchedulerSharing, ADivergedJobEndsAloneAndAPausedOneGoesOn) {
   Cluster cluster("load-balancing", side_by_side());
   cluster.add_node();

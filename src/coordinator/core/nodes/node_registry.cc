@@ -285,6 +285,7 @@ void NodeRegistry::finished(NodeId id, Duration taken, double work, TimePoint no
   ++node.tally.tasks;
   node.faults_in_a_row = 0;
   accepted(id);
+  node.busy_until = {};  // The task has left room.
   node.last_fault.clear();
   node.refusal_share -= kAverageWeight * node.refusal_share;
   node.seconds_per_task = moved(node.seconds_per_task, seconds);

@@ -205,7 +205,8 @@ Actions Scheduler::task_lost(NodeId node,
                              LossReason reason,
                              const std::optional<std::string>& fault,
                              TimePoint now) {
-  slots_.end_offer(node, task, SlotShares::SlotTime::kWasted, now);
+  const TimePoint offered_at =
+      now - slots_.end_offer(node, task, SlotShares::SlotTime::kWasted, now);
   Actions actions;
   // What breaks when a node leaves is no fault of it.
   const bool is_fault = fault && nodes_.at(node).state != NodeState::kLeft;
@@ -225,7 +226,9 @@ Actions Scheduler::task_lost(NodeId node,
         job->round->excuse_idleness(now);  // It waits for its turn there, as among our own jobs.
       }
       nodes_.set_works_for_others(node, reason == LossReason::kWorksForOthers);
-      placement_.leave_alone(node, now);
+      if (nodes_.at(node).measured_at <= offered_at) {  // Else a task has left room since.
+        placement_.leave_alone(node, now);
+      }
     }
     ++job->version;
     life_.end_if_hopeless(*job, task.shard, now, actions);
