@@ -1,5 +1,6 @@
 #include "compute_node/worker/blob_inbox.h"
 
+#include <chrono>
 #include <memory>
 #include <string>
 #include <vector>
@@ -21,6 +22,20 @@ const BlobUser kJob{"coordinator", "job"};
 
 Blob blob_of(std::uint64_t mebibytes, char content) {
   return make_blob(std::string(mebibytes * kMebibyte, content));
+}
+
+/// A shard that counts for so much.
+std::shared_ptr<const PreparedShard> prepared_of(std::uint64_t mebibytes) {
+  ml::Shard rows;
+  rows.rows = 1;
+  rows.features = 1;
+  rows.classes = 1;
+  rows.values = std::vector<std::uint8_t>{7};
+  rows.labels = {0};
+  ml::TrainingRule rule;
+  rule.topology.units = {1, 1};
+  return std::make_shared<PreparedShard>(
+      PreparedShard{ml::prepare_samples(rows, rule), 1, 1, 0, mebibytes * kMebibyte});
 }
 
 /// Why there is no room, or nothing.
@@ -50,6 +65,26 @@ TEST_F(BlobInboxTest, DropsWhatWasNotUsedForLongest) {
   inbox_.put(kJob, blob_of(24, '3'));
   EXPECT_TRUE(inbox_.find(first.ref.digest)) << "it was just used";
   EXPECT_FALSE(inbox_.find(second.ref.digest));
+}
+
+TEST_F(BlobInboxTest, IdleBlobsOfAJobThatWaitsGiveWayToTheShardsOfOneThatRuns) {
+  for (const std::chrono::milliseconds idle_after :
+       {std::chrono::minutes(0), std::chrono::minutes(10)}) {
+    SampleCache samples{kBound};
+    BlobInbox inbox{8, kBound, samples, idle_after};
+    inbox.put({"coordinator", "waits", true}, blob_of(24, 'w'));
+    int fetched = 0;
+    for (int task = 0; task < 50; ++task) {
+      const Blob shard = make_blob(std::to_string(task % 5));
+      if (samples.find(shard.ref.digest, {}) == nullptr) {
+        ++fetched;
+        inbox.put(kJob, shard);
+        ASSERT_TRUE(samples.put(shard.ref.digest, {}, prepared_of(10)));
+        inbox.drop(shard.ref.digest);
+      }
+    }
+    EXPECT_EQ(fetched, idle_after.count() == 0 ? 6 : 50) << "blobs in use stay";
+  }
 }
 
 TEST_F(BlobInboxTest, AJobKeepsItsNewestBlobsAndPushesOutNoOthers) {
@@ -114,18 +149,7 @@ TEST_F(BlobInboxTest, RefusesWhatUnfinishedOnesLeaveNoRoomFor) {
 }
 
 TEST_F(BlobInboxTest, PreparedShardsMakeRoomFirst) {
-  ml::Shard rows;
-  rows.rows = 1;
-  rows.features = 1;
-  rows.classes = 1;
-  rows.values = std::vector<std::uint8_t>{7};
-  rows.labels = {0};
-  ml::TrainingRule rule;
-  rule.topology.units = {1, 1};
-  samples_.put(make_blob("shard").ref.digest,
-               rule,
-               std::make_shared<PreparedShard>(
-                   PreparedShard{ml::prepare_samples(rows, rule), 1, 1, 0, 30 * kMebibyte}));
+  samples_.put(make_blob("shard").ref.digest, {}, prepared_of(30));
   inbox_.put(kJob, blob_of(24, '1'));
   EXPECT_EQ(samples_.bytes(), 30 * kMebibyte);
   inbox_.take_room(24 * kMebibyte);

@@ -16,8 +16,14 @@ constexpr std::uint64_t kBytesMin = std::uint64_t{64} << 20U;
 
 }  // namespace
 
-BlobInbox::BlobInbox(std::size_t count_max, std::uint64_t bytes_max, SampleCache& samples)
-    : count_max_(count_max), bytes_max_(std::max(bytes_max, kBytesMin)), samples_(samples) {}
+BlobInbox::BlobInbox(std::size_t count_max,
+                     std::uint64_t bytes_max,
+                     SampleCache& samples,
+                     std::chrono::milliseconds idle_after)
+    : count_max_(count_max),
+      bytes_max_(std::max(bytes_max, kBytesMin)),
+      idle_after_(idle_after),
+      samples_(samples) {}
 
 void BlobInbox::put(const BlobUser& user, const Blob& blob) {
   const std::lock_guard lock(mutex_);
@@ -27,6 +33,7 @@ void BlobInbox::put(const BlobUser& user, const Blob& blob) {
     erase(known);
   }
   make_room_among(user);
+  drop_idle_beside(user);
   static_cast<void>(make_room(kept.ref.bytes));
   bytes_ += kept.ref.bytes;
   entries_.push_front({user, std::move(kept), std::chrono::steady_clock::now()});
@@ -103,6 +110,18 @@ void BlobInbox::make_room_among(const BlobUser& user) {
   for (auto entry = entries_.begin(); entry != entries_.end();) {
     count += entry->user == user ? 1 : 0;
     entry = entry->user == user && count > count_max ? erase(entry) : std::next(entry);
+  }
+}
+
+void BlobInbox::drop_idle_beside(const BlobUser& user) {
+  const TimePoint before =
+      std::min(samples_.last_use_of_lost(), std::chrono::steady_clock::now() - idle_after_);
+  for (auto entry = entries_.begin(); entry != entries_.end();) {
+    // A blob without a job may be the first of several that an offer needs.
+    const bool is_of_other =
+        !entry->user.job.empty() &&
+        (entry->user.job != user.job || entry->user.coordinator != user.coordinator);
+    entry = is_of_other && entry->used < before ? erase(entry) : std::next(entry);
   }
 }
 

@@ -29,13 +29,18 @@ struct BlobUser {
 /// Keeps weights and shards for the offers that need them: of each job the newest weights and few
 /// shards, so that one with many short rounds takes nothing from the others. They, unfinished ones
 /// and the prepared shards stay within one bound together: prepared shards make room first, then
-/// the blobs that were not used for longest. Thread-safe.
+/// the blobs that were not used for longest. But once a prepared shard was lost, the idle blobs of
+/// other jobs that were used before it go, too. Thread-safe.
 class BlobInbox final : public ByteRoom {
  public:
   using TimePoint = std::chrono::steady_clock::time_point;
 
-  /// Keeps at most `count_max` shards of a job. `samples` must outlive it.
-  BlobInbox(std::size_t count_max, std::uint64_t bytes_max, SampleCache& samples);
+  /// Keeps at most `count_max` shards of a job. A blob is idle once it was not used for
+  /// `idle_after`. `samples` must outlive it.
+  BlobInbox(std::size_t count_max,
+            std::uint64_t bytes_max,
+            SampleCache& samples,
+            std::chrono::milliseconds idle_after = std::chrono::seconds(2));
 
   /// Keeps `blob`, whatever is on its way: it had room while it came, or is small.
   void put(const BlobUser& user, const Blob& blob);
@@ -62,12 +67,16 @@ class BlobInbox final : public ByteRoom {
   Entries::iterator erase(Entries::iterator entry);
   /// Drops the oldest ones of the user, so that one more is not too many.
   void make_room_among(const BlobUser& user);
+  /// Drops the idle blobs of other jobs that a prepared shard of later use has given way to. A job
+  /// that waits would else make one that runs fetch all its shards in each round.
+  void drop_idle_beside(const BlobUser& user);
   /// Whether there is room for so much, now that blobs here have made what they can.
   [[nodiscard]] bool make_room(std::uint64_t bytes);
   [[nodiscard]] Entries::iterator locate(const Digest& digest);
 
   const std::size_t count_max_;
   const std::uint64_t bytes_max_;
+  const std::chrono::milliseconds idle_after_;
   SampleCache& samples_;
   std::mutex mutex_;
   Entries entries_;               // newest first

@@ -22,6 +22,7 @@ std::shared_ptr<const PreparedShard> SampleCache::find(const Digest& shard,
   if (found == entries_.end()) {
     return nullptr;
   }
+  found->used = std::chrono::steady_clock::now();
   entries_.splice(entries_.begin(), entries_, found);
   return entries_.front().prepared;
 }
@@ -34,10 +35,12 @@ bool SampleCache::put(const Digest& shard,
   if (locate(shard, key) != entries_.end()) {
     return true;
   }
+  const TimePoint now = std::chrono::steady_clock::now();
   if (prepared->bytes > bytes_free_of_others()) {
+    last_use_of_lost_ = prepared->bytes <= bytes_max_ ? now : last_use_of_lost_;
     return false;
   }
-  std::list<Entry> entry = {{shard, std::move(key), std::move(prepared)}};
+  std::list<Entry> entry = {{shard, std::move(key), std::move(prepared), now}};
   index_[{shard, entry.front().key}] = entry.begin();
   bytes_ += entry.front().prepared->bytes;
   entries_.splice(entries_.begin(), entry);
@@ -57,6 +60,7 @@ std::uint64_t SampleCache::bytes_free_of_others() const {
 
 void SampleCache::shrink() {
   while (bytes_ > bytes_free_of_others()) {
+    last_use_of_lost_ = std::max(last_use_of_lost_, entries_.back().used);
     bytes_ -= entries_.back().prepared->bytes;
     index_.erase({entries_.back().shard, entries_.back().key});
     entries_.pop_back();
@@ -66,6 +70,11 @@ void SampleCache::shrink() {
 std::uint64_t SampleCache::bytes() const {
   const std::lock_guard lock(mutex_);
   return bytes_;
+}
+
+SampleCache::TimePoint SampleCache::last_use_of_lost() const {
+  const std::lock_guard lock(mutex_);
+  return last_use_of_lost_;
 }
 
 std::shared_ptr<const PreparedShard> prepare_shard(std::string_view blob,

@@ -1,6 +1,7 @@
 // Shards that a node keeps, ready for the kernels.
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 #include <list>
 #include <map>
@@ -28,6 +29,8 @@ struct PreparedShard {
 /// on beyond that. Thread-safe.
 class SampleCache {
  public:
+  using TimePoint = std::chrono::steady_clock::time_point;
+
   explicit SampleCache(std::uint64_t bytes_max) : bytes_max_(bytes_max) {}
 
   /// The shard, prepared for rules like this one, or null.
@@ -40,12 +43,15 @@ class SampleCache {
   /// Keeps so much less than the bound from now on.
   void leave_room_for(std::uint64_t others);
   [[nodiscard]] std::uint64_t bytes() const;
+  /// The latest use of a shard that it has had no room for, though the bound would hold it.
+  [[nodiscard]] TimePoint last_use_of_lost() const;
 
  private:
   struct Entry {
     Digest shard;
     std::string key;  // samples_key() of the rules that it suits
     std::shared_ptr<const PreparedShard> prepared;
+    TimePoint used{};
   };
   [[nodiscard]] std::list<Entry>::iterator locate(const Digest& shard, std::string_view key);
 
@@ -59,6 +65,7 @@ class SampleCache {
   // A job may have tens of thousands of shards. The views are of the entries' keys.
   std::map<std::pair<Digest, std::string_view>, std::list<Entry>::iterator> index_;
   std::uint64_t bytes_ = 0;
+  TimePoint last_use_of_lost_ = TimePoint::min();
 };
 
 /// Decodes a shard blob and lays it out for `rule`. Throws Error(kInvalidInput).
