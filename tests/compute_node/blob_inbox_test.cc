@@ -73,6 +73,8 @@ TEST_F(BlobInboxTest, IdleBlobsOfAJobThatWaitsGiveWayToTheShardsOfOneThatRuns) {
     SampleCache samples{kBound};
     BlobInbox inbox{8, kBound, samples, idle_after};
     inbox.put({"coordinator", "waits", true}, blob_of(24, 'w'));
+    const Blob at_work = make_blob("weights that a task holds");
+    inbox.put({"coordinator", "long", true}, at_work);
     int fetched = 0;
     for (int task = 0; task < 50; ++task) {
       const Blob shard = make_blob(std::to_string(task % 5));
@@ -84,6 +86,7 @@ TEST_F(BlobInboxTest, IdleBlobsOfAJobThatWaitsGiveWayToTheShardsOfOneThatRuns) {
       }
     }
     EXPECT_EQ(fetched, idle_after.count() == 0 ? 6 : 50) << "blobs in use stay";
+    EXPECT_TRUE(inbox.find(at_work.ref.digest));
   }
 }
 

@@ -121,7 +121,9 @@ void BlobInbox::drop_idle_beside(const BlobUser& user) {
     const bool is_of_other =
         !entry->user.job.empty() &&
         (entry->user.job != user.job || entry->user.coordinator != user.coordinator);
-    entry = is_of_other && entry->used < before ? erase(entry) : std::next(entry);
+    const bool is_held_by_task = entry->blob.bytes.use_count() > 1;
+    entry =
+        is_of_other && !is_held_by_task && entry->used < before ? erase(entry) : std::next(entry);
   }
 }
 

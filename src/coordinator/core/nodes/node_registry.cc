@@ -228,6 +228,7 @@ void NodeRegistry::readmit(NodeId id, NodeSource source, TimePoint now) {
   node.state = node.offers.empty() ? NodeState::kFailed : NodeState::kLeft;
   node.trouble = "has not answered yet";
   node.heard_at.reset();
+  node.sound_at.reset();
   node.member_since = now;
   refresh(id);
 }
