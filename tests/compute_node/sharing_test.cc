@@ -18,9 +18,9 @@ const TimePoint kStart = TimePoint{} + std::chrono::hours(1);
 
 /// An offer: whether it gets a slot.
 bool admit(SlotTurns& turns, const std::string& coordinator, bool has_slot, TimePoint now) {
-  const bool is_admitted = has_slot && turns.is_turn_of(coordinator, now);
+  const bool is_admitted = has_slot && turns.is_turn_of(coordinator, 1, now);
   if (is_admitted) {
-    turns.served(coordinator);
+    turns.served(coordinator, now);
   } else {
     turns.waits(coordinator, now);
   }
@@ -51,10 +51,71 @@ TEST(SlotTurns, NoSlotIsKeptForShortWaitsNorForThoseWhoAskNoMore) {
 TEST(SlotTurns, WhoeverFindsASlotButNoRoomKeepsItsPlace) {
   SlotTurns turns;
   turns.waits("rare", kStart);
-  EXPECT_TRUE(turns.is_turn_of("rare", kStart + milliseconds(1100)));
-  turns.waits("rare", kStart + milliseconds(1100));
-  EXPECT_FALSE(turns.is_turn_of("busy", kStart + milliseconds(1200)));
-  EXPECT_TRUE(turns.is_turn_of("rare", kStart + milliseconds(1200)));
+  EXPECT_TRUE(turns.is_turn_of("rare", 1, kStart + milliseconds(1100)));
+  turns.waits_for_room("rare", kStart + milliseconds(1100));
+  EXPECT_FALSE(turns.is_turn_of("busy", 8, kStart + milliseconds(1200)));
+  EXPECT_TRUE(turns.is_turn_of("rare", 1, kStart + milliseconds(1200)));
+}
+
+/// A coordinator that wants `wanted` slots all the time, but for a pause after each task.
+struct Sharer {
+  std::string name;
+  milliseconds task;
+  std::size_t wanted = 1;
+  std::vector<TimePoint> ends{};
+  TimePoint asks_at = kStart;
+  milliseconds backoff{50};
+  double slots = 0;  ///< The mean of those that it had.
+};
+
+/// Ten minutes at a node of `slots`, in steps of a millisecond.
+void share(std::size_t slots, std::vector<Sharer>& sharers) {
+  constexpr int kSteps = 600'000;
+  SlotTurns turns;
+  std::size_t free = slots;
+  for (TimePoint now = kStart; now < kStart + milliseconds(kSteps); now += milliseconds(1)) {
+    for (Sharer& one : sharers) {
+      for (std::size_t n = std::erase(one.ends, now); n > 0; --n, ++free) {
+        turns.ended(one.name, one.task, now);
+        one.asks_at = now + milliseconds(2);
+      }
+      while (one.asks_at <= now && one.ends.size() < one.wanted) {
+        if (free > 0 && turns.is_turn_of(one.name, free, now)) {
+          turns.served(one.name, now);
+          turns.began(one.name);
+          one.ends.push_back(now + one.task);
+          one.backoff = milliseconds(50);
+          --free;
+        } else {
+          turns.waits(one.name, now);
+          one.asks_at = now + one.backoff;
+          one.backoff = std::min(2 * one.backoff, milliseconds(900));
+        }
+      }
+      one.slots += static_cast<double>(one.ends.size()) / kSteps;
+    }
+  }
+}
+
+TEST(SlotTurns, CoordinatorsShareByTimeHoweverLongTheirTasksAre) {
+  for (const std::size_t slots : {1U, 2U, 3U, 8U}) {
+    for (const int long_task : {300, 1500, 20'000}) {
+      std::vector<Sharer> two = {{"long", milliseconds(long_task), slots},
+                                 {"short", milliseconds(20), slots}};
+      share(slots, two);
+      for (const Sharer& one : two) {
+        EXPECT_GT(one.slots, 0.25 * static_cast<double>(slots))
+            << one.name << " at " << slots << " slots, tasks of " << long_task << " ms";
+      }
+    }
+  }
+}
+
+TEST(SlotTurns, WhatOneCoordinatorDoesNotWantGoesToTheOther) {
+  std::vector<Sharer> two = {{"long", milliseconds(1500), 8}, {"short", milliseconds(20), 1}};
+  share(8, two);
+  EXPECT_GT(two[0].slots, 6.5);
+  EXPECT_GT(two[1].slots, 0.8);
 }
 
 // As after its state folder was restored from a backup.

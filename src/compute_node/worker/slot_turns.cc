@@ -7,25 +7,108 @@ namespace {
 
 // Shorter waits end by chance; to keep a slot free for each would cost more than it gives.
 constexpr std::chrono::seconds kPatience{1};
+// A slot is kept for the pause between two rounds: for at most so long, and at most this part of a
+// task of whoever wants it meanwhile.
+constexpr std::chrono::milliseconds kKeptMax{250};
+constexpr int kPausesPerTask = 4;
 
 }  // namespace
 
 void SlotTurns::forget_gone(TimePoint now) {
-  std::erase_if(waiting_, [&](const auto& one) { return now - one.second.asked > kAsksAgain; });
+  for (auto& [coordinator, party] : parties_) {
+    std::erase_if(party.freed, [&](TimePoint freed) { return now - freed > kKeptMax; });
+    if (party.wait && now - party.wait->asked > kAsksAgain) {
+      party.wait.reset();
+    }
+  }
+  std::erase_if(parties_, [&](const auto& one) {
+    return one.second.running == 0 && now - one.second.seen_at > kAsksAgain;
+  });
 }
 
-bool SlotTurns::is_turn_of(const std::string& coordinator, TimePoint now) {
+bool SlotTurns::goes_first(const Party& waiter,
+                           std::size_t slots_of_waiter,
+                           const Party& other,
+                           std::size_t slots,
+                           TimePoint now) {
+  if (!waiter.wait || slots < slots_of_waiter) {
+    return false;
+  }
+  const Duration waited = now - waiter.wait->since;
+  if (slots > slots_of_waiter) {
+    return waited > kPatience;
+  }
+  // Whoever gets this slot has more than the other, who has had it for as long as its task took.
+  return waited > std::max<Duration>(kPatience, waiter.last_task) &&
+         (!other.wait || waiter.wait->since < other.wait->since);
+}
+
+bool SlotTurns::is_turn_of(const std::string& coordinator, std::size_t free, TimePoint now) {
   forget_gone(now);
-  const auto own = waiting_.find(coordinator);
-  const TimePoint since = own == waiting_.end() ? now : own->second.since;
-  return std::none_of(waiting_.begin(), waiting_.end(), [&](const auto& one) {
-    return one.second.since < since && now - one.second.since > kPatience;
-  });
+  const Party& own = parties_[coordinator];
+  const auto is_kept = [&](TimePoint freed) {
+    return now - freed < own.last_task / kPausesPerTask;
+  };
+  std::size_t all = free;
+  for (const auto& [name, party] : parties_) {
+    all += party.running;
+  }
+  const std::size_t share = all / parties_.size();
+  std::size_t kept = 0;
+  for (const auto& [name, other] : parties_) {
+    if (name == coordinator) {
+      continue;
+    }
+    const auto pausing = static_cast<std::size_t>(std::ranges::count_if(other.freed, is_kept));
+    const std::size_t slots = other.running + pausing;
+    if (goes_first(other, slots, own, own.running, now)) {
+      if (other.wait->is_for_room) {
+        return false;
+      }
+      kept += std::max(share, slots + 1) - other.running;
+    } else if (pausing > 0 && !goes_first(own, own.running, other, slots - 1, now)) {
+      kept += pausing;
+    }
+  }
+  return kept == 0 || kept < free;
 }
 
 void SlotTurns::waits(const std::string& coordinator, TimePoint now) {
   forget_gone(now);
-  waiting_.try_emplace(coordinator, Wait{now, now}).first->second.asked = now;
+  Party& party = parties_[coordinator];
+  party.wait = party.wait.value_or(Wait{.since = now});
+  party.wait->asked = now;
+  party.seen_at = now;
+}
+
+void SlotTurns::waits_for_room(const std::string& coordinator, TimePoint now) {
+  waits(coordinator, now);
+  parties_.at(coordinator).wait->is_for_room = true;
+}
+
+void SlotTurns::served(const std::string& coordinator, TimePoint now) {
+  forget_gone(now);
+  Party& party = parties_[coordinator];
+  if (party.freed.empty()) {
+    party.wait.reset();
+  }
+  party.seen_at = now;
+}
+
+void SlotTurns::began(const std::string& coordinator) {
+  Party& party = parties_[coordinator];
+  ++party.running;
+  if (!party.freed.empty()) {
+    party.freed.pop_front();
+  }
+}
+
+void SlotTurns::ended(const std::string& coordinator, Duration taken, TimePoint now) {
+  Party& party = parties_.at(coordinator);
+  --party.running;
+  party.freed.push_back(now);
+  party.last_task = taken;
+  party.seen_at = now;
 }
 
 }  // namespace gradmill::node

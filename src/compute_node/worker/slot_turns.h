@@ -2,34 +2,64 @@
 #pragma once
 
 #include <chrono>
+#include <cstddef>
+#include <deque>
 #include <map>
+#include <optional>
 #include <string>
 
 namespace gradmill::node {
 
-/// Sees to it that a coordinator which comes by now and then gets a slot, although another one
-/// takes each as soon as it is free. A single-threaded value.
+/// Gives coordinators that want more than they get equal numbers of slots, and what is left over
+/// for equal times, however long their tasks are. A single-threaded value.
+///
+/// A slot whose task has ended is kept a moment for the next one of the same coordinator, from
+/// those whose tasks take far longer than that moment (S. Iyer, P. Druschel: "Anticipatory
+/// Scheduling", SOSP 2001).
 class SlotTurns {
  public:
   using TimePoint = std::chrono::steady_clock::time_point;
+  using Duration = std::chrono::steady_clock::duration;
   /// A coordinator that was turned away asks again within a second, unless its task went elsewhere.
   static constexpr std::chrono::milliseconds kAsksAgain{1500};
 
-  /// Whether an offer of the coordinator may have a slot, if there is one: not while another has
-  /// been turned away for longer, for more than a second, and still asks.
-  [[nodiscard]] bool is_turn_of(const std::string& coordinator, TimePoint now);
+  /// Whether an offer of the coordinator may have one of the `free` slots, or, if there is none,
+  /// could have one.
+  [[nodiscard]] bool is_turn_of(const std::string& coordinator, std::size_t free, TimePoint now);
   /// The coordinator was turned away; it keeps its place until it is served.
   void waits(const std::string& coordinator, TimePoint now);
-  void served(const std::string& coordinator) { waiting_.erase(coordinator); }
+  /// As waits(), where a slot was free but no memory: when its turn comes, others get no slot at
+  /// all.
+  void waits_for_room(const std::string& coordinator, TimePoint now);
+  /// An offer of it had its turn. To get back a slot that it just had does not end its wait.
+  void served(const std::string& coordinator, TimePoint now);
+  /// A task of it takes a slot; gives one back, which it has had for `taken`.
+  void began(const std::string& coordinator);
+  void ended(const std::string& coordinator, Duration taken, TimePoint now);
 
  private:
-  void forget_gone(TimePoint now);
-
   struct Wait {
     TimePoint since{};
     TimePoint asked{};  // last
+    bool is_for_room = false;
   };
-  std::map<std::string, Wait> waiting_;  // by coordinator
+  struct Party {
+    std::size_t running = 0;
+    std::deque<TimePoint> freed;  // when it gave back the slots that it may want again, ascending
+    Duration last_task{};
+    TimePoint seen_at{};
+    std::optional<Wait> wait;
+  };
+
+  /// Whether `other`, with `slots`, must leave the next one to `waiter`, with `slots_of_waiter`.
+  [[nodiscard]] static bool goes_first(const Party& waiter,
+                                       std::size_t slots_of_waiter,
+                                       const Party& other,
+                                       std::size_t slots,
+                                       TimePoint now);
+  void forget_gone(TimePoint now);
+
+  std::map<std::string, Party> parties_;  // by coordinator
 };
 
 }  // namespace gradmill::node

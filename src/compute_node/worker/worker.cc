@@ -87,9 +87,10 @@ TaskAnswer Worker::run(const Fence& fence, TaskRequest request, std::chrono::mil
   TaskAnswer missing = answer_of(id, TaskState::kMissing);
   missing.missing = task->work->gather();
   if (!missing.missing.empty() && !arrivals_.add(task)) {
+    turns_.waits_for_room(fence.coordinator, Clock::now());
     return busy_for(fence.coordinator, id);
   }
-  turns_.served(fence.coordinator);
+  turns_.served(fence.coordinator, Clock::now());
   if (!missing.missing.empty()) {
     return missing;
   }
@@ -97,6 +98,7 @@ TaskAnswer Worker::run(const Fence& fence, TaskRequest request, std::chrono::mil
   tasks_[key] = task;
   queue_.push_back(task);
   ++busy_;
+  turns_.began(fence.coordinator);
   queued_.notify_one();
   return wait_for(lock, task, id, wait);
 }
@@ -141,14 +143,21 @@ std::optional<TaskAnswer> Worker::turn_away(const TaskKey& key, const TaskReques
   const TimePoint now = Clock::now();
   // One that was asked for its blobs had its turn then. They hold room, which whoever is next may
   // be waiting for.
-  const bool is_its_turn = arrivals_.has(key) || turns_.is_turn_of(coordinator, now);
-  if (leaving_ || busy_ >= options_.slots || !is_its_turn || !has_room_for_results()) {
+  const bool is_its_turn =
+      arrivals_.has(key) || turns_.is_turn_of(coordinator, options_.slots - busy_, now);
+  const bool has_slot = !leaving_ && busy_ < options_.slots && is_its_turn;
+  if (!has_slot || !has_room_for_results()) {
+    if (has_slot) {
+      turns_.waits_for_room(coordinator, now);
+    } else {
+      turns_.waits(coordinator, now);
+    }
     arrivals_.turned_away(key, now);
     return busy_for(coordinator, request.task);
   }
   if (load_.refuses(request.job_digest, request.task, request.load_rule)) {
     arrivals_.turned_away(key, now);
-    turns_.served(coordinator);
+    turns_.served(coordinator, now);
     return answer_of(request.task, TaskState::kRefused);
   }
   return std::nullopt;
@@ -156,14 +165,13 @@ std::optional<TaskAnswer> Worker::turn_away(const TaskKey& key, const TaskReques
 
 TaskAnswer Worker::busy_for(const std::string& coordinator, const TaskId& task) {
   const TimePoint now = Clock::now();
-  turns_.waits(coordinator, now);
   const auto is_of_others = [&](const auto& one) {
     return std::get<0>(one.first) != coordinator && !one.second->ended;
   };
   const Tasks& arriving = arrivals_.tasks();
   TaskAnswer answer = answer_of(task, TaskState::kBusy);
   answer.works_for_others =
-      !leaving_ && (!turns_.is_turn_of(coordinator, now) ||
+      !leaving_ && (!turns_.is_turn_of(coordinator, options_.slots - busy_, now) ||
                     std::any_of(tasks_.begin(), tasks_.end(), is_of_others) ||
                     std::any_of(arriving.begin(), arriving.end(), is_of_others));
   return answer;
@@ -324,6 +332,7 @@ void Worker::work() {
     const std::shared_ptr<NodeTask> task = std::move(queue_.front());
     queue_.pop_front();
     lock.unlock();
+    const TimePoint began = Clock::now();
     try {
       execute(*task, trainer);
     } catch (const std::exception&) {
@@ -339,6 +348,8 @@ void Worker::work() {
     }
     task->ended = true;
     --busy_;
+    const TimePoint now = Clock::now();
+    turns_.ended(std::get<0>(task->key), now - began, now);
     changed_.notify_all();
   }
 }

@@ -118,7 +118,7 @@ class Worker {
                                     std::chrono::milliseconds wait);
   [[nodiscard]] std::shared_ptr<NodeTask> take_over(const TaskKey& key, const TaskRequest& request);
   [[nodiscard]] std::optional<TaskAnswer> turn_away(const TaskKey& key, const TaskRequest& request);
-  /// The answer to an offer that has to wait, which is noted.
+  /// The answer to an offer that has to wait.
   [[nodiscard]] TaskAnswer busy_for(const std::string& coordinator, const TaskId& task);
   [[nodiscard]] bool has_room_for_results();
   [[nodiscard]] std::shared_ptr<NodeTask> task_with_result(const BlobRef& blob) const;
