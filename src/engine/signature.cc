@@ -4,6 +4,7 @@
 #include <map>
 #include <numeric>
 #include <set>
+#include <string_view>
 #include <unordered_map>
 #include <utility>
 
@@ -18,15 +19,23 @@
 namespace gradmill::engine {
 namespace {
 
-const table::Column& target_in(const table::Table& table, const std::string& name) {
-  const auto found = std::find_if(table.columns.begin(), table.columns.end(), [&](const auto& one) {
-    return one.name == name;
-  });
-  if (found == table.columns.end()) {
-    throw invalid_input("the table has no column " + formats::in_quotes(name) +
-                        ", which the model tells");
+/// The columns of these names, in their order.
+std::vector<const table::Column*> targets_in(const table::Table& table,
+                                             const std::vector<std::string>& names) {
+  std::map<std::string_view, const table::Column*> by_name;
+  for (const table::Column& column : table.columns) {
+    by_name.emplace(column.name, &column);
   }
-  return *found;
+  std::vector<const table::Column*> targets;
+  for (const std::string& name : names) {
+    const auto found = by_name.find(name);
+    if (found == by_name.end()) {
+      throw invalid_input("the table has no column " + formats::in_quotes(name) +
+                          ", which the model tells");
+    }
+    targets.push_back(found->second);
+  }
+  return targets;
 }
 
 /// A label as it stands in a table that was read.
@@ -335,10 +344,9 @@ void Signature::check_room(std::size_t rows, std::uint64_t bytes_max) const {
 
 Rows Signature::labelled_rows(const table::Table& table) const {
   Rows rows = rows_from(0, table.rows());
-  for (const std::string& name : encoder.header().targets) {
-    const table::Column& column = target_in(table, name);
+  for (const table::Column* const column : targets_in(table, encoder.header().targets)) {
     std::erase_if(rows, [&](std::uint32_t row) {
-      return labels.empty() ? !column.cells[row].is_number() : column.cells[row].is_gap();
+      return labels.empty() ? !column->cells[row].is_number() : column->cells[row].is_gap();
     });
   }
   return rows;
@@ -362,11 +370,11 @@ ml::Shard Signature::features(const table::Table& table,
 }
 
 ml::Shard Signature::truth(const table::Table& table, std::span<const std::uint32_t> rows) const {
-  const std::vector<std::string>& targets = encoder.header().targets;
+  const std::vector<const table::Column*> targets = targets_in(table, encoder.header().targets);
   ml::Shard shard;
   shard.rows = static_cast<std::uint32_t>(rows.size());
   if (!labels.empty()) {
-    shard.labels = classes_of(target_in(table, targets.front()), rows, labels);
+    shard.labels = classes_of(*targets.front(), rows, labels);
     shard.classes =
         rows.empty() ? 0 : *std::max_element(shard.labels.begin(), shard.labels.end()) + 1U;
     return shard;
@@ -374,7 +382,7 @@ ml::Shard Signature::truth(const table::Table& table, std::span<const std::uint3
   shard.amounts = static_cast<std::uint32_t>(targets.size());
   shard.targets.resize(rows.size() * targets.size());
   for (std::size_t k = 0; k < targets.size(); ++k) {
-    const table::Column& column = target_in(table, targets[k]);
+    const table::Column& column = *targets[k];
     for (std::size_t n = 0; n < rows.size(); ++n) {
       const table::Cell cell = column.cells[rows[n]];
       if (!cell.is_number()) {
@@ -426,7 +434,7 @@ std::string Signature::unknown_labels(const table::Table& table,
     return "";
   }
   const std::uint32_t row = rows[static_cast<std::size_t>(first - classes.begin())];
-  const table::Column& column = target_in(table, encoder.header().targets.front());
+  const table::Column& column = *targets_in(table, encoder.header().targets).front();
   return std::to_string(std::count(first, classes.end(), labels.size())) + " of " +
          std::to_string(rows.size()) + ", as row " + std::to_string(row + 1) + " with " +
          formats::in_quotes(column.in_words(column.cells[row])) + "; they count as wrong";

@@ -61,6 +61,23 @@ class LocalCommandsTest : public testing::Test {
       std::filesystem::temp_directory_path() / ("gradmill-learn-" + std::to_string(::getpid()));
 };
 
+TEST_F(LocalCommandsTest, NamesOnlyTheFirstOfManyTargets) {
+  std::ofstream file(path("wide.csv"));
+  for (int cell = 1; cell <= 30 * 10; ++cell) {
+    file << cell * cell % 97 * 0.5 << (cell % 10 == 0 ? '\n' : ',');
+  }
+  file.close();
+  run({"train",
+       path("wide.csv"),
+       "--objective",
+       "squared-error",
+       "--targets",
+       "8",
+       "--output",
+       path("wide.safetensors")});
+  EXPECT_THAT(err_.str(), HasSubstr("3, 4, 5, 6, 7, and 3 more: regression of 8 amounts"));
+}
+
 TEST_F(LocalCommandsTest, LearnsATableAndPredictsByItsFile) {
   const std::string model = path("trees.safetensors");
   EXPECT_EQ(run({"train", path("trees.csv"), "--output", model}), 0);

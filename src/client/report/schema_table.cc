@@ -20,13 +20,14 @@ namespace {
 
 using nlohmann::ordered_json;
 
+constexpr std::size_t kShown = 5;  // Of a list of values or names.
+
 std::string type_name(table::ColumnType type) {
   return std::string(table::kColumnTypeNames[static_cast<std::size_t>(type)]);
 }
 
 /// elm: 17, ash: 12, oak, and 3 more
 std::string values_text(const std::vector<table::ValueRows>& values, std::uint64_t all) {
-  constexpr std::size_t kShown = 5;
   constexpr std::size_t kWidth = 20;
   std::string text;
   const std::size_t shown = std::min(values.size(), kShown);
@@ -40,14 +41,17 @@ std::string values_text(const std::vector<table::ValueRows>& values, std::uint64
 }
 
 std::string label_text(const table::Schema& schema) {
+  const std::size_t targets = schema.targets.size();
   std::string names;
-  for (const std::size_t target : schema.targets) {
-    names += (names.empty() ? "" : ", ") + plain_value(schema.columns[target].name);
+  for (std::size_t n = 0; n < std::min(targets, kShown); ++n) {
+    names += (n == 0 ? "" : ", ") + plain_value(schema.columns[schema.targets[n]].name);
   }
+  names += targets > kShown ? ", and " + std::to_string(targets - kShown) + " more" : "";
   if (schema.task == table::Task::kRegression) {
-    return names + ": regression of an amount, from " +
-           schema.columns[schema.targets.front()].least + " to " +
-           schema.columns[schema.targets.front()].largest;
+    const table::ColumnSummary& first = schema.columns[schema.targets.front()];
+    return names + ": regression of " +
+           (targets == 1 ? "an amount," : std::to_string(targets) + " amounts, the first") +
+           " from " + first.least + " to " + first.largest;
   }
   return names + ": " + std::to_string(schema.classes.size()) +
          " classes: " + values_text(schema.classes, schema.classes.size());
