@@ -27,6 +27,25 @@ TEST(SmallNode, WorksForOthersWhileTheJobThatIsTooLargeFails) {
   EXPECT_THAT(cluster.job("large").end.message, testing::EndsWith("is too small: its limit"));
 }
 
+TEST(SmallNode, IsAskedOnceMoreWhenTheLargeOneDiesHoweverOftenThatIsFoundDead) {
+  Cluster cluster("round-robin");
+  const NodeId small = cluster.add_node();
+  const NodeId large = cluster.add_node();
+  cluster.submit("job", 3);
+  cluster.find_too_large(cluster.only(small));
+  cluster.complete(cluster.only(large));
+  for (int beats = 0; beats < 600; ++beats) {
+    cluster.down(large);
+    for (const TaskId& task : cluster.wanted(small)) {
+      cluster.accept(task);
+      cluster.find_too_large(task);
+    }
+    cluster.pass(250ms);
+  }
+  EXPECT_EQ(cluster.job("job").end.reason, "no_capacity");
+  EXPECT_EQ(cluster.tally("job", small).failed, 2U);
+}
+
 TEST(SmallNode, IsSoonBackFromEachJobForWhichItHasNoMemory) {
   Cluster cluster("load-balancing");
   cluster.add_node();

@@ -67,7 +67,7 @@ struct Job {
     double seconds_per_row = 0;  ///< A moving average.
     TimePoint measured_at{};     ///< Its last result.
   };
-  std::map<NodeId, Pace> pace_at;  ///< For each node that did any.
+  std::map<NodeId, Pace> pace_at;  ///< For each node whose present process did any.
   Anticipation anticipation;
   GuestTurn guest_turn;
   /// Nodes whose present process was too small for a task of it, or kept failing at them, in any

@@ -238,11 +238,11 @@ void Scheduler::release_node(NodeId node, LossReason reason, TimePoint now, Acti
   for (const auto& [number, job] : jobs_.running()) {
     job->unfit_nodes.erase(node);  // Its next process may be larger.
     job->trouble_at.erase(node);
+    const bool had_worked = job->pace_at.erase(node) > 0;  // Once: a dead node is released often.
     if (job->round) {
       job->round->reopen_to(node);
       // What was left to this node must be tried at the others again: their want may have passed.
-      const auto tally = job->tallies.find(node);
-      if (tally != job->tallies.end() && tally->second.tasks > 0) {
+      if (had_worked) {
         job->round->reopen_to_all();
       }
     }
