@@ -1,5 +1,6 @@
 # The core needs neither Thrift's headers nor the store's, so that a batch of its own costs little.
 add_library(gradmill_core OBJECT
+  core/job/unfit_nodes.cc
   core/kinds/batches.cc core/kinds/ensemble.cc core/kinds/prediction.cc core/kinds/training.cc
   core/kinds/workload.cc core/models/model_registry.cc core/nodes/node_names.cc
   core/nodes/node_registry.cc core/nodes/node_views.cc core/policy/load_balancing_policy.cc

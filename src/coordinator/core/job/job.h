@@ -6,10 +6,10 @@
 #include <map>
 #include <memory>
 #include <optional>
-#include <set>
 #include <string>
 #include <vector>
 
+#include "coordinator/core/job/unfit_nodes.h"
 #include "coordinator/core/kinds/workload.h"
 #include "coordinator/core/record.h"
 #include "coordinator/core/round/round.h"
@@ -70,17 +70,7 @@ struct Job {
   std::map<NodeId, Pace> pace_at;  ///< For each node whose present process did any.
   Anticipation anticipation;
   GuestTurn guest_turn;
-  /// Nodes whose present process was too small for a task of it, or kept failing at them, in any
-  /// round, and did none in a later one.
-  std::set<NodeId> unfit_nodes;
-  /// Those of them that kept failing, which may pass: when each is to be tried again.
-  std::map<NodeId, TimePoint> unfit_until;
-  /// What has gone wrong at a node since it last did a task of the job.
-  struct Trouble {
-    std::uint32_t errors = 0;    ///< Times it said that it cannot do one.
-    std::uint32_t given_up = 0;  ///< Times it became unfit for a while.
-  };
-  std::map<NodeId, Trouble> trouble_at;
+  UnfitNodes unfit_nodes;
   JobState state = JobState::kPending;
   std::uint64_t version = 1;  ///< Rises with every change that a follower may see.
   std::int64_t submitted_ms = 0;
@@ -111,6 +101,10 @@ struct Job {
   /// The start found its version lost, or without a file. Unless spent, it stays beside all bounds.
   bool has_last_copy = false;
 
+  /// For how long it has had no result.
+  [[nodiscard]] Duration still_for(TimePoint now) const {
+    return now - anticipation.last_result().value_or(started_at);
+  }
   [[nodiscard]] bool registers_model() const { return !model.empty() && work->makes_model(); }
 };
 

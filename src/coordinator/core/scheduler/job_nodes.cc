@@ -32,7 +32,8 @@ std::vector<NodeDemand> demands_of(const std::map<JobNumber, Job*>& running,
               ? job->seconds_per_row
               : job->work->work_per_row(*job) * (seconds_per_work > 0 ? seconds_per_work : 1);
       const double cost = cost_of_row * job->work->rows_at_a_time(*job);
-      demands.push_back({number, cost, job->priority.weight, job->unfit_nodes, busy_for(*job)});
+      demands.push_back(
+          {number, cost, job->priority.weight, job->unfit_nodes.all(), busy_for(*job)});
       if (job->work->kind() == WorkKind::kTraining) {
         demands.back().width = static_cast<double>(job->shard_rows.size());
       }
@@ -76,7 +77,7 @@ std::set<NodeId> take_doubtful(std::vector<NodeSupply>& supplies,
   }
   std::set<NodeId> needed;
   for (auto next = running.begin(); next != running.end() && !doubtful.empty(); ++next) {
-    const std::set<NodeId>& unfit = next->second->unfit_nodes;
+    const std::set<NodeId>& unfit = next->second->unfit_nodes.all();
     const auto is_sound_and_fits = [&](const NodeSupply& one) {
       return !doubtful.contains(one.node) && !unfit.contains(one.node);
     };
@@ -109,7 +110,7 @@ bool JobNodes::renew(const std::map<JobNumber, Job*>& running,
   std::vector<std::pair<JobNumber, std::size_t>> jobs;
   for (const auto& [number, job] : running) {
     if (needs_nodes(*job)) {
-      jobs.emplace_back(number, job->unfit_nodes.size());
+      jobs.emplace_back(number, job->unfit_nodes.all().size());
     }
   }
   std::vector<NodeSupply> supplies = supplies_of(nodes, now);
@@ -131,7 +132,7 @@ bool JobNodes::renew(const std::map<JobNumber, Job*>& running,
   open_ = shares_;
   for (auto& [job, open] : open_) {
     std::ranges::set_difference(
-        common_, running.at(job)->unfit_nodes, std::inserter(open, open.end()));
+        common_, running.at(job)->unfit_nodes.all(), std::inserter(open, open.end()));
   }
   return is_changed;
 }

@@ -51,13 +51,13 @@ SlotShares::KeptSlots SlotShares::kept_from(const Job& job, TimePoint now) const
         kept.add(other, but);
       }
     };
-    keep(other.unfit_nodes, wanted);
+    keep(other.unfit_nodes.all(), wanted);
     if (!unreliable) {
       unreliable = unreliable_nodes(now);
     }
     if (!unreliable->empty()) {
       std::set<NodeId> but = *unreliable;
-      but.insert(other.unfit_nodes.begin(), other.unfit_nodes.end());
+      but.insert(other.unfit_nodes.all().begin(), other.unfit_nodes.all().end());
       keep(but, wanted_reliable);
     }
   }
@@ -195,7 +195,7 @@ std::size_t SlotShares::slots_filled(const Job& other,
            shares_.knows(offer.charge.job) && shares_.precedes(job.number, offer.charge.job);
   };
   std::size_t slots = 0;
-  for (const NodeView& view : nodes_.views(other.unfit_nodes, {}, now)) {
+  for (const NodeView& view : nodes_.views(other.unfit_nodes.all(), {}, now)) {
     if (job_nodes_.serves(view.id, other)) {
       slots += static_cast<std::size_t>(std::ranges::count_if(nodes_.at(view.id).offers, fills));
     }

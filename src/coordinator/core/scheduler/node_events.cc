@@ -236,8 +236,7 @@ void Scheduler::count_deaths(NodeId node, TimePoint until, TimePoint now, Action
 void Scheduler::release_node(NodeId node, LossReason reason, TimePoint now, Actions& actions) {
   placement_.reclaim_queue(node);
   for (const auto& [number, job] : jobs_.running()) {
-    job->unfit_nodes.erase(node);  // Its next process may be larger.
-    job->trouble_at.erase(node);
+    job->unfit_nodes.forget(node);                         // Its next process may be larger.
     const bool had_worked = job->pace_at.erase(node) > 0;  // Once: a dead node is released often.
     if (job->round) {
       job->round->reopen_to(node);

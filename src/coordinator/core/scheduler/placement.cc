@@ -62,7 +62,7 @@ void Placement::set_policy(std::unique_ptr<Policy> policy) {
 }
 
 void Placement::place_tasks(TimePoint now, Actions& actions) {
-  slots_.forget_failures(now);
+  reopen_unfit_nodes(now);
   slots_.share_nodes_out(now);
   reclaim_closed_queues();
   undrain_needless(now);
@@ -75,6 +75,16 @@ void Placement::place_tasks(TimePoint now, Actions& actions) {
   }
   for (const auto& [number, job] : jobs_.running()) {
     job->crowded_out = slots_.is_crowded_out(*job, now);
+  }
+}
+
+void Placement::reopen_unfit_nodes(TimePoint now) {
+  for (const auto& [number, job] : jobs_.running()) {
+    for (const NodeId node : job->unfit_nodes.end_pauses(nodes_, now)) {
+      if (job->round) {
+        job->round->reopen_to(node);
+      }
+    }
   }
 }
 

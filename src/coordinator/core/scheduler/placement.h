@@ -62,6 +62,8 @@ class Placement {
 
  private:
   struct Waiting;
+  /// Nodes whose pause is over are open to their jobs again.
+  void reopen_unfit_nodes(TimePoint now);
   /// Whether the policy's pick stands if that node has no free slot.
   [[nodiscard]] bool queues_ahead() const;
   /// In local mode, what is queued at a node that its job has lost is pending again.

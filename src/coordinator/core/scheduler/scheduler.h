@@ -199,6 +199,13 @@ class Scheduler {
   /// until `until`.
   void settle_losses(NodeId node);
   void count_deaths(NodeId node, TimePoint until, TimePoint now, Actions& actions);
+  /// Ends the job's offer, and lays the failure on the task, the node, or the two together.
+  void judge_failure(Job& job,
+                     NodeId node,
+                     const TaskId& task,
+                     LossReason reason,
+                     const std::string& why,
+                     TimePoint now);
   void note_loss(NodeId node,
                  const TaskId& task,
                  LossReason reason,

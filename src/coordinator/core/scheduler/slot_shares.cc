@@ -1,7 +1,6 @@
 #include "coordinator/core/scheduler/slot_shares.h"
 
 #include <algorithm>
-#include <array>
 #include <chrono>
 #include <map>
 
@@ -11,15 +10,11 @@
 namespace gradmill::coordinator {
 namespace {
 
-using namespace std::chrono_literals;
-
 // What a task is thought to cost while none was ever measured.
 constexpr double kSecondsGuessed = 0.1;
 // A node that has failed or lost so many tasks of a job, and did none, is unfit for it once another
 // node does one that failed there.
 constexpr std::uint64_t kFailuresOfUnfit = 3;
-// Only another try tells whether such a node has recovered.
-constexpr std::array<std::chrono::seconds, 4> kUnfitByFailures = {1s, 4s, 16s, 30s};
 
 /// Whether other jobs keep `job` from the node: one has it drained, or they have tasks there while
 /// it is full or drained for `job`.
@@ -46,35 +41,6 @@ void SlotShares::set_mode(SchedulingMode mode) {
   shares_.regroup({});
 }
 
-void SlotShares::keeps_failing(Job& job, NodeId node, TimePoint now) {
-  if (job.unfit_nodes.insert(node).second) {
-    const std::size_t times = job.trouble_at[node].given_up++;
-    const Duration least = kUnfitByFailures.at(std::min(times, kUnfitByFailures.size() - 1));
-    // Each try is a sign of life: at even pauses a job that no node takes would never time out.
-    const Duration still = now - job.anticipation.last_result().value_or(job.started_at);
-    job.unfit_until[node] = now + std::max(least, still);
-  }
-}
-
-void SlotShares::forget_failures(TimePoint now) {
-  for (const auto& [number, job] : jobs_.running()) {
-    if (!job->unfit_until.empty() && std::ranges::includes(job->unfit_nodes, nodes_.alive())) {
-      for (auto& [node, until] : job->unfit_until) {
-        until = std::min(until, now + kUnfitByFailures.front());  // It has no other at present.
-      }
-    }
-    for (auto next = job->unfit_until.begin(); next != job->unfit_until.end();) {
-      const auto [node, until] = *next++;
-      if (until <= now && job->unfit_nodes.erase(node) > 0 && job->round) {
-        job->round->reopen_to(node);
-      }
-      if (!job->unfit_nodes.contains(node)) {
-        job->unfit_until.erase(node);
-      }
-    }
-  }
-}
-
 void SlotShares::share_nodes_out(TimePoint now) {
   const auto busy = [&](const Job& job) { return busy_for(job, now); };
   // While there is no node at all, jobs keep their pools, and so their turns.
@@ -88,7 +54,7 @@ std::set<NodeId> SlotShares::busy_for(const Job& job, TimePoint now) const {
   std::set<NodeId> busy;
   bool has_new_choice = false;
   bool has_one_to_work_on = false;
-  for (const NodeView& view : nodes_.views(job.unfit_nodes, {}, now)) {
+  for (const NodeView& view : nodes_.views(job.unfit_nodes.all(), {}, now)) {
     if (is_held_for_long(view.id, job, now)) {
       busy.insert(view.id);
     } else if (!nodes_.at(view.id).is_in_doubt()) {
@@ -117,8 +83,7 @@ void SlotShares::add(Job& job) {
   shares_.add(job.number, job.work->kind(), job.priority);
   job.anticipation = {};
   job.guest_turn = {};
-  job.unfit_nodes.clear();  // Nodes may have been started again since it last ran.
-  job.trouble_at.clear();
+  job.unfit_nodes = {};  // Nodes may have been started again since it last ran.
 }
 
 void SlotShares::remove(const Job& job) {
@@ -189,8 +154,7 @@ void SlotShares::measure(
   const double work = rows * job.work->work_per_row(job);
   nodes_.finished(node, taken, work, now);
   if (!job.round->too_small().contains(node)) {
-    job.unfit_nodes.erase(node);
-    job.trouble_at.erase(node);
+    job.unfit_nodes.forget(node);
   }
   // A task of a few rows is mostly overhead, so each task counts by its rows.
   job.seconds_per_task = moved(job.seconds_per_task, seconds(taken));
@@ -201,7 +165,7 @@ void SlotShares::measure(
   for (const NodeId other : job.round->task(shard).failed_on) {
     const NodeTally& tally = job.tallies[other];
     if (other != node && tally.tasks == 0 && tally.failed >= kFailuresOfUnfit) {
-      keeps_failing(job, other, now);
+      job.unfit_nodes.give_up(other, job.still_for(now), now);
     }
   }
   std::erase_if(awaited_, [&](JobNumber number) {

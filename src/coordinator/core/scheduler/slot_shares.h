@@ -46,10 +46,6 @@ class SlotShares {
   [[nodiscard]] const JobNodes& job_nodes() const { return job_nodes_; }
   /// No job has nodes of its own until share_nodes_out().
   void set_mode(SchedulingMode mode);
-  /// The node is unfit for the job for some time, which grows while the job stands still.
-  static void keeps_failing(Job& job, NodeId node, TimePoint now);
-  /// Nodes for which that time is over are open to their jobs again.
-  void forget_failures(TimePoint now);
   /// In local mode, gives jobs other nodes when it is time.
   void share_nodes_out(TimePoint now);
 
@@ -124,7 +120,7 @@ class SlotShares {
   };
   [[nodiscard]] Slots slots_of(const Job& job, const std::set<NodeId>& but, TimePoint now) const;
   [[nodiscard]] Slots slots_of(const Job& job, TimePoint now) const {
-    return slots_of(job, job.unfit_nodes, now);
+    return slots_of(job, job.unfit_nodes.all(), now);
   }
   /// Those that are in doubt, or refuse more than others: a free slot there may be of no use.
   [[nodiscard]] std::set<NodeId> unreliable_nodes(TimePoint now) const;

@@ -35,12 +35,7 @@ bool has_a_task_done(const Job& job) {
 /// Whether the node keeps saying that it cannot do the job, while there is hope of another one. To
 /// set it aside for that would keep it from all jobs.
 bool is_better_left_to_others(const Job& job, NodeId node, const std::set<NodeId>& hoped_for) {
-  const auto keeps_failing = [&](NodeId one) {
-    constexpr std::uint32_t kErrorsBefore = 3;
-    const auto trouble = job.trouble_at.find(one);
-    return job.unfit_nodes.contains(one) ||
-           (trouble != job.trouble_at.end() && trouble->second.errors >= kErrorsBefore);
-  };
+  const auto keeps_failing = [&](NodeId one) { return job.unfit_nodes.keeps_failing(one); };
   return keeps_failing(node) && !std::ranges::all_of(hoped_for, keeps_failing);
 }
 
@@ -141,46 +136,57 @@ Actions Scheduler::task_failed(
                    task,
                    is_node_to_blame ? SlotShares::SlotTime::kWasted : SlotShares::SlotTime::kUsed,
                    now);
-  Job* const holder = holder_of(task);
-  bool is_too_small = reason == LossReason::kTooLarge;
-  const bool is_error = reason == LossReason::kNodeError && holder != nullptr;
-  if (is_error) {
-    is_too_small =
-        jobs_.running().size() > 1 &&
-        is_better_left_to_others(*holder, node, nodes_.hoped_for(options_.capacity_timeout, now));
-    ++holder->trouble_at[node].errors;
-  }
-  if (is_error && !is_too_small && !has_a_task_done(*holder)) {
-    const auto before = std::ranges::count(holder->round->task(task.shard).failed_on, node);
-    nodes_.doubt(node, why, static_cast<std::uint32_t>(before), now);
-  } else if (!is_too_small) {
+  Job* const job = holder_of(task);
+  Actions actions;
+  note_loss(node, task, reason, why, actions);
+  if (job != nullptr) {
+    judge_failure(*job, node, task, reason, why, now);
+    ++job->tallies[node].failed;
+    ++job->version;
+  } else if (reason != LossReason::kTooLarge) {
     nodes_.fault(node, why, now);
   }
   nodes_.failed(node);
   placement_.reclaim_queue(node);
-  Actions actions;
-  note_loss(node, task, reason, why, actions);
-  if (Job* const job = holder_of(task)) {
-    if (is_too_small) {
-      job->round->close_to(node, why);
-      if (reason == LossReason::kTooLarge) {
-        job->round->give_back(task.shard, task.offer, now);
-        job->unfit_nodes.insert(node);
-        job->unfit_until.erase(node);
-      } else {
-        job->round->leave_to_others(task.shard, task.offer, now);
-        SlotShares::keeps_failing(*job, node, now);
-      }
-      life_.end_if_diverged(*job, task.shard, now, actions);
-    } else {
-      job->round->fail(task.shard, task.offer, nodes_.at(node).address.text() + ": " + why, now);
-    }
-    ++job->tallies[node].failed;
-    ++job->version;
+  if (job != nullptr) {
+    life_.end_if_diverged(*job, task.shard, now, actions);
     life_.end_if_hopeless(*job, task.shard, now, actions);
   }
   dispatch(now, actions);
   return actions;
+}
+
+void Scheduler::judge_failure(Job& job,
+                              NodeId node,
+                              const TaskId& task,
+                              LossReason reason,
+                              const std::string& why,
+                              TimePoint now) {
+  Round& round = *job.round;
+  if (reason == LossReason::kTooLarge) {
+    round.close_to(node, why);
+    round.give_back(task.shard, task.offer, now);
+    job.unfit_nodes.rule_out(node);
+    return;
+  }
+  const bool is_error = reason == LossReason::kNodeError;
+  if (is_error && jobs_.running().size() > 1 &&
+      is_better_left_to_others(job, node, nodes_.hoped_for(options_.capacity_timeout, now))) {
+    round.close_to(node, why);
+    round.leave_to_others(task.shard, task.offer, now);
+    job.unfit_nodes.give_up(node, job.still_for(now), now);
+  } else {
+    if (is_error && !has_a_task_done(job)) {
+      const auto before = std::ranges::count(round.task(task.shard).failed_on, node);
+      nodes_.doubt(node, why, static_cast<std::uint32_t>(before), now);
+    } else {
+      nodes_.fault(node, why, now);
+    }
+    round.fail(task.shard, task.offer, nodes_.at(node).address.text() + ": " + why, now);
+  }
+  if (is_error) {
+    job.unfit_nodes.note_error(node);
+  }
 }
 
 Actions Scheduler::task_diverged(NodeId node, const TaskId& task, TimePoint now) {
