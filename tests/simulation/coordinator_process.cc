@@ -138,15 +138,29 @@ void CoordinatorProcess::keep_time(TimePoint now) {
   });
 }
 
-bool CoordinatorProcess::awaits_newcomer(std::int32_t priority) const {
-  return std::any_of(newcomers_.lower_bound(priority), newcomers_.end(), [&](const auto& one) {
-    return site_.around.queue.now() < one.second;
+bool CoordinatorProcess::awaits_newcomer(const JobPlan* job) const {
+  return std::any_of(newcomers_.begin(), newcomers_.end(), [&](const auto& one) {
+    return site_.around.queue.now() < one.second.until &&
+           (job == nullptr ||
+            (job->priority.level <= one.first.first && !one.second.came_since.contains(job->id)));
   });
+}
+
+void CoordinatorProcess::note_arrival(const JobPlan& job) {
+  std::erase_if(newcomers_, [&](const auto& one) {
+    return one.first.first <= job.priority.level && one.first.second == job.specification->blobs();
+  });
+  for (auto& [key, newcomer] : newcomers_) {
+    if (key.first == job.priority.level) {
+      newcomer.came_since.insert(job.id);
+    }
+  }
 }
 
 void CoordinatorProcess::ask_for_room(const NewcomerPlan& newcomer) {
   site_.around.counts.add(Tally::kNewcomers);
-  newcomers_[newcomer.priority] = site_.around.queue.now() + kNewcomerAwaited;
+  newcomers_[{newcomer.priority, newcomer.blobs}].until =
+      site_.around.queue.now() + kNewcomerAwaited;
   tell("newcomer_found_no_room", [&](TimePoint now) {
     return scheduler_.newcomer_found_no_room(newcomer.blobs, newcomer.priority, now);
   });
@@ -156,7 +170,7 @@ void CoordinatorProcess::submit(const JobPlan& job) {
   if (scheduler_.find(job.id) != nullptr) {
     return;
   }
-  newcomers_.erase(newcomers_.begin(), newcomers_.upper_bound(job.priority.level));
+  note_arrival(job);
   JobSubmission submission;
   submission.id = job.id;
   submission.specification = job.specification;
@@ -460,7 +474,7 @@ void CoordinatorProcess::enact(Save& action) {
 }
 
 void CoordinatorProcess::enact(const SaveStart& action) {
-  if (awaits_newcomer(site_.rounds.plan_of(action.job).priority.level)) {
+  if (awaits_newcomer(&site_.rounds.plan_of(action.job))) {
     throw Violation("room_kept", action.job + " starts, and takes the room of a newcomer");
   }
   writer_.add({last_saved_, JobStarted{action.job}});

@@ -102,8 +102,10 @@ class CoordinatorProcess final : private TaskEvents, private HeartEvents {
   void check(TimePoint now);
   /// Of the nodes' books and the mode, what is durable; once all of it is.
   void check_durable();
-  /// Whether room is kept for one of this priority or a higher one.
-  [[nodiscard]] bool awaits_newcomer(std::int32_t priority = -kPriorityMax) const;
+  /// Whether room is kept for a newcomer from the job; without one, whether any is kept.
+  [[nodiscard]] bool awaits_newcomer(const JobPlan* job = nullptr) const;
+  /// The job comes with its data.
+  void note_arrival(const JobPlan& job);
   void keep_time(TimePoint now);
   /// The oldest round of some job: jobs take turns, and their rounds stay in order.
   template <class Round>
@@ -130,8 +132,13 @@ class CoordinatorProcess final : private TaskEvents, private HeartEvents {
   bool stepping_ = false;
   bool validating_ = false;
   std::optional<TimePoint> wakeup_;
-  std::map<std::int32_t, TimePoint> newcomers_;  // by priority: until when one is awaited
-  std::set<std::string> without_data_;           // jobs that were paused, until they are resumed
+  struct Newcomer {
+    TimePoint until{};
+    std::set<std::string> came_since{};  // jobs
+  };
+  std::map<std::pair<std::int32_t, std::vector<BlobRef>>, Newcomer>
+      newcomers_;                       // by priority and blobs
+  std::set<std::string> without_data_;  // jobs that were paused, until they are resumed
   std::map<std::uint64_t, std::string> submissions_;  // by ticket
   std::uint64_t last_saved_ = 0;                      // the last ticket handed to the writer
 };

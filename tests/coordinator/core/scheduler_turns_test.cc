@@ -204,7 +204,7 @@ TEST(SchedulerRoom, IsMadeForANewcomerByWhoIsLessUrgentOrHasHadHisTurn) {
     Cluster cluster("load-balancing", in_turns());
     cluster.add_node(4);
     cluster.submit("runs", 1, 60);
-    const std::vector<BlobRef> blobs = {make_blob("new").ref};
+    const std::vector<BlobRef> blobs = {make_blob(shard_name("new", 0)).ref};
     cluster.expect_newcomer(blobs, -1);
     EXPECT_FALSE(cluster.job("runs").move) << "it is more urgent";
     cluster.expect_newcomer(blobs, priority);
@@ -266,6 +266,69 @@ TEST(SchedulerRoom, IsKeptForANewcomerByNothingThatOthersDo) {
     cluster.upload(make_blob("other").ref);
   }
   EXPECT_EQ(cluster.state("runs"), JobState::kRunning);
+}
+
+/// "runs" has all the room but that for one shard, and is less urgent than what comes.
+struct FullCluster : Cluster {
+  static SchedulerOptions options() {
+    SchedulerOptions options = with_room_for_large(side_by_side(8));
+    options.data_bytes_max += make_blob(shard_name("small", 0)).ref.bytes;
+    return options;
+  }
+  FullCluster() : Cluster("load-balancing", options()) {
+    add_node(8);
+    set_priority({.level = -1});
+    submit("runs", 3, 60);
+    set_priority({});
+  }
+  void expect_large() {
+    std::vector<BlobRef> blobs;
+    for (std::uint32_t shard = 0; shard < 3; ++shard) {
+      blobs.push_back(make_blob(shard_name("large", shard)).ref);
+    }
+    expect_newcomer(blobs, 0);
+  }
+};
+
+TEST(SchedulerRoom, StaysKeptForANewcomerWhenOthersAreSubmittedAndThoseThatFitBesideItStart) {
+  FullCluster cluster;
+  cluster.expect_large();
+  answer_cancelled(cluster);
+  cluster.submit("small", 1, 60);
+  EXPECT_EQ(cluster.state("small"), JobState::kRunning);
+  cluster.submit("third", 1, 60);
+  EXPECT_EQ(cluster.state("third"), JobState::kPending) << "it would take of the room";
+  EXPECT_EQ(cluster.state("runs"), JobState::kPending);
+  cluster.submit("large", 3, 60);
+  EXPECT_EQ(cluster.state("third"), JobState::kRunning);
+  EXPECT_EQ(cluster.state("runs"), JobState::kRunning);
+}
+
+TEST(SchedulerRoom, IsMadeWhileAnotherJobEndsWhoseRoomIsNotEnough) {
+  FullCluster cluster;
+  cluster.submit("small", 1, 60);
+  cluster.cancel("small");
+  cluster.expect_large();
+  EXPECT_TRUE(cluster.job("runs").move);
+}
+
+TEST(SchedulerRoom, IsMadeWhileAnotherJobHasItsVersionMeasured) {
+  FullCluster cluster;
+  cluster.set_model("model");
+  cluster.submit("small", 1, 1);
+  share_step(cluster, 10ms);
+  ASSERT_TRUE(cluster.has_version_to_make());
+  cluster.expect_large();
+  EXPECT_TRUE(cluster.job("runs").move);
+}
+
+TEST(SchedulerRoom, IsNotMadeIfThatOfAJobThatEndsIsEnough) {
+  FullCluster cluster;
+  cluster.set_priority({.level = -2});
+  cluster.submit("small", 1, 60);
+  cluster.cancel("runs");
+  cluster.expect_large();
+  EXPECT_FALSE(cluster.job("small").move);
 }
 
 TEST(SchedulerRoom, IsGivenUpAtOnceByWhoIsLessUrgent) {

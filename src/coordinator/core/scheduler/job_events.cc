@@ -119,9 +119,10 @@ Actions Scheduler::submit(JobSubmission submission, TimePoint now) {
                       job.place,
                       std::move(submission.written_ahead)},
              actions);
-  turns_.newcomer_came(job);
   actions.emplace_back(job_note(job, "submitted", job.work->in_words()));
+  const std::string id = job.id;
   jobs_.add(std::move(job));
+  turns_.newcomer_came(*jobs_.find(id));
   dispatch(now, actions);
   return actions;
 }
@@ -180,7 +181,7 @@ Actions Scheduler::data_found_no_room(const std::string& id, TimePoint now) {
     job->lacks_room = true;
     job->gets_next_room = turns_.can_get_room(*job, now);
     if (job->gets_next_room) {
-      life_.make_room_for(job->priority.level, now, actions);
+      life_.make_room_for(job->specification->blobs(), job->priority.level, now, actions);
     }
   }
   dispatch(now, actions);
@@ -192,7 +193,7 @@ Actions Scheduler::newcomer_found_no_room(const std::vector<BlobRef>& blobs,
                                           TimePoint now) {
   Actions actions;
   if (turns_.expect_newcomer(blobs, priority, now)) {
-    life_.make_room_for(priority, now, actions);
+    life_.make_room_for(blobs, priority, now, actions);
   }
   dispatch(now, actions);
   return actions;

@@ -39,8 +39,11 @@ void JobLife::take_turns(TimePoint now, Actions& actions) {
   }
 }
 
-void JobLife::make_room_for(std::int32_t priority, TimePoint now, Actions& actions) {
-  if (Job* const job = turns_.next_to_give_room(priority, now)) {
+void JobLife::make_room_for(const std::vector<BlobRef>& blobs,
+                            std::int32_t priority,
+                            TimePoint now,
+                            Actions& actions) {
+  if (Job* const job = turns_.next_to_give_room(blobs, priority, now)) {
     yield(*job, now, actions);
   }
 }

@@ -40,8 +40,11 @@ class JobLife final : public WorkHost {
   void start(Job& job, JobState state, TimePoint now);
   /// Sends those back in line whose turn is over, and starts those whose turn has come.
   void take_turns(TimePoint now, Actions& actions);
-  /// Sends a job back in line, if one is to give its room to this priority.
-  void make_room_for(std::int32_t priority, TimePoint now, Actions& actions);
+  /// Sends a job back in line, if one is to give its room to the blobs of this priority.
+  void make_room_for(const std::vector<BlobRef>& blobs,
+                     std::int32_t priority,
+                     TimePoint now,
+                     Actions& actions);
   /// Of a job without a move; nothing happens where the command makes no sense.
   void obey(Job& job, JobCommand command, TimePoint now, Actions& actions);
 

@@ -11,6 +11,9 @@ namespace {
 // A client that found no room asks again within a second or two, and then sends piece after piece.
 constexpr std::chrono::seconds kNewcomerSilence{20};
 
+/// Whether the job's room will be free in a moment. To measure a version may take minutes.
+bool is_leaving(const Job& job) { return job.move && job.move->recorded; }
+
 }  // namespace
 
 Job* Turns::next_to_start(TimePoint now) const {
@@ -45,14 +48,22 @@ bool Turns::gives_room_to(const Job& job, std::int32_t priority, TimePoint now) 
          (job.priority.level == priority && has_had_turn(job, now));
 }
 
-Job* Turns::next_to_give_room(std::int32_t priority, TimePoint now) const {
+Job* Turns::next_to_give_room(const std::vector<BlobRef>& blobs,
+                              std::int32_t priority,
+                              TimePoint now) const {
+  const auto has_room = [](const Job& job) { return job.has_data; };
+  const auto stays = [](const Job& job) { return job.has_data && !is_leaving(job); };
+  if (!fit_beside(blobs, has_room) && fit_beside(blobs, stays)) {
+    return nullptr;
+  }
   const auto rank = [](const Job& job) { return std::pair(job.priority.level, job.started_at); };
   Job* first = nullptr;
   for (const auto& [number, job] : jobs_.running()) {
-    if (job->move) {
-      return nullptr;  // Its room may be enough.
+    if (job->move && job->move->to == JobState::kPending) {
+      return nullptr;  // One at a time: memory holds more than these books tell.
     }
-    if (gives_room_to(*job, priority, now) && (first == nullptr || rank(*job) < rank(*first))) {
+    if (!job->move && gives_room_to(*job, priority, now) &&
+        (first == nullptr || rank(*job) < rank(*first))) {
       first = job;
     }
   }
@@ -94,17 +105,29 @@ const Job* Turns::first_to_get_room(const Job& next) const {
 bool Turns::expect_newcomer(const std::vector<BlobRef>& blobs,
                             std::int32_t priority,
                             TimePoint now) {
-  const auto keeps_room = [&](const Job& job) {
-    return !job.move && !gives_room_to(job, priority, now);
-  };
-  if (!fit_beside(blobs, keeps_room)) {
-    return false;
-  }
-  std::erase_if(newcomers_, [&](const Newcomer& one) {
-    return now >= one.until || (one.priority == priority && one.blobs == blobs);
+  std::erase_if(newcomers_, [&](const Newcomer& one) { return now >= one.until; });
+  const auto known = std::ranges::find_if(newcomers_, [&](const Newcomer& one) {
+    return one.priority == priority && one.blobs == blobs;
   });
-  newcomers_.push_back({priority, blobs, now + kNewcomerSilence});
-  return true;
+  const bool fits = can_make_room(blobs, priority, now);
+  if (known == newcomers_.end()) {
+    if (fits) {
+      newcomers_.push_back({priority, blobs, now + kNewcomerSilence});
+    }
+  } else if (fits) {
+    known->until = now + kNewcomerSilence;
+  } else {
+    newcomers_.erase(known);
+  }
+  return fits;
+}
+
+bool Turns::can_make_room(const std::vector<BlobRef>& blobs,
+                          std::int32_t priority,
+                          TimePoint now) const {
+  return fit_beside(blobs, [&](const Job& job) {
+    return job.move ? !is_leaving(job) : !gives_room_to(job, priority, now);
+  });
 }
 
 void Turns::newcomer_goes_on(const BlobRef& blob, TimePoint now) {
@@ -116,13 +139,26 @@ void Turns::newcomer_goes_on(const BlobRef& blob, TimePoint now) {
 }
 
 void Turns::newcomer_came(const Job& job) {
-  std::erase_if(newcomers_,
-                [&](const Newcomer& one) { return one.priority <= job.priority.level; });
+  const std::vector<BlobRef> blobs = job.specification->blobs();
+  std::erase_if(newcomers_, [&](const Newcomer& one) {
+    return one.priority <= job.priority.level && one.blobs == blobs;
+  });
+  for (Newcomer& one : newcomers_) {
+    if (one.priority == job.priority.level) {  // A less urgent one would start only to give room.
+      one.came_since.insert(job.number);
+    }
+  }
 }
 
 bool Turns::is_behind_newcomer(const Job& job, TimePoint now) const {
+  const auto fits_too = [&](const Newcomer& one) {
+    std::vector<BlobRef> both = job.specification->blobs();
+    both.insert(both.end(), one.blobs.begin(), one.blobs.end());
+    return can_make_room(both, one.priority, now);
+  };
   return std::any_of(newcomers_.begin(), newcomers_.end(), [&](const Newcomer& one) {
-    return now < one.until && job.priority.level <= one.priority;
+    return now < one.until && job.priority.level <= one.priority &&
+           !(one.came_since.contains(job.number) && fits_too(one));
   });
 }
 

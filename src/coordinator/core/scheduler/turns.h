@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <functional>
 #include <optional>
+#include <set>
 #include <vector>
 
 #include "coordinator/core/job/job_table.h"
@@ -26,9 +27,12 @@ class Turns {
   [[nodiscard]] Job* next_to_yield(TimePoint now) const;
   [[nodiscard]] bool has_had_turn(const Job& job, TimePoint now) const;
 
-  /// The least urgent job that is to give its room to one of this priority, of several the one that
-  /// has run for longest; null if there is none, or one is leaving already.
-  [[nodiscard]] Job* next_to_give_room(std::int32_t priority, TimePoint now) const;
+  /// The least urgent job that is to give its room to the `blobs` of one of this priority, of
+  /// several the one that has run for longest; null if there is none, if one is going back in line
+  /// already, or if those that end will leave enough.
+  [[nodiscard]] Job* next_to_give_room(const std::vector<BlobRef>& blobs,
+                                       std::int32_t priority,
+                                       TimePoint now) const;
   /// Whether the data of the job fit beside those that stay: of the running jobs of a higher
   /// priority, and of those of its own that started before it and have not had their turn.
   [[nodiscard]] bool can_get_room(const Job& job, TimePoint now) const;
@@ -36,13 +40,15 @@ class Turns {
   [[nodiscard]] const Job* first_to_get_room(const Job& next) const;
 
   /// Somebody is about to submit a job with these blobs: none of this priority or a lower one
-  /// starts meanwhile. False, and nothing waits, if they would not fit in any case.
+  /// starts meanwhile, but for an equal that came later, if there is room for both. False, and
+  /// nothing waits, if they would not fit in any case.
   [[nodiscard]] bool expect_newcomer(const std::vector<BlobRef>& blobs,
                                      std::int32_t priority,
                                      TimePoint now);
   /// A piece of the blob has come: newcomers that need it are still there.
   void newcomer_goes_on(const BlobRef& blob, TimePoint now);
-  /// The job has its data: it waits for no newcomer but a more urgent one.
+  /// The job, which has its number, was submitted or is resumed with its data: it is no newcomer
+  /// any more.
   void newcomer_came(const Job& job);
   /// Whether the job may not start yet, for the sake of one that is being submitted.
   [[nodiscard]] bool is_behind_newcomer(const Job& job, TimePoint now) const;
@@ -54,11 +60,16 @@ class Turns {
   struct Newcomer {
     std::int32_t priority = 0;
     std::vector<BlobRef> blobs;
-    TimePoint until{};  ///< Unless more is heard of it.
+    TimePoint until{};                 ///< Unless more is heard of it.
+    std::set<JobNumber> came_since{};  ///< Jobs of its priority.
   };
 
   /// Whether the job is less urgent than `priority`, or as urgent and has had its turn.
   [[nodiscard]] bool gives_room_to(const Job& job, std::int32_t priority, TimePoint now) const;
+  /// Whether `blobs` fit once all have given their room who must give it to this priority.
+  [[nodiscard]] bool can_make_room(const std::vector<BlobRef>& blobs,
+                                   std::int32_t priority,
+                                   TimePoint now) const;
   /// Whether `blobs` fit beside the data of those running jobs for which `keeps_room` is true.
   [[nodiscard]] bool fit_beside(const std::vector<BlobRef>& blobs,
                                 const std::function<bool(const Job&)>& keeps_room) const;
