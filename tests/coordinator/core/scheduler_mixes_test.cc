@@ -426,6 +426,22 @@ TEST(SchedulerMixes, ANodeDoesNotSeemSlowToAJobForWhatAnotherGaveToOthers) {
   EXPECT_GT(play(mix).at(1).slots, 0.8) << "it has a node for itself";
 }
 
+TEST(SchedulerMixes, APredictionJobDoesNotPayForWhatAnotherDoesAtANodeThatFitsNobodyElse) {
+  for (const char* policy : kPolicies) {
+    Mix mix = {.policy = policy,
+               .slots = {1, 4},
+               .jobs = {training("train", 8, 0.1, {}),
+                        training("large", 1, 0.1, {}),
+                        training("small", 1, 0.1, {})}};
+    mix.jobs[0].too_small = mix.jobs[1].too_small = 1;
+    mix.jobs[1].predicts = mix.jobs[2].predicts = true;
+    const std::vector<Service> service = play(mix);
+    EXPECT_GT(service[0].slots, 0.3) << mix;
+    EXPECT_GT(service[1].slots, 0.3) << mix;
+    EXPECT_GT(service[2].slots, 3.5) << mix;
+  }
+}
+
 TEST(SchedulerMixes, NoTaskSlipsIntoTheShortPausesOfAJobThatWouldLoseMuchByIt) {
   for (const JobPriority priority : {JobPriority{.level = 1}, JobPriority{.weight = 4}}) {
     expect_service({.policy = "load-balancing",

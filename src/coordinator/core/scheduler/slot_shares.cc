@@ -105,13 +105,34 @@ double SlotShares::seconds_of_largest_task(const Job& job) const {
   return expected_cost(job, job.work->rows_of_largest_task(job)).seconds;
 }
 
+bool SlotShares::is_free_for_group(NodeId node, const Job& job) const {
+  if (job.work->kind() != WorkKind::kPrediction) {
+    return false;
+  }
+  bool is_unfit_for_one = false;
+  for (const auto& [number, other] : jobs_.running()) {
+    if (other->priority.level == job.priority.level) {
+      const bool is_unfit = other->unfit_nodes.contains(node);
+      if (other->work->kind() == WorkKind::kPrediction) {
+        is_unfit_for_one = is_unfit_for_one || is_unfit;
+      } else if (!is_unfit && job_nodes_.are_rivals(job, *other)) {
+        return false;
+      }
+    }
+  }
+  return is_unfit_for_one;
+}
+
 void SlotShares::begin_offer(NodeId node, Job& job, const TaskId& task, TimePoint now) {
   job.anticipation.task_began(now);
   nodes_.offer(node, task);
   const TaskCost cost = expected_cost(job, job.work->rows_of(job, task.shard));
-  charges_[task] = {.charge = shares_.charge(job.number, cost),
+  const bool is_free = is_free_for_group(node, job);
+  charges_[task] = {.charge = shares_.charge(job.number, {is_free ? 0 : cost.seconds, cost.rows}),
+                    .seconds_expected = cost.seconds,
                     .offered_at = now,
-                    .is_guess = job.seconds_per_row == 0};
+                    .is_guess = job.seconds_per_row == 0,
+                    .is_free = is_free};
 }
 
 Duration SlotShares::end_offer(NodeId node, const TaskId& task, SlotTime slot_time, TimePoint now) {
@@ -122,7 +143,7 @@ Duration SlotShares::end_offer(NodeId node, const TaskId& task, SlotTime slot_ti
   const Duration taken = now - offer.offered_at;
   if (slot_time == SlotTime::kUsed) {
     const double used = seconds(taken);
-    shares_.settle(offer.charge, {used, offer.charge.cost.rows});
+    shares_.settle(offer.charge, {offer.is_free ? 0 : used, offer.charge.cost.rows});
     nodes_.worked(node, offer.charge.job, used, now);
   } else {
     shares_.settle(offer.charge, {});
@@ -177,7 +198,7 @@ void SlotShares::measure(
 }
 
 double SlotShares::seconds_of(const TaskCharge& offer, TimePoint now) {
-  return std::max(offer.charge.cost.seconds, seconds(now - offer.offered_at));
+  return std::max(offer.seconds_expected, seconds(now - offer.offered_at));
 }
 
 bool SlotShares::is_held_for_long(NodeId node, const Job& job, TimePoint now) const {

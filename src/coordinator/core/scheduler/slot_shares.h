@@ -89,8 +89,10 @@ class SlotShares {
   /// An offer that is out, as its job was charged for it.
   struct TaskCharge {
     FairShare::Charge charge;
+    double seconds_expected = 0;
     TimePoint offered_at{};
     bool is_guess = false;  ///< No task of the job had been measured.
+    bool is_free = false;   ///< Only its rows are charged.
   };
   struct TaskHash {
     std::size_t operator()(const TaskId& task) const {
@@ -103,6 +105,10 @@ class SlotShares {
   }
   /// What it was expected to take, or what it has taken so far if that is more.
   [[nodiscard]] static double seconds_of(const TaskCharge& offer, TimePoint now);
+  /// Whether the group of prediction jobs pays no time for the job's task at the node. It does not
+  /// if the node is unfit for all trainings that it shares with, and for one of its own jobs: that
+  /// one would never have its turn at the other nodes.
+  [[nodiscard]] bool is_free_for_group(NodeId node, const Job& job) const;
   [[nodiscard]] TaskCost expected_cost(const Job& job, std::uint64_t task_rows) const;
   [[nodiscard]] double seconds_of_largest_task(const Job& job) const;
   /// Whether it is the turn of `other`, which will have more tasks soon, and would lose much if one
