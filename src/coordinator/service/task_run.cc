@@ -13,6 +13,9 @@ namespace gradmill::coordinator {
 namespace {
 
 constexpr std::chrono::milliseconds kWait{1000};
+// A call holds the room of its message at the node until it is answered. There is room for offers
+// of this size in all slots; of a larger one, a call of its own waits for the result.
+constexpr std::uint64_t kWaitingBytesMax = 256 << 10;
 // A node that still lacks blobs after so many deliveries is at fault.
 constexpr int kDeliveriesMax = 3;
 // So many blobs are known to be with a node; others are sent once more.
@@ -89,8 +92,12 @@ class TaskRun {
     if (offer_.rows) {
       enclosed.rows = rows_of(shard(), *offer_.rows);
     }
-    // At once, so that it is known to have begun whatever becomes of its node.
-    const std::chrono::milliseconds wait = offer_.prompt ? std::chrono::milliseconds(0) : kWait;
+    const std::uint64_t bytes =
+        (enclosed.weights ? weights.bytes : 0) + (enclosed.rows ? enclosed.rows->values.size() : 0);
+    // A prompt one is known to have begun whatever becomes of its node.
+    const bool is_answered_at_once = offer_.prompt || bytes > kWaitingBytesMax;
+    const std::chrono::milliseconds wait =
+        is_answered_at_once ? std::chrono::milliseconds(0) : kWait;
     offered_at_ = std::chrono::steady_clock::now();
     return link_.run_task(offer_, enclosed, wait);
   }

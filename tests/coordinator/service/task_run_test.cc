@@ -25,7 +25,8 @@ class DoneLink final : public NodeLink {
   Heartbeat heartbeat(std::span<const std::string> /*live*/) override { return {}; }
   TaskAnswer run_task(const TaskOffer& /*offer*/,
                       const Enclosure& /*enclosed*/,
-                      std::chrono::milliseconds /*wait*/) override {
+                      std::chrono::milliseconds wait) override {
+    offer_waits = wait;
     return answer;
   }
   TaskAnswer poll_task(const TaskId& /*task*/, std::chrono::milliseconds /*wait*/) override {
@@ -54,6 +55,7 @@ class DoneLink final : public NodeLink {
   std::function<Blob(const BlobRef&)> get;
   std::function<void()> put = [] {};
   int fetched = 0;
+  std::chrono::milliseconds offer_waits{};
 };
 
 class TaskRunTest : public testing::Test {
@@ -98,6 +100,14 @@ TEST_F(TaskRunTest, FetchesTheDeltaByItsName) {
   const auto* const result = std::get_if<TaskResult>(&outcome);
   ASSERT_NE(result, nullptr);
   EXPECT_EQ(result->delta.ref, delta_.ref);
+}
+
+TEST_F(TaskRunTest, ALargeOfferHoldsNoRoomAtItsNodeWhileTheTaskRuns) {
+  run();
+  EXPECT_GT(link_.offer_waits.count(), 0) << "a small task takes one call";
+  offer_.weights = make_blob(std::string(kInlineBytesMax, '\1'));
+  run();
+  EXPECT_EQ(link_.offer_waits.count(), 0);
 }
 
 TEST_F(TaskRunTest, BytesThatAreNotThoseOfTheirNameAreAnInvalidResult) {
