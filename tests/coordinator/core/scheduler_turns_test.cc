@@ -331,6 +331,31 @@ TEST(SchedulerRoom, IsNotMadeIfThatOfAJobThatEndsIsEnough) {
   EXPECT_FALSE(cluster.job("small").move);
 }
 
+TEST(SchedulerRoom, ThatAJobWaitsForKeepsNoneWaitingThatFitsBesideIt) {
+  Cluster cluster("load-balancing", FullCluster::options());
+  cluster.add_node(8);
+  cluster.submit("large", 3, 60);
+  cluster.set_priority({.level = 1});
+  cluster.expect_newcomer({make_blob(shard_name("urgent", 0)).ref}, 1);
+  answer_cancelled(cluster);
+  cluster.take_data("large");
+  cluster.submit("urgent", 1, 60);
+  cluster.set_priority({});
+  cluster.pass(1s);
+  cluster.submit("later", 3, 60);
+  cluster.cancel("urgent");
+  answer_cancelled(cluster);
+  cluster.pass(1s);
+  cluster.find_no_room("large");
+  ASSERT_TRUE(cluster.job("large").gets_next_room);
+  cluster.submit("small", 1, 60);
+  EXPECT_EQ(cluster.state("small"), JobState::kRunning);
+  cluster.pass(1s);
+  cluster.find_no_room("large");
+  cluster.submit("third", 1, 60);
+  EXPECT_EQ(cluster.state("third"), JobState::kPending) << "the two together would be in its way";
+}
+
 TEST(SchedulerRoom, IsGivenUpAtOnceByWhoIsLessUrgent) {
   Cluster cluster("load-balancing", with_room_for_large(side_by_side(1)));
   cluster.add_node(4);

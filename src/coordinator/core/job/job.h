@@ -86,6 +86,7 @@ struct Job {
   bool has_data = true;          ///< In memory; without, it begins no work once it runs.
   bool lacks_room = false;       ///< It runs, and there was no room in memory for its data.
   bool gets_next_room = false;   ///< It lacks room, and later jobs do not start into what is free.
+  TimePoint next_room_since{};   ///< Since when that is so.
   std::uint64_t last_offer = 0;  ///< The highest number that any of its offers has.
   std::uint64_t offers_before = 0;  ///< Numbers up to this one may be those of a dropped round.
   std::optional<Transition> move;

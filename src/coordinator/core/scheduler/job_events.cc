@@ -179,6 +179,7 @@ Actions Scheduler::data_found_no_room(const std::string& id, TimePoint now) {
   Actions actions;
   if (Job* const job = jobs_.running(id); job != nullptr && !job->has_data) {
     job->lacks_room = true;
+    job->next_room_since = job->gets_next_room ? job->next_room_since : now;
     job->gets_next_room = turns_.can_get_room(*job, now);
     if (job->gets_next_room) {
       life_.make_room_for(job->specification->blobs(), job->priority.level, now, actions);

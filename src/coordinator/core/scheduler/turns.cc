@@ -14,12 +14,20 @@ constexpr std::chrono::seconds kNewcomerSilence{20};
 /// Whether the job's room will be free in a moment. To measure a version may take minutes.
 bool is_leaving(const Job& job) { return job.move && job.move->recorded; }
 
+bool has_room(const Job& job) { return job.has_data; }
+
+std::vector<BlobRef> together(std::vector<BlobRef> blobs, const Job& job) {
+  const std::vector<BlobRef> more = job.specification->blobs();
+  blobs.insert(blobs.end(), more.begin(), more.end());
+  return blobs;
+}
+
 }  // namespace
 
 Job* Turns::next_to_start(TimePoint now) const {
   Job* const job = jobs_.next_to_start(options_.running_jobs_max);
   const bool waits =
-      job == nullptr || first_to_get_room(*job) != nullptr || is_behind_newcomer(*job, now);
+      job == nullptr || first_to_get_room(*job, now) != nullptr || is_behind_newcomer(*job, now);
   return waits ? nullptr : job;
 }
 
@@ -31,7 +39,7 @@ Job* Turns::next_to_yield(TimePoint now) const {
   for (const auto& [number, job] : jobs_.running()) {
     if (has_had_turn(*job, now) && (longest == nullptr || job->started_at < longest->started_at) &&
         jobs_.is_place_wanted(job->priority.level, options_.running_jobs_max) &&
-        first_to_get_room(*job) == nullptr) {
+        first_to_get_room(*job, now) == nullptr) {
       longest = job;
     }
   }
@@ -51,7 +59,6 @@ bool Turns::gives_room_to(const Job& job, std::int32_t priority, TimePoint now) 
 Job* Turns::next_to_give_room(const std::vector<BlobRef>& blobs,
                               std::int32_t priority,
                               TimePoint now) const {
-  const auto has_room = [](const Job& job) { return job.has_data; };
   const auto stays = [](const Job& job) { return job.has_data && !is_leaving(job); };
   if (!fit_beside(blobs, has_room) && fit_beside(blobs, stays)) {
     return nullptr;
@@ -70,12 +77,25 @@ Job* Turns::next_to_give_room(const std::vector<BlobRef>& blobs,
   return first;
 }
 
+bool Turns::keeps_room_from(const Job& other, const Job& job, TimePoint now) const {
+  return other.priority.level > job.priority.level ||
+         (other.has_data && !other.move && other.started_at <= job.started_at &&
+          !gives_room_to(other, job.priority.level, now));
+}
+
 bool Turns::can_get_room(const Job& job, TimePoint now) const {
-  return fit_beside(job.specification->blobs(), [&](const Job& other) {
-    return other.priority.level > job.priority.level ||
-           (other.has_data && !other.move && other.started_at <= job.started_at &&
-            !gives_room_to(other, job.priority.level, now));
-  });
+  return fit_beside(job.specification->blobs(),
+                    [&](const Job& other) { return keeps_room_from(other, job, now); });
+}
+
+bool Turns::may_pass(const Job& next, const Job& first, TimePoint now) const {
+  const auto stays = [&](const Job& other) {
+    return other.started_at >= first.next_room_since || keeps_room_from(other, first, now);
+  };
+  // If these books do not tell why it has no room, they cannot tell that a job is not in its way.
+  return next.state == JobState::kPending && next.priority.level == first.priority.level &&
+         !fit_beside(first.specification->blobs(), has_room) &&
+         fit_beside(together(first.specification->blobs(), next), stays);
 }
 
 bool Turns::fit_beside(const std::vector<BlobRef>& blobs,
@@ -94,10 +114,11 @@ bool Turns::fit_beside(const std::vector<BlobRef>& blobs,
   return bytes <= options_.data_bytes_max;
 }
 
-const Job* Turns::first_to_get_room(const Job& next) const {
+const Job* Turns::first_to_get_room(const Job& next, TimePoint now) const {
   const auto first =
       std::find_if(jobs_.running().begin(), jobs_.running().end(), [&](const auto& one) {
-        return one.second->gets_next_room && one.second->priority.level >= next.priority.level;
+        return one.second->gets_next_room && one.second->priority.level >= next.priority.level &&
+               !may_pass(next, *one.second, now);
       });
   return first == jobs_.running().end() ? nullptr : first->second;
 }
@@ -151,14 +172,10 @@ void Turns::newcomer_came(const Job& job) {
 }
 
 bool Turns::is_behind_newcomer(const Job& job, TimePoint now) const {
-  const auto fits_too = [&](const Newcomer& one) {
-    std::vector<BlobRef> both = job.specification->blobs();
-    both.insert(both.end(), one.blobs.begin(), one.blobs.end());
-    return can_make_room(both, one.priority, now);
-  };
   return std::any_of(newcomers_.begin(), newcomers_.end(), [&](const Newcomer& one) {
     return now < one.until && job.priority.level <= one.priority &&
-           !(one.came_since.contains(job.number) && fits_too(one));
+           !(one.came_since.contains(job.number) &&
+             can_make_room(together(one.blobs, job), one.priority, now));
   });
 }
 

@@ -37,7 +37,7 @@ class Turns {
   /// priority, and of those of its own that started before it and have not had their turn.
   [[nodiscard]] bool can_get_room(const Job& job, TimePoint now) const;
   /// The running job that is to have its data before `next` may start; null if there is none.
-  [[nodiscard]] const Job* first_to_get_room(const Job& next) const;
+  [[nodiscard]] const Job* first_to_get_room(const Job& next, TimePoint now) const;
 
   /// Somebody is about to submit a job with these blobs: none of this priority or a lower one
   /// starts meanwhile, but for an equal that came later, if there is room for both. False, and
@@ -66,6 +66,12 @@ class Turns {
 
   /// Whether the job is less urgent than `priority`, or as urgent and has had its turn.
   [[nodiscard]] bool gives_room_to(const Job& job, std::int32_t priority, TimePoint now) const;
+  /// Whether the running `other` is more urgent than `job`, or started before and has not had its
+  /// turn.
+  [[nodiscard]] bool keeps_room_from(const Job& other, const Job& job, TimePoint now) const;
+  /// Whether `next` may start before `first` has the room that it waits for: it is as urgent, and
+  /// fits beside it and all who have started so.
+  [[nodiscard]] bool may_pass(const Job& next, const Job& first, TimePoint now) const;
   /// Whether `blobs` fit once all have given their room who must give it to this priority.
   [[nodiscard]] bool can_make_room(const std::vector<BlobRef>& blobs,
                                    std::int32_t priority,
