@@ -319,6 +319,15 @@ TEST_F(Tables, AChampionIsNotMeasuredOnRowsThatLostItsWords) {
               HasSubstr("do not keep all values of column 'town'"));
 }
 
+TEST_F(Tables, OneOddRowDoesNotKeepVersionsFromBeingCompared) {
+  const std::string table = file("t.csv", 300);
+  static_cast<void>(error_of(table, gd("0.001")));
+  static_cast<void>(error_of(table, gd("0.002")));
+  const std::string odd = file("v.csv", 100, as_numbers, "0.5,1.7e308,1\n");
+  EXPECT_THAT(cluster_.client({"model", "promote", "m@2", "--validation", odd}).err,
+              HasSubstr("measured again on"));
+}
+
 TEST_F(Tables, VersionsAreComparedOnTheSameRows) {
   // The first one makes no error on its own rows, where the label is something else.
   const Spelling by_side = [](double x, double y, int) {

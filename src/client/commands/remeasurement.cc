@@ -101,13 +101,14 @@ wire::Remeasurement measure_both(const wire::ModelDetails& ours,
                                  const engine::LocalModel& older,
                                  const std::string& file,
                                  CoordinatorClient& link) {
+  engine::Rows incomplete;  // They count against both.
   table::Table table = file.empty() ? validation_rows_of(ours, newer.signature(), link)
-                                    : read_rows_for(newer.signature(), {file});
+                                    : read_rows_for(newer.signature(), {file}, &incomplete);
   if (file.empty()) {
     check_keeps_words(newer.signature().encoder, older.signature().encoder);
   }
   const auto value = [&](const engine::LocalModel& model) {
-    const Metrics metrics = model.measure(table, usable_processors());
+    const Metrics metrics = model.measure(table, usable_processors(), incomplete);
     if (!metrics.contains(ours.metric)) {
       throw invalid_input("the rows give no " + ours.metric);
     }
