@@ -111,6 +111,19 @@ TEST(SlotTurns, CoordinatorsShareByTimeHoweverLongTheirTasksAre) {
   }
 }
 
+TEST(SlotTurns, ACoordinatorThatComesLateToFewerSlotsThanCoordinatorsHasItsTurns) {
+  for (const int task : {20, 1500}) {
+    std::vector<Sharer> three = {
+        {"a", milliseconds(1500), 2},
+        {"b", milliseconds(1700), 2},
+        {.name = "late", .task = milliseconds(task), .wanted = 2, .asks_at = kStart + seconds(30)}};
+    share(2, three);
+    for (const Sharer& one : three) {
+      EXPECT_GT(one.slots, 0.3) << one.name << " beside tasks of " << task << " ms";
+    }
+  }
+}
+
 TEST(SlotTurns, WhatOneCoordinatorDoesNotWantGoesToTheOther) {
   std::vector<Sharer> two = {{"long", milliseconds(1500), 8}, {"short", milliseconds(20), 1}};
   share(8, two);

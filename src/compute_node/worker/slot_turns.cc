@@ -31,7 +31,7 @@ bool SlotTurns::goes_first(const Party& waiter,
                            const Party& other,
                            std::size_t slots,
                            TimePoint now) {
-  if (!waiter.wait || slots < slots_of_waiter) {
+  if (!waiter.waits_with(slots_of_waiter) || slots < slots_of_waiter) {
     return false;
   }
   const Duration waited = now - waiter.wait->since;
@@ -39,8 +39,8 @@ bool SlotTurns::goes_first(const Party& waiter,
     return waited > kPatience;
   }
   // Whoever gets this slot has more than the other, who has had it for as long as its task took.
-  return waited > std::max<Duration>(kPatience, waiter.last_task) &&
-         (!other.wait || waiter.wait->since < other.wait->since);
+  return waited > std::max<Duration>(kPatience, waiter.lead) &&
+         (!other.waits_with(slots) || waiter.wait->since < other.wait->since);
 }
 
 bool SlotTurns::is_turn_of(const std::string& coordinator, std::size_t free, TimePoint now) {
@@ -76,7 +76,9 @@ bool SlotTurns::is_turn_of(const std::string& coordinator, std::size_t free, Tim
 void SlotTurns::waits(const std::string& coordinator, TimePoint now) {
   forget_gone(now);
   Party& party = parties_[coordinator];
-  party.wait = party.wait.value_or(Wait{.since = now});
+  if (const std::size_t slots = party.running + party.freed.size(); !party.waits_with(slots)) {
+    party.wait = {.since = now, .slots = slots};
+  }
   party.wait->asked = now;
   party.seen_at = now;
 }
@@ -91,15 +93,19 @@ void SlotTurns::served(const std::string& coordinator, TimePoint now) {
   Party& party = parties_[coordinator];
   if (party.freed.empty()) {
     party.wait.reset();
+    party.lead = {};
+  } else if (party.wait) {
+    party.wait->is_for_room = false;
   }
   party.seen_at = now;
 }
 
 void SlotTurns::began(const std::string& coordinator) {
   Party& party = parties_[coordinator];
+  party.freed.reserve(party.freed.size() + party.running + 1);
   ++party.running;
   if (!party.freed.empty()) {
-    party.freed.pop_front();
+    party.freed.erase(party.freed.begin());
   }
 }
 
@@ -107,7 +113,7 @@ void SlotTurns::ended(const std::string& coordinator, Duration taken, TimePoint 
   Party& party = parties_.at(coordinator);
   --party.running;
   party.freed.push_back(now);
-  party.last_task = taken;
+  party.last_task = party.lead = taken;
   party.seen_at = now;
 }
 

@@ -3,10 +3,10 @@
 
 #include <chrono>
 #include <cstddef>
-#include <deque>
 #include <map>
 #include <optional>
 #include <string>
+#include <vector>
 
 namespace gradmill::node {
 
@@ -33,22 +33,28 @@ class SlotTurns {
   void waits_for_room(const std::string& coordinator, TimePoint now);
   /// An offer of it had its turn. To get back a slot that it just had does not end its wait.
   void served(const std::string& coordinator, TimePoint now);
-  /// A task of it takes a slot; gives one back, which it has had for `taken`.
+  /// A task of it takes a slot; gives one back, which it has had for `taken`. The latter throws
+  /// nothing.
   void began(const std::string& coordinator);
   void ended(const std::string& coordinator, Duration taken, TimePoint now);
 
  private:
   struct Wait {
     TimePoint since{};
-    TimePoint asked{};  // last
+    TimePoint asked{};      // last
+    std::size_t slots = 0;  // that it had then: it waits for one more
     bool is_for_room = false;
   };
   struct Party {
     std::size_t running = 0;
-    std::deque<TimePoint> freed;  // when it gave back the slots that it may want again, ascending
+    std::vector<TimePoint> freed;  // when it gave back the slots that it may want again, ascending
     Duration last_task{};
+    Duration lead{};  // as long, until it has waited for another turn
     TimePoint seen_at{};
     std::optional<Wait> wait;
+
+    /// Whether it has been waiting for one slot more than `slots`, and not for a further one.
+    [[nodiscard]] bool waits_with(std::size_t slots) const { return wait && wait->slots <= slots; }
   };
 
   /// Whether `other`, with `slots`, must leave the next one to `waiter`, with `slots_of_waiter`.
