@@ -280,6 +280,7 @@ struct FullCluster : Cluster {
     set_priority({.level = -1});
     submit("runs", 3, 60);
     set_priority({});
+    pass(1s);
   }
   void expect_large() {
     std::vector<BlobRef> blobs;
@@ -354,6 +355,38 @@ TEST(SchedulerRoom, ThatAJobWaitsForKeepsNoneWaitingThatFitsBesideIt) {
   cluster.find_no_room("large");
   cluster.submit("third", 1, 60);
   EXPECT_EQ(cluster.state("third"), JobState::kPending) << "the two together would be in its way";
+}
+
+TEST(SchedulerRoom, ForANewcomerKeepsNoSmallJobWaitingBehindAnEqualThatHasGivenIt) {
+  FullCluster cluster;
+  cluster.cancel("runs");
+  answer_cancelled(cluster);
+  cluster.submit("equal", 3, 60);
+  cluster.control("equal", JobCommand::kPause);
+  answer_cancelled(cluster);
+  cluster.expect_large();
+  cluster.control("equal", JobCommand::kResume);
+  cluster.submit("small", 1, 60);
+  EXPECT_EQ(cluster.state("equal"), JobState::kPending);
+  EXPECT_EQ(cluster.state("small"), JobState::kRunning);
+}
+
+TEST(SchedulerRoom, IsNotGivenInVainWhileAJobThatHasItsVersionMeasuredHoldsTooMuch) {
+  Cluster cluster("load-balancing", with_room_for_large(side_by_side(2)));
+  cluster.add_node(8);
+  cluster.set_model("model");
+  cluster.submit("measured", 1, 1);
+  share_step(cluster, 10ms);
+  ASSERT_TRUE(cluster.has_version_to_make());
+  cluster.submit("ends", 1, 60);
+  cluster.submit("large", 3, 60);
+  cluster.take_data("large");
+  cluster.set_priority({.level = -1});
+  cluster.submit("small", 1, 60);
+  cluster.cancel("ends");
+  answer_cancelled(cluster);
+  cluster.find_no_room("large");
+  EXPECT_FALSE(cluster.job("small").move);
 }
 
 TEST(SchedulerRoom, IsGivenUpAtOnceByWhoIsLessUrgent) {

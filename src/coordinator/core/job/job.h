@@ -46,6 +46,12 @@ struct Transition {
   std::uint64_t place = 0;    ///< In line, if the job is to wait there.
 };
 
+/// What is left of the room for data once a job that waits for room has it.
+struct SpareRoom {
+  std::uint64_t bytes = 0;
+  TimePoint at{};  ///< Jobs that have started since take of it.
+};
+
 /// A job's state. A single-threaded value, changed by the scheduler alone.
 struct Job {
   std::string id;
@@ -58,6 +64,7 @@ struct Job {
   std::string model;  ///< As in JobAdded.
   std::vector<std::uint64_t> shard_rows;
   std::uint64_t rows_of_largest_shard = 0;
+  std::uint64_t data_bytes = 0;    ///< Of the blobs of its specification.
   std::unique_ptr<Workload> work;  ///< What it does, and how far that is.
   double seconds_per_task = 0;  ///< Measured of a slot: moving average over its tasks; 0: unknown.
   double rows_per_task = 0;     ///< Likewise.
@@ -87,6 +94,7 @@ struct Job {
   bool lacks_room = false;       ///< It runs, and there was no room in memory for its data.
   bool gets_next_room = false;   ///< It lacks room, and later jobs do not start into what is free.
   TimePoint next_room_since{};   ///< Since when that is so.
+  SpareRoom spare_room{};        ///< Meanwhile: for equals that start all the same.
   std::uint64_t last_offer = 0;  ///< The highest number that any of its offers has.
   std::uint64_t offers_before = 0;  ///< Numbers up to this one may be those of a dropped round.
   std::optional<Transition> move;

@@ -58,20 +58,29 @@ class JobTable {
           return one.second->priority.level == priority;
         }));
   }
-  /// The first of the line that is about to do nothing else and of whose priority fewer than `most`
-  /// run; null if there is none.
-  [[nodiscard]] Job* next_to_start(std::size_t most) const {
+  /// The first of the line that is about to do nothing else, of whose priority fewer than `most`
+  /// run, and that `may_start`; null if there is none. Only `most` that may not are passed, and
+  /// none of a higher priority.
+  template <class MayStart>
+  [[nodiscard]] Job* next_to_start(std::size_t most, const MayStart& may_start) const {
     for (auto job = line_.begin(); job != line_.end();) {
       const std::int32_t priority = (*job)->priority.level;
       const auto end =
           std::upper_bound(job, line_.end(), priority, [](std::int32_t value, const Job* one) {
             return value > one->priority.level;
           });
-      if (running_of(priority) < most) {
-        job = std::find_if(job, end, [](const Job* one) { return !one->move; });
-        if (job != end) {
-          return *job;
+      const bool has_place = running_of(priority) < most;
+      std::size_t passed = 0;
+      for (; has_place && job != end && passed <= most; ++job) {
+        if (!(*job)->move) {
+          if (may_start(**job)) {
+            return *job;
+          }
+          ++passed;
         }
+      }
+      if (passed > 0) {
+        return nullptr;
       }
       job = end;
     }

@@ -30,6 +30,9 @@ Job job_from(StoredJob stored) {
   job.has_last_copy = stored.has_last_copy;
   job.specification = stored.specification;
   job.digest = job_digest(*job.specification);
+  for (const BlobRef& blob : job.specification->blobs()) {
+    job.data_bytes += blob.bytes;
+  }
   job.submitted_ms = stored.submitted_ms;
   job.model = std::move(stored.model);
   job.ended_ms = stored.ended_ms;
@@ -182,6 +185,7 @@ Actions Scheduler::data_found_no_room(const std::string& id, TimePoint now) {
     job->next_room_since = job->gets_next_room ? job->next_room_since : now;
     job->gets_next_room = turns_.can_get_room(*job, now);
     if (job->gets_next_room) {
+      job->spare_room = turns_.spare_room_beside(*job, now);
       life_.make_room_for(job->specification->blobs(), job->priority.level, now, actions);
     }
   }

@@ -124,7 +124,7 @@ std::string Scheduler::why_waiting(const Job& job, TimePoint now) const {
                ? "waits for room for its data in the coordinator's memory (--cache-bytes)"
                : "waits until its data have been read from the state folder";
   }
-  if (const Job* const first = turns_.first_to_get_room(job, now);
+  if (const Job* const first = turns_.first_to_get_room(job);
       first != nullptr && job.state == JobState::kPending) {
     return "waits until job '" + first->id +
            "' has room for its data in the coordinator's memory (--cache-bytes)";

@@ -16,19 +16,15 @@ bool is_leaving(const Job& job) { return job.move && job.move->recorded; }
 
 bool has_room(const Job& job) { return job.has_data; }
 
-std::vector<BlobRef> together(std::vector<BlobRef> blobs, const Job& job) {
-  const std::vector<BlobRef> more = job.specification->blobs();
-  blobs.insert(blobs.end(), more.begin(), more.end());
-  return blobs;
-}
+/// Whether the running job has its data, or is on its way to them.
+bool counts_on_room(const Job& job) { return !job.lacks_room || job.gets_next_room; }
 
 }  // namespace
 
 Job* Turns::next_to_start(TimePoint now) const {
-  Job* const job = jobs_.next_to_start(options_.running_jobs_max);
-  const bool waits =
-      job == nullptr || first_to_get_room(*job, now) != nullptr || is_behind_newcomer(*job, now);
-  return waits ? nullptr : job;
+  return jobs_.next_to_start(options_.running_jobs_max, [&](const Job& job) {
+    return first_to_get_room(job) == nullptr && !is_behind_newcomer(job, now);
+  });
 }
 
 Job* Turns::next_to_yield(TimePoint now) const {
@@ -39,7 +35,7 @@ Job* Turns::next_to_yield(TimePoint now) const {
   for (const auto& [number, job] : jobs_.running()) {
     if (has_had_turn(*job, now) && (longest == nullptr || job->started_at < longest->started_at) &&
         jobs_.is_place_wanted(job->priority.level, options_.running_jobs_max) &&
-        first_to_get_room(*job, now) == nullptr) {
+        first_to_get_room(*job) == nullptr && !is_behind_newcomer(*job, now)) {
       longest = job;
     }
   }
@@ -60,7 +56,10 @@ Job* Turns::next_to_give_room(const std::vector<BlobRef>& blobs,
                               std::int32_t priority,
                               TimePoint now) const {
   const auto stays = [](const Job& job) { return job.has_data && !is_leaving(job); };
-  if (!fit_beside(blobs, has_room) && fit_beside(blobs, stays)) {
+  const auto must_stay = [&](const Job& job) {
+    return job.has_data && stays_for(job, priority, now);
+  };
+  if (!fit_beside(blobs, has_room) && (fit_beside(blobs, stays) || !fit_beside(blobs, must_stay))) {
     return nullptr;
   }
   const auto rank = [](const Job& job) { return std::pair(job.priority.level, job.started_at); };
@@ -78,7 +77,7 @@ Job* Turns::next_to_give_room(const std::vector<BlobRef>& blobs,
 }
 
 bool Turns::keeps_room_from(const Job& other, const Job& job, TimePoint now) const {
-  return other.priority.level > job.priority.level ||
+  return (other.priority.level > job.priority.level && counts_on_room(other)) ||
          (other.has_data && !other.move && other.started_at <= job.started_at &&
           !gives_room_to(other, job.priority.level, now));
 }
@@ -88,18 +87,33 @@ bool Turns::can_get_room(const Job& job, TimePoint now) const {
                     [&](const Job& other) { return keeps_room_from(other, job, now); });
 }
 
-bool Turns::may_pass(const Job& next, const Job& first, TimePoint now) const {
-  const auto stays = [&](const Job& other) {
-    return other.started_at >= first.next_room_since || keeps_room_from(other, first, now);
-  };
-  // If these books do not tell why it has no room, they cannot tell that a job is not in its way.
-  return next.state == JobState::kPending && next.priority.level == first.priority.level &&
-         !fit_beside(first.specification->blobs(), has_room) &&
-         fit_beside(together(first.specification->blobs(), next), stays);
+bool Turns::stays_for(const Job& job, std::int32_t priority, TimePoint now) const {
+  return counts_on_room(job) && (job.move ? !is_leaving(job) : !gives_room_to(job, priority, now));
 }
 
-bool Turns::fit_beside(const std::vector<BlobRef>& blobs,
-                       const std::function<bool(const Job&)>& keeps_room) const {
+SpareRoom Turns::spare_room_beside(const Job& job, TimePoint now) const {
+  const std::vector<BlobRef> blobs = job.specification->blobs();
+  if (fit_beside(blobs, has_room)) {
+    return {};  // These books do not tell why it has no room, nor that a job is not in its way.
+  }
+  const std::optional<std::uint64_t> soon =
+      room_left(blobs, [&](const Job& other) { return stays_for(other, job.priority.level, now); });
+  const auto stays_for_long = [&](const Job& other) {
+    return other.started_at >= job.next_room_since || keeps_room_from(other, job, now);
+  };
+  return {.bytes = soon ? *soon : room_left(blobs, stays_for_long).value_or(0), .at = now};
+}
+
+bool Turns::fits_into(const SpareRoom& room, const Job& next) const {
+  std::uint64_t bytes = next.data_bytes;
+  for (const auto& [number, job] : jobs_.running()) {
+    bytes += job->started_at >= room.at ? job->data_bytes : 0;
+  }
+  return next.state == JobState::kPending && bytes <= room.bytes;
+}
+
+std::optional<std::uint64_t> Turns::room_left(
+    const std::vector<BlobRef>& blobs, const std::function<bool(const Job&)>& keeps_room) const {
   std::set<BlobRef> all(blobs.begin(), blobs.end());
   for (const auto& [number, job] : jobs_.running()) {
     if (keeps_room(*job)) {
@@ -107,18 +121,22 @@ bool Turns::fit_beside(const std::vector<BlobRef>& blobs,
       all.insert(more.begin(), more.end());
     }
   }
-  std::uint64_t bytes = 0;
+  std::uint64_t left = options_.data_bytes_max;
   for (const BlobRef& blob : all) {
-    bytes += std::min(blob.bytes, UINT64_MAX - bytes);
+    if (blob.bytes > left) {
+      return std::nullopt;
+    }
+    left -= blob.bytes;
   }
-  return bytes <= options_.data_bytes_max;
+  return left;
 }
 
-const Job* Turns::first_to_get_room(const Job& next, TimePoint now) const {
+const Job* Turns::first_to_get_room(const Job& next) const {
   const auto first =
       std::find_if(jobs_.running().begin(), jobs_.running().end(), [&](const auto& one) {
-        return one.second->gets_next_room && one.second->priority.level >= next.priority.level &&
-               !may_pass(next, *one.second, now);
+        const Job& job = *one.second;
+        return job.gets_next_room && job.priority.level >= next.priority.level &&
+               (job.priority.level > next.priority.level || !fits_into(job.spare_room, next));
       });
   return first == jobs_.running().end() ? nullptr : first->second;
 }
@@ -127,28 +145,21 @@ bool Turns::expect_newcomer(const std::vector<BlobRef>& blobs,
                             std::int32_t priority,
                             TimePoint now) {
   std::erase_if(newcomers_, [&](const Newcomer& one) { return now >= one.until; });
-  const auto known = std::ranges::find_if(newcomers_, [&](const Newcomer& one) {
+  auto known = std::ranges::find_if(newcomers_, [&](const Newcomer& one) {
     return one.priority == priority && one.blobs == blobs;
   });
-  const bool fits = can_make_room(blobs, priority, now);
   if (known == newcomers_.end()) {
-    if (fits) {
-      newcomers_.push_back({priority, blobs, now + kNewcomerSilence});
-    }
-  } else if (fits) {
-    known->until = now + kNewcomerSilence;
-  } else {
-    newcomers_.erase(known);
+    known = newcomers_.insert(known, {priority, blobs});
   }
-  return fits;
-}
-
-bool Turns::can_make_room(const std::vector<BlobRef>& blobs,
-                          std::int32_t priority,
-                          TimePoint now) const {
-  return fit_beside(blobs, [&](const Job& job) {
-    return job.move ? !is_leaving(job) : !gives_room_to(job, priority, now);
-  });
+  const std::optional<std::uint64_t> left =
+      room_left(blobs, [&](const Job& job) { return stays_for(job, priority, now); });
+  if (!left) {
+    newcomers_.erase(known);
+    return false;
+  }
+  known->until = now + kNewcomerSilence;
+  known->spare_room = {.bytes = *left, .at = now};
+  return true;
 }
 
 void Turns::newcomer_goes_on(const BlobRef& blob, TimePoint now) {
@@ -174,8 +185,7 @@ void Turns::newcomer_came(const Job& job) {
 bool Turns::is_behind_newcomer(const Job& job, TimePoint now) const {
   return std::any_of(newcomers_.begin(), newcomers_.end(), [&](const Newcomer& one) {
     return now < one.until && job.priority.level <= one.priority &&
-           !(one.came_since.contains(job.number) &&
-             can_make_room(together(one.blobs, job), one.priority, now));
+           !(one.came_since.contains(job.number) && fits_into(one.spare_room, job));
   });
 }
 

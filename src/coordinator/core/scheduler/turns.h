@@ -28,8 +28,8 @@ class Turns {
   [[nodiscard]] bool has_had_turn(const Job& job, TimePoint now) const;
 
   /// The least urgent job that is to give its room to the `blobs` of one of this priority, of
-  /// several the one that has run for longest; null if there is none, if one is going back in line
-  /// already, or if those that end will leave enough.
+  /// several the one that has run for longest. Null if there is none, if one is going back in line
+  /// already, if those that end will leave enough, or if all together would not.
   [[nodiscard]] Job* next_to_give_room(const std::vector<BlobRef>& blobs,
                                        std::int32_t priority,
                                        TimePoint now) const;
@@ -37,7 +37,10 @@ class Turns {
   /// priority, and of those of its own that started before it and have not had their turn.
   [[nodiscard]] bool can_get_room(const Job& job, TimePoint now) const;
   /// The running job that is to have its data before `next` may start; null if there is none.
-  [[nodiscard]] const Job* first_to_get_room(const Job& next, TimePoint now) const;
+  [[nodiscard]] const Job* first_to_get_room(const Job& next) const;
+  /// What equals may take while the job, which gets the next room, waits: what stays free once room
+  /// has been made for it, or else once those who started after it and before its wait have gone.
+  [[nodiscard]] SpareRoom spare_room_beside(const Job& job, TimePoint now) const;
 
   /// Somebody is about to submit a job with these blobs: none of this priority or a lower one
   /// starts meanwhile, but for an equal that came later, if there is room for both. False, and
@@ -62,6 +65,7 @@ class Turns {
     std::vector<BlobRef> blobs;
     TimePoint until{};                 ///< Unless more is heard of it.
     std::set<JobNumber> came_since{};  ///< Jobs of its priority.
+    SpareRoom spare_room{};            ///< For these.
   };
 
   /// Whether the job is less urgent than `priority`, or as urgent and has had its turn.
@@ -69,16 +73,18 @@ class Turns {
   /// Whether the running `other` is more urgent than `job`, or started before and has not had its
   /// turn.
   [[nodiscard]] bool keeps_room_from(const Job& other, const Job& job, TimePoint now) const;
-  /// Whether `next` may start before `first` has the room that it waits for: it is as urgent, and
-  /// fits beside it and all who have started so.
-  [[nodiscard]] bool may_pass(const Job& next, const Job& first, TimePoint now) const;
-  /// Whether `blobs` fit once all have given their room who must give it to this priority.
-  [[nodiscard]] bool can_make_room(const std::vector<BlobRef>& blobs,
-                                   std::int32_t priority,
-                                   TimePoint now) const;
-  /// Whether `blobs` fit beside the data of those running jobs for which `keeps_room` is true.
+  /// Whether the running job will not give up its room soon if one of this priority needs it.
+  [[nodiscard]] bool stays_for(const Job& job, std::int32_t priority, TimePoint now) const;
+  /// Whether `next` is in line, and fits with all that have started since the room was found.
+  [[nodiscard]] bool fits_into(const SpareRoom& room, const Job& next) const;
+  /// The bytes that are left beside `blobs` and the data of those running jobs for which
+  /// `keeps_room` is true; nothing if these do not fit.
+  [[nodiscard]] std::optional<std::uint64_t> room_left(
+      const std::vector<BlobRef>& blobs, const std::function<bool(const Job&)>& keeps_room) const;
   [[nodiscard]] bool fit_beside(const std::vector<BlobRef>& blobs,
-                                const std::function<bool(const Job&)>& keeps_room) const;
+                                const std::function<bool(const Job&)>& keeps_room) const {
+    return room_left(blobs, keeps_room).has_value();
+  }
 
   const SchedulerOptions& options_;
   const JobTable& jobs_;
