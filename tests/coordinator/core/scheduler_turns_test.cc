@@ -389,6 +389,21 @@ TEST(SchedulerRoom, IsNotGivenInVainWhileAJobThatHasItsVersionMeasuredHoldsTooMu
   EXPECT_FALSE(cluster.job("small").move);
 }
 
+TEST(SchedulerRoom, IsGivenAtOnceByAsManyJobsAsItTakesAndNoMore) {
+  FullCluster cluster;
+  cluster.cancel("runs");
+  answer_cancelled(cluster);
+  cluster.set_priority({.level = -1});
+  for (const char* job : {"one", "two", "three", "four"}) {
+    cluster.submit(job, 1, 60);
+    cluster.pass(1s);
+  }
+  cluster.expect_large();
+  for (const std::string job : {"one", "two", "three", "four"}) {
+    EXPECT_EQ(cluster.job(job).move.has_value(), job != "four") << job;
+  }
+}
+
 TEST(SchedulerRoom, IsGivenUpAtOnceByWhoIsLessUrgent) {
   Cluster cluster("load-balancing", with_room_for_large(side_by_side(1)));
   cluster.add_node(4);

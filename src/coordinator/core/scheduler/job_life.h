@@ -40,7 +40,7 @@ class JobLife final : public WorkHost {
   void start(Job& job, JobState state, TimePoint now);
   /// Sends those back in line whose turn is over, and starts those whose turn has come.
   void take_turns(TimePoint now, Actions& actions);
-  /// Sends a job back in line, if one is to give its room to the blobs of this priority.
+  /// Sends the jobs back in line that are to give their room to the blobs of this priority.
   void make_room_for(const std::vector<BlobRef>& blobs,
                      std::int32_t priority,
                      TimePoint now,

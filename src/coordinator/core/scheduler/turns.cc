@@ -59,15 +59,18 @@ Job* Turns::next_to_give_room(const std::vector<BlobRef>& blobs,
   const auto must_stay = [&](const Job& job) {
     return job.has_data && stays_for(job, priority, now);
   };
-  if (!fit_beside(blobs, has_room) && (fit_beside(blobs, stays) || !fit_beside(blobs, must_stay))) {
+  const auto yields = [](const auto& one) {
+    return one.second->move && one.second->move->to == JobState::kPending;
+  };
+  // Memory holds more than these books tell: where they have room, one job goes at a time.
+  const bool is_enough = fit_beside(blobs, stays) && (!fit_beside(blobs, has_room) ||
+                                                      std::ranges::any_of(jobs_.running(), yields));
+  if (is_enough || !fit_beside(blobs, must_stay)) {
     return nullptr;
   }
   const auto rank = [](const Job& job) { return std::pair(job.priority.level, job.started_at); };
   Job* first = nullptr;
   for (const auto& [number, job] : jobs_.running()) {
-    if (job->move && job->move->to == JobState::kPending) {
-      return nullptr;  // One at a time: memory holds more than these books tell.
-    }
     if (!job->move && gives_room_to(*job, priority, now) &&
         (first == nullptr || rank(*job) < rank(*first))) {
       first = job;

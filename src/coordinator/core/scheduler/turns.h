@@ -28,8 +28,8 @@ class Turns {
   [[nodiscard]] bool has_had_turn(const Job& job, TimePoint now) const;
 
   /// The least urgent job that is to give its room to the `blobs` of one of this priority, of
-  /// several the one that has run for longest. Null if there is none, if one is going back in line
-  /// already, if those that end will leave enough, or if all together would not.
+  /// several the one that has run for longest. Null if there is none, if those that are leaving
+  /// will leave enough, or if all together would not.
   [[nodiscard]] Job* next_to_give_room(const std::vector<BlobRef>& blobs,
                                        std::int32_t priority,
                                        TimePoint now) const;
