@@ -201,6 +201,7 @@ void Round::fail(std::uint32_t shard, std::uint64_t offer, const std::string& wh
 }
 
 void Round::diverge(std::uint32_t shard, std::uint64_t offer, TimePoint now) {
+  has_divergence_ = true;
   const Lease ended = end_lease(shard, offer, now);
   idle_since_ = now;  // It was tried, also if the node answered at once.
   at(shard).diverged_on.insert(ended.node);

@@ -156,6 +156,8 @@ class Round {
   /// Whether the shard's loss is no longer finite: two nodes say so, or all that are alive. All
   /// have the same bits, but a broken one must not end a job alone.
   [[nodiscard]] bool diverged(std::uint32_t shard, const NodeRegistry& nodes) const;
+  /// Whether any node has said so of any shard.
+  [[nodiscard]] bool has_divergence() const { return has_divergence_; }
   /// Why the job must end, if there is no hope of a result for the shard, called `name`: it failed
   /// too often, at all nodes `hoped_for`, or ended too many processes that had begun it.
   [[nodiscard]] std::optional<EndReason> hopeless(std::uint32_t shard,
@@ -285,6 +287,7 @@ class Round {
   RunningMedian rows_;       // of those that were offered and done
   Duration retry_pause_{};   // after the last retry; none once one has succeeded
   TimePoint retries_from_{};
+  bool has_divergence_ = false;
   std::size_t done_ = 0;
   std::size_t skipped_ = 0;
   std::size_t out_ = 0;       // tasks with an offer, or two

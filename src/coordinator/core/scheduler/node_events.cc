@@ -266,7 +266,7 @@ void Scheduler::release_node(NodeId node, LossReason reason, TimePoint now, Acti
   }
   for (const auto& [number, job] : jobs_.running()) {
     for (std::uint32_t shard = job->round ? job->round->first() : 0;
-         job->round && shard < job->round->size();
+         job->round && job->round->has_divergence() && shard < job->round->size();
          ++shard) {
       life_.end_if_diverged(*job, shard, now, actions);  // The others alive may all have said so.
     }
