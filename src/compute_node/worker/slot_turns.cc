@@ -62,7 +62,7 @@ bool SlotTurns::is_turn_of(const std::string& coordinator, std::size_t free, Tim
     const auto pausing = static_cast<std::size_t>(std::ranges::count_if(other.freed, is_kept));
     const std::size_t slots = other.running + pausing;
     if (goes_first(other, slots, own, own.running, now)) {
-      if (other.wait->is_for_room) {
+      if (other.wait->lacked_room && now - *other.wait->lacked_room <= kAsksAgain) {
         return false;
       }
       kept += std::max(share, slots + 1) - other.running;
@@ -85,24 +85,22 @@ void SlotTurns::waits(const std::string& coordinator, TimePoint now) {
 
 void SlotTurns::waits_for_room(const std::string& coordinator, TimePoint now) {
   waits(coordinator, now);
-  parties_.at(coordinator).wait->is_for_room = true;
+  parties_.at(coordinator).wait->lacked_room = now;
 }
 
 void SlotTurns::served(const std::string& coordinator, TimePoint now) {
   forget_gone(now);
   Party& party = parties_[coordinator];
+  party.freed.reserve(party.freed.size() + party.running + 1);
   if (party.freed.empty()) {
     party.wait.reset();
     party.lead = {};
-  } else if (party.wait) {
-    party.wait->is_for_room = false;
   }
   party.seen_at = now;
 }
 
 void SlotTurns::began(const std::string& coordinator) {
-  Party& party = parties_[coordinator];
-  party.freed.reserve(party.freed.size() + party.running + 1);
+  Party& party = parties_.at(coordinator);
   ++party.running;
   if (!party.freed.empty()) {
     party.freed.erase(party.freed.begin());

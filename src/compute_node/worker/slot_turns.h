@@ -10,8 +10,8 @@
 
 namespace gradmill::node {
 
-/// Gives coordinators that want more than they get equal numbers of slots, and what is left over
-/// for equal times, however long their tasks are. A single-threaded value.
+/// Gives coordinators that want more than they get equal numbers of slots, however long their tasks
+/// are; what is left over they have by turns. A single-threaded value.
 ///
 /// A slot whose task has ended is kept a moment for the next one of the same coordinator, from
 /// those whose tasks take far longer than that moment (S. Iyer, P. Druschel: "Anticipatory
@@ -33,17 +33,17 @@ class SlotTurns {
   void waits_for_room(const std::string& coordinator, TimePoint now);
   /// An offer of it had its turn. To get back a slot that it just had does not end its wait.
   void served(const std::string& coordinator, TimePoint now);
-  /// A task of it takes a slot; gives one back, which it has had for `taken`. The latter throws
-  /// nothing.
+  /// The offer that was just served takes a slot; a task gives one back, which it has had for
+  /// `taken`. Neither needs memory.
   void began(const std::string& coordinator);
   void ended(const std::string& coordinator, Duration taken, TimePoint now);
 
  private:
   struct Wait {
     TimePoint since{};
-    TimePoint asked{};      // last
-    std::size_t slots = 0;  // that it had then: it waits for one more
-    bool is_for_room = false;
+    TimePoint asked{};                       // last
+    std::size_t slots = 0;                   // that it had then: it waits for one more
+    std::optional<TimePoint> lacked_room{};  // last
   };
   struct Party {
     std::size_t running = 0;

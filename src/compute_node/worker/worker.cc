@@ -94,11 +94,11 @@ TaskAnswer Worker::run(const Fence& fence, TaskRequest request, std::chrono::mil
   if (!missing.missing.empty()) {
     return missing;
   }
-  turns_.began(fence.coordinator);
   task->epoch = fence.epoch;
   tasks_[key] = task;
   queue_.push_back(task);
   ++busy_;
+  turns_.began(fence.coordinator);
   queued_.notify_one();
   return wait_for(lock, task, id, wait);
 }
