@@ -125,6 +125,7 @@ bool JobData::bring_next_data(std::set<JobNumber>& tried) {
   const Job* next = nullptr;
   for (const auto& [number, job] : scheduler_->jobs().running()) {
     if (!job->has_data && !tried.contains(number) &&
+        scheduler_->may_load(*job, std::chrono::steady_clock::now()) &&
         (next == nullptr || job->priority.level > next->priority.level)) {
       next = job;
     }

@@ -404,6 +404,37 @@ TEST(SchedulerRoom, IsGivenAtOnceByAsManyJobsAsItTakesAndNoMore) {
   }
 }
 
+TEST(SchedulerRoom, IsNotGivenByASmallJobIfALargeOneMustGoInAnyCase) {
+  FullCluster cluster;
+  cluster.set_priority({.level = -2});
+  cluster.submit("small", 1, 60);
+  cluster.expect_large();
+  EXPECT_TRUE(cluster.job("runs").move);
+  EXPECT_FALSE(cluster.job("small").move);
+}
+
+TEST(SchedulerRoom, ForANewcomerKeepsNoJobWaitingThatHasTheSameData) {
+  FullCluster cluster;
+  cluster.expect_large();
+  cluster.submit("large", 2, 60);
+  EXPECT_EQ(cluster.state("large"), JobState::kRunning);
+}
+
+TEST(SchedulerRoom, ThatIsMadeIsNotFilledWithTheDataOfLessUrgentJobs) {
+  Cluster cluster("load-balancing", with_room_for_large(side_by_side(2)));
+  add_large_job(cluster);
+  const auto may_load = [&] {
+    return cluster.scheduler().may_load(cluster.job("large"), cluster.now());
+  };
+  EXPECT_TRUE(may_load());
+  cluster.expect_newcomer({make_blob(shard_name("new", 0)).ref}, 1);
+  EXPECT_FALSE(may_load());
+  EXPECT_FALSE(cluster.job("large").move) << "it has no room to give";
+  cluster.set_priority({.level = 1});
+  cluster.submit("new", 1);
+  EXPECT_TRUE(may_load());
+}
+
 TEST(SchedulerRoom, IsGivenUpAtOnceByWhoIsLessUrgent) {
   Cluster cluster("load-balancing", with_room_for_large(side_by_side(1)));
   cluster.add_node(4);

@@ -6,6 +6,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -49,7 +50,8 @@ struct Transition {
 /// What is left of the room for data once a job that waits for room has it.
 struct SpareRoom {
   std::uint64_t bytes = 0;
-  TimePoint at{};  ///< Jobs that have started since take of it.
+  std::set<BlobRef> beside{};  ///< These have their room.
+  TimePoint at{};              ///< Jobs that have started since take of it.
 };
 
 /// A job's state. A single-threaded value, changed by the scheduler alone.
@@ -64,7 +66,6 @@ struct Job {
   std::string model;  ///< As in JobAdded.
   std::vector<std::uint64_t> shard_rows;
   std::uint64_t rows_of_largest_shard = 0;
-  std::uint64_t data_bytes = 0;    ///< Of the blobs of its specification.
   std::unique_ptr<Workload> work;  ///< What it does, and how far that is.
   double seconds_per_task = 0;  ///< Measured of a slot: moving average over its tasks; 0: unknown.
   double rows_per_task = 0;     ///< Likewise.
@@ -88,15 +89,15 @@ struct Job {
 
   /// Since when its oldest progress that is to be saved is not durable.
   std::optional<TimePoint> unsaved_since;
-  std::optional<Round> round;    ///< Its current tasks, if it runs and has any.
-  bool crowded_out = false;      ///< No node is at work on it, since other jobs hold their slots.
-  bool has_data = true;          ///< In memory; without, it begins no work once it runs.
-  bool lacks_room = false;       ///< It runs, and there was no room in memory for its data.
-  bool gets_next_room = false;   ///< It lacks room, and later jobs do not start into what is free.
-  TimePoint next_room_since{};   ///< Since when that is so.
-  SpareRoom spare_room{};        ///< Meanwhile: for equals that start all the same.
-  std::uint64_t last_offer = 0;  ///< The highest number that any of its offers has.
-  std::uint64_t offers_before = 0;  ///< Numbers up to this one may be those of a dropped round.
+  std::optional<Round> round;   ///< Its current tasks, if it runs and has any.
+  bool crowded_out = false;     ///< No node is at work on it, since other jobs hold their slots.
+  bool has_data = true;         ///< In memory; without, it begins no work once it runs.
+  bool lacks_room = false;      ///< It runs, and there was no room in memory for its data.
+  bool gets_next_room = false;  ///< It lacks room, and later jobs do not start into what is free.
+  TimePoint next_room_since{};  ///< Since when that is so.
+  std::optional<SpareRoom> spare_room;  ///< Meanwhile: for equals that start all the same.
+  std::uint64_t last_offer = 0;         ///< The highest number that any of its offers has.
+  std::uint64_t offers_before = 0;      ///< Numbers up to this one may be those of a dropped round.
   std::optional<Transition> move;
   /// What was asked for last while that move was under way: it comes next, unless the job has
   /// ended.

@@ -30,9 +30,6 @@ Job job_from(StoredJob stored) {
   job.has_last_copy = stored.has_last_copy;
   job.specification = stored.specification;
   job.digest = job_digest(*job.specification);
-  for (const BlobRef& blob : job.specification->blobs()) {
-    job.data_bytes += blob.bytes;
-  }
   job.submitted_ms = stored.submitted_ms;
   job.model = std::move(stored.model);
   job.ended_ms = stored.ended_ms;
@@ -171,6 +168,7 @@ Actions Scheduler::data_came(const std::string& id, TimePoint now) {
   }
   job.has_data = true;
   job.lacks_room = job.gets_next_room = false;
+  job.spare_room.reset();
   if (jobs_.running(id) != nullptr && !job.move) {
     life_.end_if_over(job, now, actions);
   }

@@ -43,7 +43,7 @@ void JobLife::make_room_for(const std::vector<BlobRef>& blobs,
                             std::int32_t priority,
                             TimePoint now,
                             Actions& actions) {
-  while (Job* const job = turns_.next_to_give_room(blobs, priority, now)) {
+  for (Job* const job : turns_.who_gives_room(blobs, priority, now)) {
     yield(*job, now, actions);
   }
 }

@@ -52,14 +52,16 @@ class Scheduler {
   /// The data of a job that waits in line has left the memory; it is back.
   void data_left(const std::string& job);
   [[nodiscard]] Actions data_came(const std::string& job, TimePoint now);
-  /// There is no room for the data of a job, which may run. Until there is, none of its priority or
-  /// a lower one starts, and with each such event one that is less urgent or has had its turn goes
-  /// back in line; unless others keep their room, and leave too little in any case.
+  /// Whether the data of a running job may be read in now.
+  [[nodiscard]] bool may_load(const Job& job, TimePoint now) const {
+    return turns_.may_load(job, now);
+  }
+  /// There is no room for the data of a job, which may run. Those that are less urgent or have had
+  /// their turn go back in line for it, and none that would be in its way starts; unless others
+  /// keep their room, and leave too little in any case.
   [[nodiscard]] Actions data_found_no_room(const std::string& job, TimePoint now);
   /// There is no room for the blobs of a job that somebody is about to submit or resume with this
-  /// priority. One that runs goes back in line for it, if it is less urgent or has had its turn,
-  /// unless too little would be left in any case. None such starts until the job is submitted, or
-  /// nothing was heard of it for long.
+  /// priority. As above, until the job is submitted, or nothing was heard of it for long.
   [[nodiscard]] Actions newcomer_found_no_room(const std::vector<BlobRef>& blobs,
                                                std::int32_t priority,
                                                TimePoint now);

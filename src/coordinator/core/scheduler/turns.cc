@@ -14,6 +14,14 @@ constexpr std::chrono::seconds kNewcomerSilence{20};
 /// Whether the job's room will be free in a moment. To measure a version may take minutes.
 bool is_leaving(const Job& job) { return job.move && job.move->recorded; }
 
+/// Takes the room for the blob, unless it has its room already; false if there is too little.
+bool take(SpareRoom& room, const BlobRef& blob) {
+  const std::uint64_t bytes = room.beside.insert(blob).second ? blob.bytes : 0;
+  const bool fits = bytes <= room.bytes;
+  room.bytes -= fits ? bytes : 0;
+  return fits;
+}
+
 bool has_room(const Job& job) { return job.has_data; }
 
 /// Whether the running job has its data, or is on its way to them.
@@ -52,31 +60,49 @@ bool Turns::gives_room_to(const Job& job, std::int32_t priority, TimePoint now) 
          (job.priority.level == priority && has_had_turn(job, now));
 }
 
-Job* Turns::next_to_give_room(const std::vector<BlobRef>& blobs,
-                              std::int32_t priority,
-                              TimePoint now) const {
-  const auto stays = [](const Job& job) { return job.has_data && !is_leaving(job); };
-  const auto must_stay = [&](const Job& job) {
-    return job.has_data && stays_for(job, priority, now);
-  };
-  const auto yields = [](const auto& one) {
-    return one.second->move && one.second->move->to == JobState::kPending;
-  };
-  // Memory holds more than these books tell: where they have room, one job goes at a time.
-  const bool is_enough = fit_beside(blobs, stays) && (!fit_beside(blobs, has_room) ||
-                                                      std::ranges::any_of(jobs_.running(), yields));
-  if (is_enough || !fit_beside(blobs, must_stay)) {
-    return nullptr;
-  }
-  const auto rank = [](const Job& job) { return std::pair(job.priority.level, job.started_at); };
-  Job* first = nullptr;
+std::vector<Job*> Turns::who_gives_room(const std::vector<BlobRef>& blobs,
+                                        std::int32_t priority,
+                                        TimePoint now) const {
+  std::vector<Job*> givers;
+  bool is_one_going = false;
   for (const auto& [number, job] : jobs_.running()) {
-    if (!job->move && gives_room_to(*job, priority, now) &&
-        (first == nullptr || rank(*job) < rank(*first))) {
-      first = job;
+    if (job->has_data && !job->move && gives_room_to(*job, priority, now)) {
+      givers.push_back(job);
+    }
+    is_one_going = is_one_going || (job->move && job->move->to == JobState::kPending);
+  }
+  std::ranges::stable_sort(
+      givers, {}, [](const Job* job) { return std::pair(job->priority.level, job->started_at); });
+  if (fit_beside(blobs, has_room)) {  // Memory holds more than these books tell.
+    givers.resize(is_one_going || givers.empty() ? 0 : 1);
+    return givers;
+  }
+  std::set<const Job*> going(givers.begin(), givers.end());
+  const auto stays = [&](const Job& job) {
+    return job.has_data && !is_leaving(job) && !going.contains(&job);
+  };
+  if (!fit_beside(blobs, stays)) {
+    return {};
+  }
+  for (auto job = givers.rbegin(); job != givers.rend(); ++job) {
+    going.erase(*job);
+    if (!fit_beside(blobs, stays)) {
+      going.insert(*job);
     }
   }
-  return first;
+  std::erase_if(givers, [&](const Job* job) { return !going.contains(job); });
+  return givers;
+}
+
+bool Turns::may_load(const Job& job, TimePoint now) const {
+  const auto is_for_newcomer = [&](const Newcomer& one) {
+    return now < one.until && one.priority > job.priority.level;
+  };
+  const auto is_for_running = [&](const auto& one) {
+    return one.second->gets_next_room && one.second->priority.level > job.priority.level;
+  };
+  return !is_leaving(job) && std::ranges::none_of(newcomers_, is_for_newcomer) &&
+         std::ranges::none_of(jobs_.running(), is_for_running);
 }
 
 bool Turns::keeps_room_from(const Job& other, const Job& job, TimePoint now) const {
@@ -94,44 +120,48 @@ bool Turns::stays_for(const Job& job, std::int32_t priority, TimePoint now) cons
   return counts_on_room(job) && (job.move ? !is_leaving(job) : !gives_room_to(job, priority, now));
 }
 
-SpareRoom Turns::spare_room_beside(const Job& job, TimePoint now) const {
+std::optional<SpareRoom> Turns::spare_room_beside(const Job& job, TimePoint now) const {
   const std::vector<BlobRef> blobs = job.specification->blobs();
   if (fit_beside(blobs, has_room)) {
     return {};  // These books do not tell why it has no room, nor that a job is not in its way.
   }
-  const std::optional<std::uint64_t> soon =
+  std::optional<SpareRoom> room =
       room_left(blobs, [&](const Job& other) { return stays_for(other, job.priority.level, now); });
-  const auto stays_for_long = [&](const Job& other) {
-    return other.started_at >= job.next_room_since || keeps_room_from(other, job, now);
-  };
-  return {.bytes = soon ? *soon : room_left(blobs, stays_for_long).value_or(0), .at = now};
+  if (!room) {
+    room = room_left(blobs, [&](const Job& other) {
+      return other.started_at >= job.next_room_since || keeps_room_from(other, job, now);
+    });
+  }
+  if (room) {
+    room->at = now;
+  }
+  return room;
 }
 
 bool Turns::fits_into(const SpareRoom& room, const Job& next) const {
-  std::uint64_t bytes = next.data_bytes;
-  for (const auto& [number, job] : jobs_.running()) {
-    bytes += job->started_at >= room.at ? job->data_bytes : 0;
-  }
-  return next.state == JobState::kPending && bytes <= room.bytes;
+  SpareRoom more = {.bytes = room.bytes};
+  const auto fits = [&](const Job& job) {
+    return std::ranges::all_of(job.specification->blobs(), [&](const BlobRef& blob) {
+      return room.beside.contains(blob) || take(more, blob);
+    });
+  };
+  return next.state == JobState::kPending && fits(next) &&
+         std::ranges::all_of(jobs_.running(), [&](const auto& one) {
+           return one.second->started_at < room.at || fits(*one.second);
+         });
 }
 
-std::optional<std::uint64_t> Turns::room_left(
-    const std::vector<BlobRef>& blobs, const std::function<bool(const Job&)>& keeps_room) const {
-  std::set<BlobRef> all(blobs.begin(), blobs.end());
-  for (const auto& [number, job] : jobs_.running()) {
-    if (keeps_room(*job)) {
-      const std::vector<BlobRef> more = job->specification->blobs();
-      all.insert(more.begin(), more.end());
-    }
-  }
-  std::uint64_t left = options_.data_bytes_max;
-  for (const BlobRef& blob : all) {
-    if (blob.bytes > left) {
-      return std::nullopt;
-    }
-    left -= blob.bytes;
-  }
-  return left;
+std::optional<SpareRoom> Turns::room_left(const std::vector<BlobRef>& blobs,
+                                          const std::function<bool(const Job&)>& keeps_room) const {
+  SpareRoom room = {.bytes = options_.data_bytes_max};
+  const auto fit = [&](const std::vector<BlobRef>& some) {
+    return std::ranges::all_of(some, [&](const BlobRef& blob) { return take(room, blob); });
+  };
+  const bool is_enough =
+      fit(blobs) && std::ranges::all_of(jobs_.running(), [&](const auto& one) {
+        return !keeps_room(*one.second) || fit(one.second->specification->blobs());
+      });
+  return is_enough ? std::optional(std::move(room)) : std::nullopt;
 }
 
 const Job* Turns::first_to_get_room(const Job& next) const {
@@ -139,7 +169,8 @@ const Job* Turns::first_to_get_room(const Job& next) const {
       std::find_if(jobs_.running().begin(), jobs_.running().end(), [&](const auto& one) {
         const Job& job = *one.second;
         return job.gets_next_room && job.priority.level >= next.priority.level &&
-               (job.priority.level > next.priority.level || !fits_into(job.spare_room, next));
+               (job.priority.level > next.priority.level || !job.spare_room ||
+                !fits_into(*job.spare_room, next));
       });
   return first == jobs_.running().end() ? nullptr : first->second;
 }
@@ -154,14 +185,15 @@ bool Turns::expect_newcomer(const std::vector<BlobRef>& blobs,
   if (known == newcomers_.end()) {
     known = newcomers_.insert(known, {priority, blobs});
   }
-  const std::optional<std::uint64_t> left =
+  std::optional<SpareRoom> left =
       room_left(blobs, [&](const Job& job) { return stays_for(job, priority, now); });
   if (!left) {
     newcomers_.erase(known);
     return false;
   }
   known->until = now + kNewcomerSilence;
-  known->spare_room = {.bytes = *left, .at = now};
+  known->spare_room = *std::move(left);
+  known->spare_room.at = now;
   return true;
 }
 

@@ -27,12 +27,15 @@ class Turns {
   [[nodiscard]] Job* next_to_yield(TimePoint now) const;
   [[nodiscard]] bool has_had_turn(const Job& job, TimePoint now) const;
 
-  /// The least urgent job that is to give its room to the `blobs` of one of this priority, of
-  /// several the one that has run for longest. Null if there is none, if those that are leaving
-  /// will leave enough, or if all together would not.
-  [[nodiscard]] Job* next_to_give_room(const std::vector<BlobRef>& blobs,
-                                       std::int32_t priority,
-                                       TimePoint now) const;
+  /// The jobs that are to give their room to the `blobs` of one of this priority: of those that
+  /// must, the least urgent, and then those that have run for longest, but none that can be spared.
+  /// None if those that are leaving will leave enough, or if all together would not. Where there
+  /// should be room already, one goes at a time.
+  [[nodiscard]] std::vector<Job*> who_gives_room(const std::vector<BlobRef>& blobs,
+                                                 std::int32_t priority,
+                                                 TimePoint now) const;
+  /// Whether the data of the running job may be read in: not into room for a more urgent one.
+  [[nodiscard]] bool may_load(const Job& job, TimePoint now) const;
   /// Whether the data of the job fit beside those that stay: of the running jobs of a higher
   /// priority, and of those of its own that started before it and have not had their turn.
   [[nodiscard]] bool can_get_room(const Job& job, TimePoint now) const;
@@ -40,7 +43,7 @@ class Turns {
   [[nodiscard]] const Job* first_to_get_room(const Job& next) const;
   /// What equals may take while the job, which gets the next room, waits: what stays free once room
   /// has been made for it, or else once those who started after it and before its wait have gone.
-  [[nodiscard]] SpareRoom spare_room_beside(const Job& job, TimePoint now) const;
+  [[nodiscard]] std::optional<SpareRoom> spare_room_beside(const Job& job, TimePoint now) const;
 
   /// Somebody is about to submit a job with these blobs: none of this priority or a lower one
   /// starts meanwhile, but for an equal that came later, if there is room for both. False, and
@@ -77,9 +80,9 @@ class Turns {
   [[nodiscard]] bool stays_for(const Job& job, std::int32_t priority, TimePoint now) const;
   /// Whether `next` is in line, and fits with all that have started since the room was found.
   [[nodiscard]] bool fits_into(const SpareRoom& room, const Job& next) const;
-  /// The bytes that are left beside `blobs` and the data of those running jobs for which
+  /// What is left beside `blobs` and the data of those running jobs for which
   /// `keeps_room` is true; nothing if these do not fit.
-  [[nodiscard]] std::optional<std::uint64_t> room_left(
+  [[nodiscard]] std::optional<SpareRoom> room_left(
       const std::vector<BlobRef>& blobs, const std::function<bool(const Job&)>& keeps_room) const;
   [[nodiscard]] bool fit_beside(const std::vector<BlobRef>& blobs,
                                 const std::function<bool(const Job&)>& keeps_room) const {
