@@ -1,6 +1,8 @@
 // What the scheduler does when nodes die, start again and come back.
 #include <algorithm>
 #include <chrono>
+#include <ctime>
+#include <memory>
 #include <string>
 #include <vector>
 
@@ -322,6 +324,30 @@ TEST(SchedulerDeaths, AllNodesMayDieTogetherAndComeBack) {
   }
   cluster.close_round();
   EXPECT_EQ(cluster.state("job"), JobState::kSucceeded);
+}
+
+TEST(DeadNode, CostsNoMoreBesideManyTasksThanBesideFew) {
+  const auto processor_time = [](std::uint32_t shards) {
+    Scheduler scheduler({}, make_policy("random", 1));
+    const TimePoint now = TimePoint{} + std::chrono::hours(1);
+    static_cast<void>(scheduler.add_node({"node", 4100}, NodeSource::kListed, now));
+    auto specification = std::make_shared<JobSpecification>();
+    specification->training().rule.topology.units = {2, 2};
+    specification->training().rounds = 1;
+    specification->shards.assign(shards, make_blob("shard").ref);
+    JobSubmission submission;
+    submission.id = "job";
+    submission.specification = std::move(specification);
+    submission.shard_rows.assign(shards, 10);
+    submission.weights = make_blob("weights");
+    static_cast<void>(scheduler.submit(std::move(submission), now));
+    const std::clock_t start = std::clock();
+    for (int beats = 0; beats < 10'000; ++beats) {
+      static_cast<void>(scheduler.node_gone(0, "connection refused", {}, now));
+    }
+    return std::clock() - start + CLOCKS_PER_SEC / 1000;
+  };
+  EXPECT_LT(processor_time(10'000), 10 * processor_time(1));
 }
 
 }  // namespace
