@@ -199,6 +199,17 @@ TEST(SchedulerRoom, IsGivenUpByWhoHasHadHisTurn) {
   EXPECT_EQ(cluster.state("small"), JobState::kRunning);
 }
 
+TEST(SchedulerRoom, IsAJobsForAWholeTurnHoweverLongItHasWaitedForIt) {
+  Cluster cluster("load-balancing", in_turns());
+  add_large_job(cluster);
+  cluster.pass(15min);
+  cluster.bring_data("large");
+  for (int minute = 0; minute < 9; ++minute) {
+    work_for(cluster, 1min);
+    EXPECT_EQ(cluster.state("large"), JobState::kRunning) << minute;
+  }
+}
+
 TEST(SchedulerRoom, IsMadeForANewcomerByWhoIsLessUrgentOrHasHadHisTurn) {
   for (const std::int32_t priority : {0, 1}) {
     Cluster cluster("load-balancing", in_turns());

@@ -86,6 +86,7 @@ struct Job {
 
   TimePoint started_at{};         ///< When it began to run, at this start of the coordinator.
   std::uint64_t done_before = 0;  ///< What done() was then.
+  TimePoint turn_from{};          ///< Since when it runs and has its data.
 
   /// Since when its oldest progress that is to be saved is not durable.
   std::optional<TimePoint> unsaved_since;

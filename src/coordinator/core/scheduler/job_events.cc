@@ -166,6 +166,7 @@ Actions Scheduler::data_came(const std::string& id, TimePoint now) {
   if (job.state == JobState::kPaused) {
     turns_.newcomer_came(job);
   }
+  job.turn_from = job.has_data ? job.turn_from : now;
   job.has_data = true;
   job.lacks_room = job.gets_next_room = false;
   job.spare_room.reset();

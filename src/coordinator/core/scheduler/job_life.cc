@@ -22,7 +22,7 @@ constexpr std::size_t kForgottenAtOnce = 8;
 void JobLife::start(Job& job, JobState state, TimePoint now) {
   jobs_.start(job, state);
   job.lacks_room = job.gets_next_room = false;
-  job.started_at = now;
+  job.started_at = job.turn_from = now;
   job.done_before = job.work->done();
   slots_.add(job);
 }

@@ -80,7 +80,7 @@ std::optional<TimePoint> Scheduler::wakeup(TimePoint now) const {
       }
     }
     if (!jobs_.line().empty()) {
-      consider(job->started_at + options_.turn);
+      consider(job->turn_from + options_.turn);
     }
   }
   return earliest;

@@ -41,7 +41,7 @@ Job* Turns::next_to_yield(TimePoint now) const {
   }
   Job* longest = nullptr;
   for (const auto& [number, job] : jobs_.running()) {
-    if (has_had_turn(*job, now) && (longest == nullptr || job->started_at < longest->started_at) &&
+    if (has_had_turn(*job, now) && (longest == nullptr || job->turn_from < longest->turn_from) &&
         jobs_.is_place_wanted(job->priority.level, options_.running_jobs_max) &&
         first_to_get_room(*job) == nullptr && !is_behind_newcomer(*job, now)) {
       longest = job;
@@ -51,7 +51,7 @@ Job* Turns::next_to_yield(TimePoint now) const {
 }
 
 bool Turns::has_had_turn(const Job& job, TimePoint now) const {
-  return now - job.started_at >= options_.turn && !job.move &&
+  return now - job.turn_from >= options_.turn && !job.move &&
          job.work->has_had_turn(job.done_before, options_.turn_rounds);
 }
 
@@ -72,7 +72,7 @@ std::vector<Job*> Turns::who_gives_room(const std::vector<BlobRef>& blobs,
     is_one_going = is_one_going || (job->move && job->move->to == JobState::kPending);
   }
   std::ranges::stable_sort(
-      givers, {}, [](const Job* job) { return std::pair(job->priority.level, job->started_at); });
+      givers, {}, [](const Job* job) { return std::pair(job->priority.level, job->turn_from); });
   if (fit_beside(blobs, has_room)) {  // Memory holds more than these books tell.
     givers.resize(is_one_going || givers.empty() ? 0 : 1);
     return givers;
