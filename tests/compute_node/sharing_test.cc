@@ -124,6 +124,52 @@ TEST(SlotTurns, ACoordinatorThatComesLateToFewerSlotsThanCoordinatorsHasItsTurns
   }
 }
 
+/// A task of the coordinator, from `from` for `taken`.
+void run_task(SlotTurns& turns,
+              const std::string& coordinator,
+              TimePoint from,
+              milliseconds taken) {
+  turns.served(coordinator, from);
+  turns.began(coordinator);
+  turns.ended(coordinator, taken, from + taken);
+}
+
+TEST(SlotTurns, ASlotIsKeptWhileTheBlobsOfItsCoordinatorAreOnTheirWay) {
+  SlotTurns turns;
+  run_task(turns, "long", kStart, seconds(6));
+  turns.served("long", kStart + seconds(6));
+  turns.began("long");
+  run_task(turns, "large", kStart + seconds(6), milliseconds(100));
+  TimePoint now = kStart + seconds(6);
+  for (int piece = 0; piece < 6; ++piece) {
+    turns.moves_blob("large", now += milliseconds(500));
+    EXPECT_FALSE(turns.is_turn_of("long", 1, now)) << piece;
+  }
+  EXPECT_TRUE(turns.is_turn_of("long", 1, now + milliseconds(1100)));
+  turns.served("large", now += seconds(2));
+  turns.lacks_blobs("large", now);
+  EXPECT_FALSE(turns.is_turn_of("long", 1, now + milliseconds(500)));
+}
+
+TEST(SlotTurns, SlotsThatACoordinatorNeedsNoMoreAreNotKept) {
+  SlotTurns turns;
+  run_task(turns, "long", kStart, seconds(6));
+  TimePoint now = kStart + seconds(6);
+  turns.served("long", now);
+  turns.began("long");
+  for (int slot = 0; slot < 3; ++slot) {
+    turns.served("short", now);
+    turns.began("short");
+  }
+  for (int slot = 0; slot < 3; ++slot) {
+    turns.ended("short", milliseconds(10), now);
+  }
+  for (; now < kStart + seconds(8); now += milliseconds(10)) {
+    run_task(turns, "short", now, milliseconds(10));
+  }
+  EXPECT_TRUE(turns.is_turn_of("long", 3, now));
+}
+
 TEST(SlotTurns, WhatOneCoordinatorDoesNotWantGoesToTheOther) {
   std::vector<Sharer> two = {{"long", milliseconds(1500), 8}, {"short", milliseconds(20), 1}};
   share(8, two);

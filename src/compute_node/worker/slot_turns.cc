@@ -8,15 +8,18 @@ namespace {
 // Shorter waits end by chance; to keep a slot free for each would cost more than it gives.
 constexpr std::chrono::seconds kPatience{1};
 // A slot is kept for the pause between two rounds: for at most so long, and at most this part of a
-// task of whoever wants it meanwhile.
-constexpr std::chrono::milliseconds kKeptMax{250};
+// task of whoever wants it meanwhile. While results and weights are on their way it is no pause,
+// up to a whole such task.
+constexpr std::chrono::seconds kKeptMax{1};
 constexpr int kPausesPerTask = 4;
+constexpr std::chrono::seconds kKeptForBlobsMax{30};
 
 }  // namespace
 
 void SlotTurns::forget_gone(TimePoint now) {
   for (auto& [coordinator, party] : parties_) {
-    std::erase_if(party.freed, [&](TimePoint freed) { return now - freed > kKeptMax; });
+    const Duration kept = now - party.blob_at > kKeptMax ? kKeptMax : kKeptForBlobsMax;
+    std::erase_if(party.freed, [&](TimePoint freed) { return now - freed > kept; });
     if (party.wait && now - party.wait->asked > kAsksAgain) {
       party.wait.reset();
     }
@@ -46,9 +49,7 @@ bool SlotTurns::goes_first(const Party& waiter,
 bool SlotTurns::is_turn_of(const std::string& coordinator, std::size_t free, TimePoint now) {
   forget_gone(now);
   const Party& own = parties_[coordinator];
-  const auto is_kept = [&](TimePoint freed) {
-    return now - freed < own.last_task / kPausesPerTask;
-  };
+  const Duration pause = std::min<Duration>(kKeptMax, own.last_task / kPausesPerTask);
   std::size_t all = free;
   for (const auto& [name, party] : parties_) {
     all += party.running;
@@ -59,10 +60,13 @@ bool SlotTurns::is_turn_of(const std::string& coordinator, std::size_t free, Tim
     if (name == coordinator) {
       continue;
     }
-    const auto pausing = static_cast<std::size_t>(std::ranges::count_if(other.freed, is_kept));
+    const Duration kept_for = now - other.blob_at < pause ? own.last_task : pause;
+    const auto is_kept = [&](TimePoint freed) { return now - freed < kept_for; };
+    const std::size_t pausing =
+        std::min(free, static_cast<std::size_t>(std::ranges::count_if(other.freed, is_kept)));
     const std::size_t slots = other.running + pausing;
     if (goes_first(other, slots, own, own.running, now)) {
-      if (other.wait->lacked_room && now - *other.wait->lacked_room <= kAsksAgain) {
+      if (other.lacks_room(now)) {
         return false;
       }
       kept += std::max(share, slots + 1) - other.running;
@@ -88,6 +92,10 @@ void SlotTurns::waits_for_room(const std::string& coordinator, TimePoint now) {
   parties_.at(coordinator).wait->lacked_room = now;
 }
 
+bool SlotTurns::is_room_wanted(TimePoint now) const {
+  return std::ranges::any_of(parties_, [&](const auto& one) { return one.second.lacks_room(now); });
+}
+
 void SlotTurns::served(const std::string& coordinator, TimePoint now) {
   forget_gone(now);
   Party& party = parties_[coordinator];
@@ -99,11 +107,25 @@ void SlotTurns::served(const std::string& coordinator, TimePoint now) {
   party.seen_at = now;
 }
 
+void SlotTurns::lacks_blobs(const std::string& coordinator, TimePoint now) {
+  Party& party = parties_.at(coordinator);
+  if (party.freed.empty()) {
+    party.freed.push_back(now);
+  }
+  party.blob_at = now;
+}
+
+void SlotTurns::moves_blob(const std::string& coordinator, TimePoint now) {
+  if (const auto party = parties_.find(coordinator); party != parties_.end()) {
+    party->second.blob_at = party->second.seen_at = now;
+  }
+}
+
 void SlotTurns::began(const std::string& coordinator) {
   Party& party = parties_.at(coordinator);
   ++party.running;
   if (!party.freed.empty()) {
-    party.freed.erase(party.freed.begin());
+    party.freed.pop_back();  // The latest, so that those which it needs no more run out.
   }
 }
 

@@ -31,8 +31,14 @@ class SlotTurns {
   /// As waits(), where a slot was free but no memory: when its turn comes, others get no slot at
   /// all.
   void waits_for_room(const std::string& coordinator, TimePoint now);
+  /// Whether any coordinator waits so.
+  [[nodiscard]] bool is_room_wanted(TimePoint now) const;
   /// An offer of it had its turn. To get back a slot that it just had does not end its wait.
   void served(const std::string& coordinator, TimePoint now);
+  /// The offer that was just served cannot begin before its blobs have come: it keeps its slot.
+  void lacks_blobs(const std::string& coordinator, TimePoint now);
+  /// A piece of a blob comes from the coordinator, or goes to it.
+  void moves_blob(const std::string& coordinator, TimePoint now);
   /// The offer that was just served takes a slot; a task gives one back, which it has had for
   /// `taken`. Neither needs memory.
   void began(const std::string& coordinator);
@@ -51,8 +57,12 @@ class SlotTurns {
     Duration last_task{};
     Duration lead{};  // as long, until it has waited for another turn
     TimePoint seen_at{};
+    TimePoint blob_at{};  // last
     std::optional<Wait> wait;
 
+    [[nodiscard]] bool lacks_room(TimePoint now) const {
+      return wait && wait->lacked_room && now - *wait->lacked_room <= kAsksAgain;
+    }
     /// Whether it has been waiting for one slot more than `slots`, and not for a further one.
     [[nodiscard]] bool waits_with(std::size_t slots) const { return wait && wait->slots <= slots; }
   };

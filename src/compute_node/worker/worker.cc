@@ -92,6 +92,7 @@ TaskAnswer Worker::run(const Fence& fence, TaskRequest request, std::chrono::mil
   }
   turns_.served(fence.coordinator, Clock::now());
   if (!missing.missing.empty()) {
+    turns_.lacks_blobs(fence.coordinator, Clock::now());
     return missing;
   }
   task->epoch = fence.epoch;
@@ -141,10 +142,9 @@ std::shared_ptr<NodeTask> Worker::take_over(const TaskKey& key, const TaskReques
 std::optional<TaskAnswer> Worker::turn_away(const TaskKey& key, const TaskRequest& request) {
   const std::string& coordinator = std::get<0>(key);
   const TimePoint now = Clock::now();
-  // One that was asked for its blobs had its turn then. They hold room, which whoever is next may
-  // be waiting for.
-  const bool is_its_turn =
-      arrivals_.has(key) || turns_.is_turn_of(coordinator, options_.slots - busy_, now);
+  // One that was asked for its blobs holds room, which it must be able to give back.
+  const bool is_its_turn = turns_.is_turn_of(coordinator, options_.slots - busy_, now) ||
+                           (arrivals_.has(key) && turns_.is_room_wanted(now));
   const bool has_slot = !leaving_ && busy_ < options_.slots && is_its_turn;
   if (!has_slot || !has_room_for_results()) {
     if (has_slot) {
@@ -245,6 +245,7 @@ void Worker::expect_blob(const Fence& fence, const Digest& blob, std::uint64_t p
   const std::lock_guard lock(mutex_);
   fences_.admit(fence, Clock::now());
   arrivals_.note(fence.coordinator, blob, Clock::now());
+  turns_.moves_blob(fence.coordinator, Clock::now());
   for (const auto& [key, task] : arrivals_.tasks()) {
     const BlobRef& model = task->request.weights;
     if (task->request.batch && model.digest == blob && model.bytes > piece_bytes) {
@@ -268,6 +269,7 @@ Blob Worker::get_blob(const Fence& fence, const BlobRef& blob) {
     throw Error(ErrorCode::kNotFound, "the blob " + blob.digest.hex() + " is not here");
   }
   task->asked_at = Clock::now();
+  turns_.moves_blob(fence.coordinator, task->asked_at);
   return {blob, task->answer.delta_bytes};
 }
 
