@@ -98,7 +98,8 @@ struct HeartbeatResponse {
   1: string incarnation,  // as in hello
   2: i32 running,         // tasks that hold a slot
   3: bool leaving,        // the node takes no new work
-  4: i64 uptime_ms        // since the process started
+  4: i64 uptime_ms,       // since the process started
+  5: i32 slots_of_others  // of those in hello: what other coordinators have or are due; less than all
 }
 
 /** Replaces all faults that the node injects. */

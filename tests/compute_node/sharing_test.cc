@@ -170,6 +170,25 @@ TEST(SlotTurns, SlotsThatACoordinatorNeedsNoMoreAreNotKept) {
   EXPECT_TRUE(turns.is_turn_of("long", 3, now));
 }
 
+TEST(SlotTurns, ACoordinatorIsToldWhatOthersHaveOrWaitForAndIsLeftItsPart) {
+  SlotTurns turns;
+  const auto begin = [&](const std::string& coordinator, int tasks) {
+    for (int task = 0; task < tasks; ++task) {
+      turns.served(coordinator, kStart);
+      turns.began(coordinator);
+    }
+  };
+  begin("many", 7);
+  EXPECT_EQ(turns.slots_of_others("many", 8, kStart), 0U);
+  EXPECT_EQ(turns.slots_of_others("few", 8, kStart), 4U);
+  begin("few", 1);
+  EXPECT_EQ(turns.slots_of_others("many", 8, kStart), 1U);
+  turns.waits("few", kStart);
+  EXPECT_EQ(turns.slots_of_others("many", 8, kStart), 4U);
+  turns.ended("few", seconds(1), kStart);
+  EXPECT_EQ(turns.slots_of_others("many", 8, kStart + seconds(2)), 0U);
+}
+
 TEST(SlotTurns, WhatOneCoordinatorDoesNotWantGoesToTheOther) {
   std::vector<Sharer> two = {{"long", milliseconds(1500), 8}, {"short", milliseconds(20), 1}};
   share(8, two);

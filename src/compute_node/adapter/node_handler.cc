@@ -82,8 +82,10 @@ class NodeHandler final : public wire::NodeServiceIf {
                  const wire::HeartbeatRequest& request) override {
     gate_.check();
     wire::translate([&] {
-      response.running = static_cast<std::int32_t>(
-          worker_.heartbeat(wire::fence_from(request.fence), request.live_jobs));
+      const Fence fence = wire::fence_from(request.fence);
+      response.running = static_cast<std::int32_t>(worker_.heartbeat(fence, request.live_jobs));
+      response.slots_of_others =
+          static_cast<std::int32_t>(worker_.slots_of_others(fence.coordinator));
       response.incarnation = worker_.hello().incarnation;
       response.leaving = worker_.leaving();
       response.uptime_ms = worker_.uptime().count();

@@ -77,6 +77,21 @@ bool SlotTurns::is_turn_of(const std::string& coordinator, std::size_t free, Tim
   return kept == 0 || kept < free;
 }
 
+std::size_t SlotTurns::slots_of_others(const std::string& coordinator,
+                                       std::size_t all,
+                                       TimePoint now) {
+  forget_gone(now);
+  const std::size_t others = parties_.size() - parties_.count(coordinator);
+  const std::size_t share = std::max<std::size_t>(1, all / (others + 1));
+  std::size_t slots = 0;
+  for (const auto& [name, other] : parties_) {
+    if (name != coordinator) {
+      slots += std::max(other.running + other.freed.size(), other.wait ? share : 0);
+    }
+  }
+  return std::min(slots, all - share);
+}
+
 void SlotTurns::waits(const std::string& coordinator, TimePoint now) {
   forget_gone(now);
   Party& party = parties_[coordinator];

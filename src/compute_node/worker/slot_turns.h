@@ -26,6 +26,11 @@ class SlotTurns {
   /// Whether an offer of the coordinator may have one of the `free` slots, or, if there is none,
   /// could have one.
   [[nodiscard]] bool is_turn_of(const std::string& coordinator, std::size_t free, TimePoint now);
+  /// How many of `all` slots the coordinator should not count on, since others have them or wait
+  /// for them. It is left its equal part, and one at least.
+  [[nodiscard]] std::size_t slots_of_others(const std::string& coordinator,
+                                            std::size_t all,
+                                            TimePoint now);
   /// The coordinator was turned away; it keeps its place until it is served.
   void waits(const std::string& coordinator, TimePoint now);
   /// As waits(), where a slot was free but no memory: when its turn comes, others get no slot at

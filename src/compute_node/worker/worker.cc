@@ -236,6 +236,12 @@ std::uint32_t Worker::heartbeat(const Fence& fence, const std::vector<std::strin
   return busy_;
 }
 
+std::uint32_t Worker::slots_of_others(const std::string& coordinator) {
+  const std::lock_guard lock(mutex_);
+  return static_cast<std::uint32_t>(
+      turns_.slots_of_others(coordinator, options_.slots, Clock::now()));
+}
+
 void Worker::admit(const Fence& fence) {
   const std::lock_guard lock(mutex_);
   fences_.admit(fence, Clock::now());

@@ -81,6 +81,8 @@ class Worker {
   /// Drops what is here for jobs of this coordinator that two lists in a row lack. Returns the
   /// number of tasks that hold a slot.
   std::uint32_t heartbeat(const Fence& fence, const std::vector<std::string>& live_jobs);
+  /// The slots that the coordinator should leave to others; less than all.
+  [[nodiscard]] std::uint32_t slots_of_others(const std::string& coordinator);
   /// Notes that the coordinator asked for something that is no task.
   void admit(const Fence& fence);
   /// For blobs on their way in.

@@ -67,7 +67,9 @@ class ThriftNodeLink final : public NodeLink {
       }
       return Heartbeat{.hello = hello_,
                        .leaving = response.leaving,
-                       .uptime = std::chrono::milliseconds(response.uptime_ms)};
+                       .uptime = std::chrono::milliseconds(response.uptime_ms),
+                       .slots_of_others = wire::unsigned_from<std::uint32_t>(
+                           response.slots_of_others, "the slots of others")};
     });
   }
 

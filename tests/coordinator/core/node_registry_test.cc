@@ -32,6 +32,19 @@ class NodeRegistryTest : public testing::Test {
   TimePoint now_ = TimePoint{} + 1h;
 };
 
+TEST_F(NodeRegistryTest, ASlotOfAnotherCoordinatorIsNotFree) {
+  nodes_.up(node_, {.hello = hello("a", 3)}, now_);
+  nodes_.offer(node_, task(0));
+  nodes_.offer(node_, task(1));
+  for (const std::uint32_t others : {1U, 2U, 99U}) {
+    nodes_.up(node_, {.hello = hello("a", 3), .slots_of_others = others}, now_);
+    EXPECT_FALSE(nodes_.has_free_slot());
+    EXPECT_GE(nodes_.at(node_).slots, 1U);
+  }
+  nodes_.up(node_, {.hello = hello("a", 3)}, now_);
+  EXPECT_TRUE(nodes_.has_free_slot());
+}
+
 TEST_F(NodeRegistryTest, ANewNodeIsNotUsedBeforeItAnswers) {
   EXPECT_FALSE(nodes_.usable(node_, now_));
   EXPECT_EQ(nodes_.in_words({}), "10.0.0.1:4100 has not answered yet");

@@ -71,7 +71,7 @@ void NodeRegistry::up(NodeId id, const Heartbeat& beat, TimePoint now) {
   node.first_name.reset();
   node.foreign = false;
   node.hello = beat.hello;
-  node.slots = std::max(1U, beat.hello.slots);
+  node.slots = std::max(1U, beat.hello.slots - std::min(beat.hello.slots, beat.slots_of_others));
   node.uptime = beat.uptime;
   node.heard_at = now;
   node.gone = false;

@@ -43,7 +43,8 @@ struct Heartbeat {
   NodeHello hello;
   bool leaving = false;  ///< The node takes no new work.
   std::chrono::milliseconds uptime{0};
-  Duration took{};  ///< From the question to the answer.
+  Duration took{};                    ///< From the question to the answer.
+  std::uint32_t slots_of_others = 0;  ///< Of those in `hello`: for other coordinators at present.
 };
 
 /// One node. Its state follows its heartbeats; a node that answers but whose tasks fail is set
@@ -51,7 +52,7 @@ struct Heartbeat {
 struct alignas(64) Node {
   // What every look for a node reads comes first, in neighbouring lines of the cache.
   NodeState state = NodeState::kFailed;
-  std::uint32_t slots = 1;
+  std::uint32_t slots = 1;  ///< That other coordinators leave; fewer than its offers for a while.
   std::uint32_t in_flight = 0;  ///< Queued or offered.
   // Moving averages over its tasks; 0 while unknown.
   double seconds_per_task = 0;
