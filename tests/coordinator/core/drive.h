@@ -111,4 +111,21 @@ inline void share_step(Cluster& cluster, Duration each) {
   }
 }
 
+/// A training of one round on so many shards of a byte, the same for each job: for a scheduler
+/// without a Cluster, whose checks take longer than what they check.
+inline JobSubmission submission_of_shards(const std::string& job, std::uint32_t shards) {
+  auto specification = std::make_shared<JobSpecification>();
+  specification->training().rule.topology.units = {2, 2};
+  specification->training().rounds = 1;
+  for (std::uint32_t shard = 0; shard < shards; ++shard) {
+    specification->shards.push_back({sha256(std::to_string(shard)), 1});
+  }
+  JobSubmission submission;
+  submission.id = job;
+  submission.specification = std::move(specification);
+  submission.shard_rows.assign(shards, 10);
+  submission.weights = make_blob("weights");
+  return submission;
+}
+
 }  // namespace gradmill::coordinator

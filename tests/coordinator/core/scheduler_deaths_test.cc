@@ -2,7 +2,6 @@
 #include <algorithm>
 #include <chrono>
 #include <ctime>
-#include <memory>
 #include <string>
 #include <vector>
 
@@ -331,16 +330,7 @@ TEST(DeadNode, CostsNoMoreBesideManyTasksThanBesideFew) {
     Scheduler scheduler({}, make_policy("random", 1));
     const TimePoint now = TimePoint{} + std::chrono::hours(1);
     static_cast<void>(scheduler.add_node({"node", 4100}, NodeSource::kListed, now));
-    auto specification = std::make_shared<JobSpecification>();
-    specification->training().rule.topology.units = {2, 2};
-    specification->training().rounds = 1;
-    specification->shards.assign(shards, make_blob("shard").ref);
-    JobSubmission submission;
-    submission.id = "job";
-    submission.specification = std::move(specification);
-    submission.shard_rows.assign(shards, 10);
-    submission.weights = make_blob("weights");
-    static_cast<void>(scheduler.submit(std::move(submission), now));
+    static_cast<void>(scheduler.submit(submission_of_shards("job", shards), now));
     const std::clock_t start = std::clock();
     for (int beats = 0; beats < 10'000; ++beats) {
       static_cast<void>(scheduler.node_gone(0, "connection refused", {}, now));

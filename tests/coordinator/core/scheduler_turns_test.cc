@@ -1,5 +1,6 @@
 // More jobs than there are places, memory, or room in the history.
 #include <chrono>
+#include <ctime>
 #include <map>
 #include <string>
 #include <utility>
@@ -444,6 +445,25 @@ TEST(SchedulerRoom, ThatIsMadeIsNotFilledWithTheDataOfLessUrgentJobs) {
   cluster.set_priority({.level = 1});
   cluster.submit("new", 1);
   EXPECT_TRUE(may_load());
+}
+
+TEST(SchedulerRoom, IsMadeInATimeThatGrowsWithTheJobsAndNotTheirSquare) {
+  const auto processor_time = [](int jobs) {
+    SchedulerOptions options = side_by_side(64);
+    options.data_bytes_max = 2000;
+    Scheduler scheduler(options, make_policy("random", 1));
+    const TimePoint now = TimePoint{} + 1h;
+    for (int job = 0; job < jobs; ++job) {
+      static_cast<void>(
+          scheduler.submit(submission_of_shards(std::to_string(job), job == 0 ? 2000 : 1000), now));
+    }
+    const std::clock_t start = std::clock();
+    static_cast<void>(scheduler.newcomer_found_no_room({{sha256("new"), 1000}}, 1, now));
+    const std::clock_t taken = std::clock() - start + CLOCKS_PER_SEC / 1000;
+    EXPECT_TRUE(scheduler.find("0")->move);
+    return taken;
+  };
+  EXPECT_LT(processor_time(64), 8 * 3 * processor_time(8));
 }
 
 TEST(SchedulerRoom, IsGivenUpAtOnceByWhoIsLessUrgent) {

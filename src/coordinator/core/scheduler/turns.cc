@@ -10,16 +10,26 @@ namespace {
 
 // A client that found no room asks again within a second or two, and then sends piece after piece.
 constexpr std::chrono::seconds kNewcomerSilence{20};
+// Whether a job fits beside one that waits is asked at each event: not of one with more shards.
+constexpr std::size_t kShardsOfPasserMax = 256;
 
 /// Whether the job's room will be free in a moment. To measure a version may take minutes.
 bool is_leaving(const Job& job) { return job.move && job.move->recorded; }
 
-/// Takes the room for the blob, unless it has its room already; false if there is too little.
-bool take(SpareRoom& room, const BlobRef& blob) {
-  const std::uint64_t bytes = room.beside.insert(blob).second ? blob.bytes : 0;
-  const bool fits = bytes <= room.bytes;
-  room.bytes -= fits ? bytes : 0;
-  return fits;
+/// Takes the room for those of the blobs, all different, that have none yet. False, and nothing is
+/// taken, if there is too little.
+bool take(SpareRoom& room, std::vector<BlobRef> blobs) {
+  std::erase_if(blobs, [&](const BlobRef& blob) { return room.beside.contains(blob); });
+  std::uint64_t left = room.bytes;
+  for (const BlobRef& blob : blobs) {
+    if (blob.bytes > left) {
+      return false;
+    }
+    left -= blob.bytes;
+  }
+  room.bytes = left;
+  room.beside.insert(blobs.begin(), blobs.end());
+  return true;
 }
 
 bool has_room(const Job& job) { return job.has_data; }
@@ -77,21 +87,18 @@ std::vector<Job*> Turns::who_gives_room(const std::vector<BlobRef>& blobs,
     givers.resize(is_one_going || givers.empty() ? 0 : 1);
     return givers;
   }
-  std::set<const Job*> going(givers.begin(), givers.end());
-  const auto stays = [&](const Job& job) {
-    return job.has_data && !is_leaving(job) && !going.contains(&job);
-  };
-  if (!fit_beside(blobs, stays)) {
+  std::optional<SpareRoom> room = room_left(
+      blobs, [&](const Job& job) { return job.has_data && stays_for(job, priority, now); });
+  if (!room) {
     return {};
   }
+  std::vector<Job*> going;
   for (auto job = givers.rbegin(); job != givers.rend(); ++job) {
-    going.erase(*job);
-    if (!fit_beside(blobs, stays)) {
-      going.insert(*job);
+    if (!take(*room, (*job)->specification->blobs())) {
+      going.insert(going.begin(), *job);
     }
   }
-  std::erase_if(givers, [&](const Job* job) { return !going.contains(job); });
-  return givers;
+  return going;
 }
 
 bool Turns::may_load(const Job& job, TimePoint now) const {
@@ -141,9 +148,12 @@ std::optional<SpareRoom> Turns::spare_room_beside(const Job& job, TimePoint now)
 bool Turns::fits_into(const SpareRoom& room, const Job& next) const {
   SpareRoom more = {.bytes = room.bytes};
   const auto fits = [&](const Job& job) {
-    return std::ranges::all_of(job.specification->blobs(), [&](const BlobRef& blob) {
-      return room.beside.contains(blob) || take(more, blob);
-    });
+    if (job.shard_rows.size() > kShardsOfPasserMax) {
+      return false;
+    }
+    std::vector<BlobRef> blobs = job.specification->blobs();
+    std::erase_if(blobs, [&](const BlobRef& blob) { return room.beside.contains(blob); });
+    return take(more, std::move(blobs));
   };
   return next.state == JobState::kPending && fits(next) &&
          std::ranges::all_of(jobs_.running(), [&](const auto& one) {
@@ -154,12 +164,9 @@ bool Turns::fits_into(const SpareRoom& room, const Job& next) const {
 std::optional<SpareRoom> Turns::room_left(const std::vector<BlobRef>& blobs,
                                           const std::function<bool(const Job&)>& keeps_room) const {
   SpareRoom room = {.bytes = options_.data_bytes_max};
-  const auto fit = [&](const std::vector<BlobRef>& some) {
-    return std::ranges::all_of(some, [&](const BlobRef& blob) { return take(room, blob); });
-  };
   const bool is_enough =
-      fit(blobs) && std::ranges::all_of(jobs_.running(), [&](const auto& one) {
-        return !keeps_room(*one.second) || fit(one.second->specification->blobs());
+      take(room, blobs) && std::ranges::all_of(jobs_.running(), [&](const auto& one) {
+        return !keeps_room(*one.second) || take(room, one.second->specification->blobs());
       });
   return is_enough ? std::optional(std::move(room)) : std::nullopt;
 }
