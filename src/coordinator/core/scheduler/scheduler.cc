@@ -120,7 +120,7 @@ std::string Scheduler::why_waiting(const Job& job, TimePoint now) const {
     return "waits until its last round is durable";
   }
   if (!job.has_data && jobs_.running(job.id) != nullptr) {
-    return job.lacks_room
+    return job.lacks_room || !turns_.may_load(job, now)
                ? "waits for room for its data in the coordinator's memory (--cache-bytes)"
                : "waits until its data have been read from the state folder";
   }

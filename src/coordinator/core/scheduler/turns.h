@@ -78,7 +78,8 @@ class Turns {
   [[nodiscard]] bool keeps_room_from(const Job& other, const Job& job, TimePoint now) const;
   /// Whether the running job will not give up its room soon if one of this priority needs it.
   [[nodiscard]] bool stays_for(const Job& job, std::int32_t priority, TimePoint now) const;
-  /// Whether `next` is in line, and fits with all that have started since the room was found.
+  /// Whether `next` is in line, and fits with all that have started since the room was found;
+  /// never if one of these has hundreds of shards.
   [[nodiscard]] bool fits_into(const SpareRoom& room, const Job& next) const;
   /// What is left beside `blobs` and the data of those running jobs for which
   /// `keeps_room` is true; nothing if these do not fit.
