@@ -65,7 +65,8 @@ struct Sharer {
   std::vector<TimePoint> ends{};
   TimePoint asks_at = kStart;
   milliseconds backoff{50};
-  double slots = 0;  ///< The mean of those that it had.
+  std::size_t of_others = 0;  ///< As it heard last.
+  double slots = 0;           ///< The mean of those that it had.
 };
 
 /// Ten minutes at a node of `slots`, in steps of a millisecond.
@@ -79,7 +80,10 @@ void share(std::size_t slots, std::vector<Sharer>& sharers) {
         turns.ended(one.name, one.task, now);
         one.asks_at = now + milliseconds(2);
       }
-      while (one.asks_at <= now && one.ends.size() < one.wanted) {
+      if ((now - kStart) % seconds(1) == milliseconds(333)) {
+        one.of_others = turns.slots_of_others(one.name, slots, now);
+      }
+      while (one.asks_at <= now && one.ends.size() < std::min(one.wanted, slots - one.of_others)) {
         if (free > 0 && turns.is_turn_of(one.name, free, now)) {
           turns.served(one.name, now);
           turns.began(one.name);
@@ -147,7 +151,7 @@ TEST(SlotTurns, ASlotIsKeptWhileTheBlobsOfItsCoordinatorAreOnTheirWay) {
   }
   EXPECT_TRUE(turns.is_turn_of("long", 1, now + milliseconds(1100)));
   turns.served("large", now += seconds(2));
-  turns.lacks_blobs("large", now);
+  turns.lacks_blobs("large", 1, now);
   EXPECT_FALSE(turns.is_turn_of("long", 1, now + milliseconds(500)));
 }
 
@@ -187,6 +191,24 @@ TEST(SlotTurns, ACoordinatorIsToldWhatOthersHaveOrWaitForAndIsLeftItsPart) {
   EXPECT_EQ(turns.slots_of_others("many", 8, kStart), 4U);
   turns.ended("few", seconds(1), kStart);
   EXPECT_EQ(turns.slots_of_others("many", 8, kStart + seconds(2)), 0U);
+}
+
+TEST(SlotTurns, NoCoordinatorKeepsTwoSlotsMoreThanAnother) {
+  std::vector<Sharer> three = {
+      {"a", milliseconds(1500), 5}, {"b", milliseconds(1700), 5}, {"c", milliseconds(1900), 5}};
+  share(5, three);
+  for (const Sharer& one : three) {
+    EXPECT_GT(one.slots, 0.9) << one.name;
+    EXPECT_LT(one.slots, 2.2) << one.name;
+  }
+}
+
+TEST(SlotTurns, ACoordinatorIsNotToldToLeaveSlotsThatWouldNotBeKeptFromIt) {
+  SlotTurns turns;
+  run_task(turns, "steady", kStart, milliseconds(50));
+  run_task(turns, "bursty", kStart, milliseconds(10));
+  EXPECT_EQ(turns.slots_of_others("steady", 8, kStart + milliseconds(60)), 1U);
+  EXPECT_EQ(turns.slots_of_others("steady", 8, kStart + milliseconds(500)), 0U);
 }
 
 TEST(SlotTurns, WhatOneCoordinatorDoesNotWantGoesToTheOther) {

@@ -13,6 +13,9 @@ constexpr std::chrono::seconds kPatience{1};
 constexpr std::chrono::seconds kKeptMax{1};
 constexpr int kPausesPerTask = 4;
 constexpr std::chrono::seconds kKeptForBlobsMax{30};
+// What a coordinator is told holds until its next heartbeat: a slot that was given back within this
+// time is likely to be in use again by then.
+constexpr std::chrono::milliseconds kBetweenRounds{100};
 
 }  // namespace
 
@@ -46,10 +49,16 @@ bool SlotTurns::goes_first(const Party& waiter,
          (!other.waits_with(slots) || waiter.wait->since < other.wait->since);
 }
 
+std::size_t SlotTurns::slots_kept(const Party& keeper, const Party& from, TimePoint now) {
+  const Duration pause = std::min<Duration>(kKeptMax, from.last_task / kPausesPerTask);
+  const Duration kept_for = now - keeper.blob_at < pause ? from.last_task : pause;
+  return static_cast<std::size_t>(
+      std::ranges::count_if(keeper.freed, [&](TimePoint freed) { return now - freed < kept_for; }));
+}
+
 bool SlotTurns::is_turn_of(const std::string& coordinator, std::size_t free, TimePoint now) {
   forget_gone(now);
   const Party& own = parties_[coordinator];
-  const Duration pause = std::min<Duration>(kKeptMax, own.last_task / kPausesPerTask);
   std::size_t all = free;
   for (const auto& [name, party] : parties_) {
     all += party.running;
@@ -60,10 +69,7 @@ bool SlotTurns::is_turn_of(const std::string& coordinator, std::size_t free, Tim
     if (name == coordinator) {
       continue;
     }
-    const Duration kept_for = now - other.blob_at < pause ? own.last_task : pause;
-    const auto is_kept = [&](TimePoint freed) { return now - freed < kept_for; };
-    const std::size_t pausing =
-        std::min(free, static_cast<std::size_t>(std::ranges::count_if(other.freed, is_kept)));
+    const std::size_t pausing = std::min(free, slots_kept(other, own, now));
     const std::size_t slots = other.running + pausing;
     if (goes_first(other, slots, own, own.running, now)) {
       if (other.lacks_room(now)) {
@@ -81,15 +87,20 @@ std::size_t SlotTurns::slots_of_others(const std::string& coordinator,
                                        std::size_t all,
                                        TimePoint now) {
   forget_gone(now);
-  const std::size_t others = parties_.size() - parties_.count(coordinator);
-  const std::size_t share = std::max<std::size_t>(1, all / (others + 1));
+  const Party& own = parties_[coordinator];
+  const std::size_t share = std::max<std::size_t>(1, all / parties_.size());
   std::size_t slots = 0;
+  std::size_t due = share;
   for (const auto& [name, other] : parties_) {
     if (name != coordinator) {
-      slots += std::max(other.running + other.freed.size(), other.wait ? share : 0);
+      const auto just_freed = static_cast<std::size_t>(std::ranges::count_if(
+          other.freed, [&](TimePoint freed) { return now - freed < kBetweenRounds; }));
+      const std::size_t has = other.running + std::max(just_freed, slots_kept(other, own, now));
+      slots += std::max(has, other.wait ? share : 0);
+      due = has > share + 1 && all % parties_.size() > 0 ? share + 1 : due;
     }
   }
-  return std::min(slots, all - share);
+  return std::min(slots, all - std::min(all, due));
 }
 
 void SlotTurns::waits(const std::string& coordinator, TimePoint now) {
@@ -122,11 +133,10 @@ void SlotTurns::served(const std::string& coordinator, TimePoint now) {
   party.seen_at = now;
 }
 
-void SlotTurns::lacks_blobs(const std::string& coordinator, TimePoint now) {
+void SlotTurns::lacks_blobs(const std::string& coordinator, std::size_t offers, TimePoint now) {
   Party& party = parties_.at(coordinator);
-  if (party.freed.empty()) {
-    party.freed.push_back(now);
-  }
+  party.freed.resize(std::max(party.freed.size(), offers));
+  std::fill(party.freed.end() - static_cast<std::ptrdiff_t>(offers), party.freed.end(), now);
   party.blob_at = now;
 }
 

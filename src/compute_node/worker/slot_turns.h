@@ -10,8 +10,8 @@
 
 namespace gradmill::node {
 
-/// Gives coordinators that want more than they get equal numbers of slots, however long their tasks
-/// are; what is left over they have by turns. A single-threaded value.
+/// Gives coordinators that want more than they get equal numbers of slots but for one, however long
+/// their tasks are; if they are more than the slots, they take turns. A single-threaded value.
 ///
 /// A slot whose task has ended is kept a moment for the next one of the same coordinator, from
 /// those whose tasks take far longer than that moment (S. Iyer, P. Druschel: "Anticipatory
@@ -40,8 +40,9 @@ class SlotTurns {
   [[nodiscard]] bool is_room_wanted(TimePoint now) const;
   /// An offer of it had its turn. To get back a slot that it just had does not end its wait.
   void served(const std::string& coordinator, TimePoint now);
-  /// The offer that was just served cannot begin before its blobs have come: it keeps its slot.
-  void lacks_blobs(const std::string& coordinator, TimePoint now);
+  /// So many offers, the one that was just served among them, cannot begin before their blobs have
+  /// come: they keep their slots.
+  void lacks_blobs(const std::string& coordinator, std::size_t offers, TimePoint now);
   /// A piece of a blob comes from the coordinator, or goes to it.
   void moves_blob(const std::string& coordinator, TimePoint now);
   /// The offer that was just served takes a slot; a task gives one back, which it has had for
@@ -78,6 +79,10 @@ class SlotTurns {
                                        const Party& other,
                                        std::size_t slots,
                                        TimePoint now);
+  /// How many of the slots that `keeper` gave back are still its own, for one like `from`.
+  [[nodiscard]] static std::size_t slots_kept(const Party& keeper,
+                                              const Party& from,
+                                              TimePoint now);
   void forget_gone(TimePoint now);
 
   std::map<std::string, Party> parties_;  // by coordinator

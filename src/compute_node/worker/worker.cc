@@ -92,7 +92,13 @@ TaskAnswer Worker::run(const Fence& fence, TaskRequest request, std::chrono::mil
   }
   turns_.served(fence.coordinator, Clock::now());
   if (!missing.missing.empty()) {
-    turns_.lacks_blobs(fence.coordinator, Clock::now());
+    const auto offers = std::ranges::count_if(arrivals_.tasks(), [&](const auto& one) {
+      return std::get<0>(one.first) == fence.coordinator && !one.second->turned_away_at;
+    });
+    turns_.lacks_blobs(
+        fence.coordinator,
+        std::min<std::size_t>(static_cast<std::size_t>(offers), options_.slots - busy_),
+        Clock::now());
     return missing;
   }
   task->epoch = fence.epoch;
