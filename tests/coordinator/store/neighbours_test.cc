@@ -2,6 +2,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <chrono>
 #include <map>
 #include <memory>
 #include <string>
@@ -90,6 +91,21 @@ TEST_F(StoreNeighbours, AFolderOfOthersIsRefusedAndLeftAsItIs) {
     fs::create_directory(at("empty"));
     expect_refused_and_left("");
   }
+}
+
+TEST_F(StoreNeighbours, ARemovalWaitsForNoReaderOfTheDatabase) {
+  const auto store = open_state_folder(path());
+  static_cast<void>(store->load());
+  store->commit(std::vector<Record>{added("a")});
+  store->commit(std::vector<Record>{ended("a")});
+  soci::session reader(soci::sqlite3, at("gradmill.db"));
+  const soci::transaction reading(reader);
+  int tables = 0;
+  reader << "SELECT count(*) FROM sqlite_master", soci::into(tables);
+  const auto began = std::chrono::steady_clock::now();
+  store->commit(std::vector<Record>{JobRemoved{"a"}});
+  EXPECT_LT(std::chrono::steady_clock::now() - began, std::chrono::seconds(4))
+      << "a lock is given up after 5";
 }
 
 TEST_F(StoreNeighbours, ADatabaseOfOthersIsNotOpened) {

@@ -267,14 +267,7 @@ void Database::transact(const std::function<void()>& changes) {
   });
 }
 
-void Database::fold_log() {
-  try {
-    coordinator::fold_log(session_);
-  } catch (const soci::soci_error&) {
-    // All of it is durable where it is, and what is wrong shows when more is to be written.
-    static_cast<void>(0);
-  }
-}
+void Database::fold_log() { coordinator::fold_log(session_); }
 
 void Database::put_meta(const std::string& name, const std::string& value) {
   Statements& all = statements();

@@ -14,6 +14,8 @@
 namespace gradmill::coordinator {
 namespace {
 
+constexpr int kLockWaitSeconds = 5;
+
 void require_ok(const std::string& verdict) {
   if (verdict != "ok") {
     throw Damage(verdict);
@@ -63,7 +65,8 @@ void open_sqlite(soci::session& session, const std::string& path) {
     throw invalid_input("the state folder's name has a '\"' in it: give --state-dir another one");
   }
   make_private_file(path);  // SQLite says what is wrong if it cannot be made.
-  session.open(soci::sqlite3, "dbname=\"" + path + "\" timeout=5");
+  session.open(soci::sqlite3,
+               "dbname=\"" + path + "\" timeout=" + std::to_string(kLockWaitSeconds));
   sqlite_api::sqlite3_extended_result_codes(connection_of(session), 1);
   try {
     set_up(session);
@@ -110,7 +113,14 @@ void overwrite_failed_commit(soci::session& session) noexcept {
   }
 }
 
-void fold_log(soci::session& session) { session << "PRAGMA wal_checkpoint(TRUNCATE)"; }
+void fold_log(soci::session& session) {
+  sqlite_api::sqlite3* const connection = connection_of(session);
+  sqlite_api::sqlite3_busy_timeout(connection, 0);
+  // All of it is durable where it is, and what is wrong shows when more is to be written.
+  sqlite_api::sqlite3_exec(
+      connection, "PRAGMA wal_checkpoint(TRUNCATE)", nullptr, nullptr, nullptr);
+  sqlite_api::sqlite3_busy_timeout(connection, kLockWaitSeconds * 1000);
+}
 
 void rethrow_sqlite() {
   try {

@@ -22,7 +22,8 @@ void open_sqlite(soci::session& session, const std::string& path);
 void check_sqlite(soci::session& session);
 void check_sqlite(soci::session& session, const std::string& table);
 
-/// Brings the write-ahead log into the database and gives its room back.
+/// Brings the write-ahead log into the database and gives its room back, as far as the disk allows
+/// and readers do without a wait. Throws nothing.
 void fold_log(soci::session& session);
 
 /// Whether the last call of `session` failed since the disk did not sync.
