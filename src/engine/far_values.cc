@@ -54,7 +54,7 @@ std::set<std::string_view> unbent_columns(const table::Encoder& encoder) {
   return names;
 }
 
-/// Whether the job's own validation leaves out the row of this cell, so that the end of the job
+/// Whether the job's own validation leaves out the row of this feature, so that the end of the job
 /// counts it. Only the kernel's way in float overflows; measurements are in double.
 bool overflows_in_validation(table::Cell cell, const TrainingPlan& plan) {
   constexpr double kBeyondFloats = 1e39;
@@ -95,7 +95,8 @@ std::string leave_out_far_rows(const table::Table& training,
   if (rows.empty() || learned.size() < kRowsForUsualValues) {
     return "";
   }
-  std::set<std::string_view> names = unbent_columns(encoder);
+  const std::set<std::string_view> features = unbent_columns(encoder);
+  std::set<std::string_view> names = features;
   names.insert(encoder.header().targets.begin(), encoder.header().targets.end());
   Rows ordered = learned;
   std::sort(ordered.begin(), ordered.end());  // So they miss the cache in no column.
@@ -110,7 +111,9 @@ std::string leave_out_far_rows(const table::Table& training,
     const auto span = spans.find(column.name);
     for (std::size_t n = 0; span != spans.end() && n < rows.size(); ++n) {
       const table::Cell cell = column.cells[rows[n]];
-      if (span->second.is_far_from(cell) && !overflows_in_validation(cell, plan)) {
+      // A target is no input: the measurement of the version would take its row.
+      if (span->second.is_far_from(cell) &&
+          !(features.contains(column.name) && overflows_in_validation(cell, plan))) {
         far.emplace(rows[n], &column);
       }
     }

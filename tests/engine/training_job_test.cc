@@ -198,7 +198,8 @@ TEST(TrainingJob, ValidatesAnAmountWithoutRowsFarBeyondThoseOfTraining) {
 TEST(TrainingJob, LeavesOutATargetBeyondFloatsWhereValidationWouldTakeIt) {
   const std::string training = rows_on_a_line(60, 0.5);
   const std::string clean = rows_on_a_line(20, 0.25);
-  std::vector<TrainingWishes> all = {small_recipe(), small_rounds(), small_rounds()};
+  std::vector<TrainingWishes> all = {
+      small_recipe(), small_rounds(), small_rounds(), small_rounds()};
   all[1].rule.precision = ml::Precision::kDouble;
   all[2].metric = "mae";
   for (const TrainingWishes& wishes : all) {
