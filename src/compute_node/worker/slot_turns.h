@@ -61,7 +61,7 @@ class SlotTurns {
     std::size_t running = 0;
     std::vector<TimePoint> freed;  // when it gave back the slots that it may want again, ascending
     Duration last_task{};
-    Duration lead{};  // as long, until it has waited for another turn
+    Duration lead{};  // what it waits for a slot of an equal: its last task, or 0 once served
     TimePoint seen_at{};
     TimePoint blob_at{};  // last
     std::optional<Wait> wait;

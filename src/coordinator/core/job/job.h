@@ -94,7 +94,7 @@ struct Job {
   bool crowded_out = false;     ///< No node is at work on it, since other jobs hold their slots.
   bool has_data = true;         ///< In memory; without, it begins no work once it runs.
   bool lacks_room = false;      ///< It runs, and there was no room in memory for its data.
-  bool gets_next_room = false;  ///< It lacks room, and later jobs do not start into what is free.
+  bool gets_next_room = false;  ///< It lacks room, and no job starts that would be in its way.
   TimePoint next_room_since{};  ///< Since when that is so.
   std::optional<SpareRoom> spare_room;  ///< Meanwhile: for equals that start all the same.
   std::uint64_t last_offer = 0;         ///< The highest number that any of its offers has.
