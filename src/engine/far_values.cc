@@ -54,12 +54,13 @@ std::set<std::string_view> unbent_columns(const table::Encoder& encoder) {
   return names;
 }
 
-/// Whether the job's own validation leaves out the row of this feature, so that the end of the job
-/// counts it. Only the kernel's way in float overflows; measurements are in double.
-bool overflows_in_validation(table::Cell cell, const TrainingPlan& plan) {
+/// Whether the job's own validation is sure to leave out the row of this target, so that the end of
+/// the job counts it: no float holds it even when it is standardized, by less than `span`.
+bool overflows_in_validation(table::Cell target, const NumberSpan& span, const TrainingPlan& plan) {
   constexpr double kBeyondFloats = 1e39;
   return plan.rule.precision == ml::Precision::kFloat && !plan.is_ensemble() &&
-         plan.metric.empty() && std::abs(cell.number()) >= kBeyondFloats;
+         plan.metric.empty() &&
+         std::abs(target.number() - span.least) >= kBeyondFloats * (span.largest - span.least);
 }
 
 std::string cell_in_words(const table::Column& column, std::uint32_t row) {
@@ -111,9 +112,8 @@ std::string leave_out_far_rows(const table::Table& training,
     const auto span = spans.find(column.name);
     for (std::size_t n = 0; span != spans.end() && n < rows.size(); ++n) {
       const table::Cell cell = column.cells[rows[n]];
-      // A target is no input: the measurement of the version would take its row.
       if (span->second.is_far_from(cell) &&
-          !(features.contains(column.name) && overflows_in_validation(cell, plan))) {
+          (features.contains(column.name) || !overflows_in_validation(cell, span->second, plan))) {
         far.emplace(rows[n], &column);
       }
     }

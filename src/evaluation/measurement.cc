@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cmath>
+#include <limits>
 #include <span>
 #include <string>
 #include <utility>
@@ -11,6 +12,19 @@
 #include "formats/shard_blob.h"
 
 namespace gradmill::evaluation {
+namespace {
+
+/// Whether the kernels' numbers hold these targets; if not, a round's validation leaves them out.
+bool holds_targets(const ml::TrainingRule& rule, std::span<const double> targets) {
+  std::size_t column = rule.topology.features();
+  return rule.precision != ml::Precision::kFloat ||
+         std::all_of(targets.begin(), targets.end(), [&](double target) {
+           return std::abs(ml::standardized<double>(target, rule.standardization, column++)) <=
+                  std::numeric_limits<float>::max();
+         });
+}
+
+}  // namespace
 
 Measurement::Measurement(std::shared_ptr<const JobSpecification> specification,
                          BlobCache& blobs,
@@ -97,7 +111,8 @@ bool Measurement::advance() {
 }
 
 void Measurement::score(const ml::Shard& rows) {
-  const std::uint32_t width = specification_->training().rule.topology.outputs();
+  const ml::TrainingRule& rule = specification_->training().rule;
+  const std::uint32_t width = rule.topology.outputs();
   ml::RowsView view = {.rows = rows.rows, .features = rows.features, .values = {}};
   std::visit([&](const auto& values) { view.values = values.data(); }, rows.values);
   std::vector<double> outputs(std::size_t{rows.rows} * width);
@@ -105,7 +120,8 @@ void Measurement::score(const ml::Shard& rows) {
   for (std::size_t row = 0; row < rows.rows; ++row) {
     const std::span<const double> said(&outputs[row * width], width);
     const bool has_none = std::isnan(said.front());
-    if (rows.amounts > 0 && has_none) {
+    if (rows.amounts > 0 &&
+        (has_none || !holds_targets(rule, {&rows.targets[row * width], width}))) {
       ++rows_left_out_;
     } else if (rows.amounts > 0) {
       scores_->add({&rows.targets[row * width], width}, said);

@@ -198,14 +198,16 @@ TEST(TrainingJob, ValidatesAnAmountWithoutRowsFarBeyondThoseOfTraining) {
 TEST(TrainingJob, LeavesOutATargetBeyondFloatsWhereValidationWouldTakeIt) {
   const std::string training = rows_on_a_line(60, 0.5);
   const std::string clean = rows_on_a_line(20, 0.25);
-  std::vector<TrainingWishes> all = {
-      small_recipe(), small_rounds(), small_rounds(), small_rounds()};
+  std::vector<TrainingWishes> all = {small_recipe(), small_rounds(), small_rounds()};
   all[1].rule.precision = ml::Precision::kDouble;
   all[2].metric = "mae";
   for (const TrainingWishes& wishes : all) {
     EXPECT_EQ(job_of({training}, wishes, clean + "1,1,1e60\n").specification.blobs(),
               job_of({training}, wishes, clean).specification.blobs());
   }
+  // A float holds this one once it is standardized.
+  EXPECT_EQ(job_of({training}, small_rounds(), clean + "1,1,2e39\n").specification.blobs(),
+            job_of({training}, small_rounds(), clean).specification.blobs());
 }
 
 TEST(TrainingJob, IsCalledAsItsFileUnlessThatIsAStream) {

@@ -96,6 +96,10 @@ TEST_F(Regression, LeavesOutValidationRowsThatAreTooLargeForTheModel) {
                               "out: 2; their values are too large for the model\n"),
             std::string::npos)
       << followed.err;
+  const auto rmse_of = [&](const std::string& version) {
+    return cluster_.ask({"model", "show", version}).at("metrics").at("rmse");
+  };
+  EXPECT_EQ(rmse_of("plane@2"), rmse_of("plane@1"));
 }
 
 TEST_F(Regression, TellsHowFarPredictionsAreFromTargetsOfAnySize) {
