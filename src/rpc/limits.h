@@ -47,6 +47,8 @@ inline constexpr std::chrono::milliseconds kAcceptRetryPause{50};
 inline constexpr std::chrono::milliseconds kMessagePatience{1'000};
 /// How long a server waits for a connection that it has given up to end.
 inline constexpr std::chrono::milliseconds kRoomTimeout{500};
+/// So many that have not ended by then, as on a busy machine, keep no new connection out.
+inline constexpr int kLeavingClientsMax = 4;
 /// How long Server::stop lets calls in progress finish.
 inline constexpr std::chrono::milliseconds kDrainTimeout{3'000};
 

@@ -178,6 +178,9 @@ struct Waiting {
   Idleness::Clock::time_point since;
 };
 
+// What has come of an attempt to end a connection in favour of another one.
+enum class Room { kNone, kComing, kMade };
+
 // Shared with the serving thread, which may outlive the Server.
 struct Server::State {
   State(const ServerOptions& server_options, Conversation spoken)
@@ -195,7 +198,7 @@ struct Server::State {
   void admit(Accepted accepted);
   void refuse(Accepted accepted) const;
   [[nodiscard]] std::optional<Waiting> next_to_give_up(const std::string& newcomer) const;
-  bool make_room(const std::string& newcomer);
+  Room make_room(const std::string& newcomer);
   void start_session(std::shared_ptr<Socket> socket);
   void end_session(std::list<Worker>::iterator worker);
   void join_finished();
@@ -267,7 +270,10 @@ void Server::State::admit(Accepted accepted) {
   const bool is_full = count >= static_cast<std::size_t>(options.clients_max);
   const bool is_last = is_among_the_last(accepted.fd);
   const std::string host = host_of(accepted.origin);
-  if ((is_full || is_last) && !make_room(host)) {
+  const Room room = is_full || is_last ? make_room(host) : Room::kMade;
+  const bool can_go_ahead =
+      !is_last && count < static_cast<std::size_t>(options.clients_max) + kLeavingClientsMax;
+  if (room == Room::kNone || (room == Room::kComing && !can_go_ahead)) {
     warn_at_a_limited_rate(is_full
                                ? "refused a connection: " + std::to_string(count) +
                                      " are in use, which is --max-clients"
@@ -286,7 +292,7 @@ void Server::State::admit(Accepted accepted) {
       return;
     } catch (const std::exception&) {  // No thread or no memory left: others hold some.
       warn_of_refusal();
-      if (!make_room(host)) {
+      if (make_room(host) != Room::kMade) {
         throw;
       }
     }
@@ -335,16 +341,17 @@ std::optional<Waiting> Server::State::next_to_give_up(const std::string& newcome
 }
 
 // Ends a connection in favour of one from the host `newcomer`, which is empty if that is not known
-// yet. False if there is none to end, or if its thread does not end soon.
-bool Server::State::make_room(const std::string& newcomer) {
+// yet, and waits a while for its thread.
+Room Server::State::make_room(const std::string& newcomer) {
   std::unique_lock lock(mutex);
   const std::size_t count = running.size();
   while (const std::optional<Waiting> next = next_to_give_up(newcomer)) {
     if (next->session->give_up(next->since)) {
-      return changed.wait_for(lock, kRoomTimeout, [&] { return running.size() < count; });
+      const auto has_ended = [&] { return running.size() < count; };
+      return changed.wait_for(lock, kRoomTimeout, has_ended) ? Room::kMade : Room::kComing;
     }
   }
-  return false;
+  return Room::kNone;
 }
 
 void Server::State::start_session(std::shared_ptr<Socket> socket) {

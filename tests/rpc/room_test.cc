@@ -116,6 +116,23 @@ TEST_F(Room, IsMadeByAConnectionAsSoonAsItHasItsAnswer) {
   EXPECT_THAT(second.receive_frame(), HasSubstr("echo"));
 }
 
+TEST_F(Room, IsMadeByConnectionsWhoseThreadsAreSlowToEndButNotByAnyNumberOfThem) {
+  ServerOptions small = options();
+  small.clients_max = 1;
+  server_ = std::make_unique<Server>(small, std::make_shared<Lingering>(world_));
+  server_->start();
+  std::vector<RawPeer> peers;
+  const auto answer_to_one_more = [&] {
+    peers.emplace_back(address_of(*server_)).send(hello_call("echo"));
+    return peers.back().receive_frame();
+  };
+  for (int n = 0; n <= kLeavingClientsMax; ++n) {
+    EXPECT_THAT(answer_to_one_more(), HasSubstr("echo")) << n;
+  }
+  EXPECT_THAT(answer_to_one_more(), HasSubstr(kTooManyClients));
+  world_.gate.open();
+}
+
 TEST_F(Room, CostsAClientThatWasIdleNothing) {
   start_for(2);
   NodeConnection first = connection();
