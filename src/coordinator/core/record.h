@@ -59,6 +59,15 @@ struct EndReason {
   std::string message;  ///< A sentence for people.
 };
 
+/// Of the validation errors of a job's rounds. A model is judged by these, so they are kept with
+/// the weights: the figures of rounds go with a damaged database.
+struct ErrorCourse {
+  double least = 0;
+  double last = 0;
+
+  friend bool operator==(const ErrorCourse&, const ErrorCourse&) = default;
+};
+
 /// A job's training after a round: all that the next round needs.
 struct Checkpoint {
   std::uint32_t round = 0;  ///< The last finished one; 0: none yet.
@@ -72,6 +81,7 @@ struct Checkpoint {
   /// Validation rows whose amounts are too large for the model, and which the error leaves out:
   /// that of best_round, or if there is none, of the last validated round.
   std::uint64_t rows_left_out = 0;
+  std::optional<ErrorCourse> errors{};  ///< None before the first validation.
 
   /// The weights that the job would have if it ended now.
   [[nodiscard]] const Blob& result() const { return best_round > 0 ? best_weights : weights; }

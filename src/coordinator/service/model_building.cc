@@ -193,6 +193,9 @@ ModelAdded VersionBuilder::take() {
   for (const RoundError& round : job_.errors) {
     errors.push_back(round.error);
   }
+  if (job_.course) {
+    errors.insert(errors.end(), {job_.course->least, job_.course->last});
+  }
   lineage.doubt = evaluation::doubt_about(plan, measurement_.scores(), metrics_, errors);
   return added;
 }

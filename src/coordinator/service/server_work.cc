@@ -140,6 +140,7 @@ TrainedJob trained(const Job& job) {
   if (last.best_round > 0 && job.specification->training().metric.empty()) {
     trained.best_error = last.best_error;
   }
+  trained.course = last.errors;
   trained.ended_ms = job.move->ended_ms;
   const auto note = [&](const RoundReport& report) {
     if (report.validation_error) {

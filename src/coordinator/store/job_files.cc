@@ -325,6 +325,7 @@ std::optional<FromFile<Generation>> parse_generation(std::string_view bytes,
   checkpoint.best_error = progress.best_error;
   checkpoint.rows_left_out = progress.rows_left_out;
   checkpoint.exact = progress.exact;
+  checkpoint.errors = progress.errors;
   if (progress.best_round > 0) {
     checkpoint.best_weights =
         has_best ? blob_of(progress.best_weights, sealed->sections[4]) : checkpoint.weights;

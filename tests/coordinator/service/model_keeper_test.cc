@@ -213,6 +213,12 @@ TEST_F(ModelBuildingTest, TheErrorOfTheBestRoundIsKnownAlsoIfTheFiguresOfRoundsA
   EXPECT_EQ(build().version.lineage.validation_error, 0.25);
 }
 
+TEST_F(ModelBuildingTest, AnEndFarWorseThanTheBestIsDoubtedAlsoIfTheFiguresOfRoundsAreLost) {
+  trained_.errors.clear();
+  trained_.course = {0, 1};
+  EXPECT_NE(build().version.lineage.doubt.find("far worse than its best"), std::string::npos);
+}
+
 TEST_F(ModelBuildingTest, AVersionHasTheErrorOfItsRoundAndItsConfusion) {
   trained_.round = 1;
   const ModelVersion version = build().version;

@@ -106,6 +106,7 @@ TEST_F(StoreRoundTrip, KeepsRoundsWithTheirTasksAndTheCheckpoint) {
   EXPECT_EQ(job.checkpoint.best_round, 3U);
   EXPECT_EQ(job.checkpoint.best_error, last.checkpoint.best_error);
   EXPECT_EQ(job.checkpoint.rows_left_out, 2U);
+  EXPECT_EQ(job.checkpoint.errors, last.checkpoint.errors);
   EXPECT_FALSE(job.checkpoint.exact);
   EXPECT_EQ(job.tallies.at("node:1").tasks, 3U);
   ASSERT_EQ(job.rounds.size(), 3U);

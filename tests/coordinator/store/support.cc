@@ -155,6 +155,7 @@ RoundFinished finished(const std::string& job, std::uint32_t round) {
   checkpoint.rows_left_out = checkpoint.best_round - 1;
   checkpoint.best_weights = weights(checkpoint.best_round);
   checkpoint.exact = round < 3;
+  checkpoint.errors = {1.0 / 7, 1.0 / round};
   record.tallies = {{"node:1", {round, 2, 3}}, {"node:2", {round, 0, 0}}};
   return record;
 }
@@ -276,7 +277,10 @@ std::string describe(const StoredState& state, JobStore& store) {
                                   0,
                                   job.batch_rows,
                                   job.place,
-                                  job.statistics};
+                                  job.statistics,
+                                  false,
+                                  false,
+                                  at.errors};
     text << coordinator::text_of(definition) << "\n" << coordinator::text_of(progress) << "\n";
     text << text_of(at.weights) << text_of(at.best_weights) << at.server->first.size() << "\n";
     EXPECT_EQ(job.rounds.size(), has_ended(job.state) ? 0 : at.round);

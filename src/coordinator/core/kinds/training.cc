@@ -289,6 +289,9 @@ void TrainingWork::compare(const UnsavedRound& round, const ValidationResult& va
   if (!validation.error) {
     return;
   }
+  const double error = *validation.error;
+  validated_.errors = {validated_.errors ? std::min(validated_.errors->least, error) : error,
+                       error};
   if (!plan().takes_best_round()) {
     validated_.rows_left_out = validation.rows_left_out;
     return;

@@ -18,6 +18,7 @@ StoredProgress progress_at(StoredProgress progress, const Checkpoint& checkpoint
   progress.rows_left_out = checkpoint.rows_left_out;
   progress.best_weights = checkpoint.best_round > 0 ? checkpoint.best_weights.ref : BlobRef{};
   progress.exact = checkpoint.exact;
+  progress.errors = checkpoint.errors;
   return progress;
 }
 

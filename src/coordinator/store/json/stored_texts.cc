@@ -274,6 +274,10 @@ std::string text_of(const StoredProgress& progress) {
   if (progress.rows_left_out > 0) {
     object["rows_left_out"] = progress.rows_left_out;
   }
+  if (progress.errors) {
+    object["least_error"] = number(progress.errors->least);
+    object["last_error"] = number(progress.errors->last);
+  }
   if (progress.predicted > 0) {
     object["predicted"] = progress.predicted;
   }
@@ -316,6 +320,9 @@ StoredProgress progress_of(std::string_view text) {
     }
     if (object.contains("rows_left_out")) {
       get(object, "rows_left_out", progress.rows_left_out);
+    }
+    if (object.contains("last_error")) {
+      progress.errors = {number_of(object.at("least_error")), number_of(object.at("last_error"))};
     }
     if (object.contains("predicted")) {
       get(object, "predicted", progress.predicted);

@@ -55,6 +55,7 @@ struct StoredProgress {
   std::optional<QueryStatistics> statistics{};
   bool result_taken = false;
   bool has_last_copy = false;  ///< A start has left out its version, or may have.
+  std::optional<ErrorCourse> errors{};
 };
 
 /// A text of those below that also says whose file it is in. The readers overlook that.

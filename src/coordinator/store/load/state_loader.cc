@@ -291,6 +291,7 @@ void StateLoader::recover(const Definition& definition, StoredProgress progress)
     job.checkpoint.rows_left_out = progress.rows_left_out;
     job.checkpoint.best_weights.ref = progress.best_weights;
     job.checkpoint.exact = progress.exact;
+    job.checkpoint.errors = progress.errors;
   } else {
     auto generation = choose_generation(folder->second, definition, progress);
     if (!generation || !share(generation->value.checkpoint.weights)) {
