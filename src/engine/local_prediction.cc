@@ -1,7 +1,10 @@
 #include "engine/local_prediction.h"
 
 #include <algorithm>
+#include <cmath>
 #include <cstring>
+#include <functional>
+#include <limits>
 #include <utility>
 #include <vector>
 
@@ -13,6 +16,10 @@ LocalModel::LocalModel(formats::ModelFile file, const std::string& name)
     : signature_(Signature::of(file, name)) {
   ml::Network network = formats::network_of(std::move(file));
   network.tells_all = true;
+  const std::vector<double>& deviations = network.standardization.deviation;
+  for (std::size_t n = network.topology.features(); n < deviations.size(); ++n) {
+    deviation_ = std::max(deviation_, deviations[n]);
+  }
   layout_ = layout_of(network);
   network_ = std::make_shared<const ml::PreparedNetwork>(std::move(network));
 }
@@ -46,6 +53,41 @@ Metrics LocalModel::measure(const table::Table& table, int threads, const Rows& 
     add_score(scores, truth, row, said.view(layout_).at(row));
   }
   return scores.metrics();
+}
+
+Rows LocalModel::far_off_rows(const table::Table& table,
+                              int threads,
+                              const Rows& incomplete) const {
+  constexpr double kFar = 10;
+  if (!signature_.labels.empty()) {
+    return {};
+  }
+  Rows rows = signature_.labelled_rows(table);
+  std::erase_if(rows,
+                [&](std::uint32_t row) { return std::ranges::binary_search(incomplete, row); });
+  const ml::Shard truth = signature_.truth(table, rows);
+  const Predictions said = predict(table, rows, threads);
+  std::vector<std::pair<double, std::uint32_t>> errors;
+  for (std::size_t n = 0; n < rows.size(); ++n) {
+    const std::optional<RowPrediction> answer = said.view(layout_).at(n);
+    double error = answer ? 0 : std::numeric_limits<double>::infinity();
+    for (std::size_t k = 0; answer && k < truth.amounts; ++k) {
+      error = std::max(error, std::abs(answer->amounts[k] - truth.targets[n * truth.amounts + k]));
+    }
+    errors.emplace_back(error, rows[n]);
+  }
+  std::ranges::sort(errors, std::greater());
+  std::size_t count = errors.size() / 4;
+  while (count > 0 && errors[count - 1].first <= kFar * std::max(errors[count].first, deviation_)) {
+    --count;
+  }
+  Rows far(count);
+  std::transform(
+      errors.begin(), errors.begin() + std::ssize(far), far.begin(), [](const auto& one) {
+        return one.second;
+      });
+  std::ranges::sort(far);
+  return far;
 }
 
 void withhold(Predictions& predictions,

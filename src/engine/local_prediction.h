@@ -32,9 +32,16 @@ class LocalModel {
   [[nodiscard]] Metrics measure(const table::Table& table,
                                 int threads,
                                 const Rows& incomplete = {}) const;
+  /// Those few of them, ascending, that alone would decide a metric of amounts, as a row with a
+  /// code for a gap does: the model has no answer, or it is off by ten times more than for all
+  /// other rows and than the deviation of what it learned. None if it tells classes.
+  [[nodiscard]] Rows far_off_rows(const table::Table& table,
+                                  int threads,
+                                  const Rows& incomplete = {}) const;
 
  private:
   Signature signature_;
+  double deviation_ = 0;  // the largest of its amounts; 0 if unknown
   PredictionLayout layout_;
   std::shared_ptr<const ml::PreparedNetwork> network_;
 };

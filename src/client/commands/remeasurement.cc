@@ -95,32 +95,67 @@ std::string targets_text(const table::Header& header) {
   return text;
 }
 
+std::string rows_text(const engine::Rows& rows) {
+  return "row " + std::to_string(rows.front() + 1) +
+         (rows.size() > 1 ? " and " + std::to_string(rows.size() - 1) + " more" : "");
+}
+
+struct Contest {
+  wire::Remeasurement measured;
+  /// The old version is far off there. They count for neither, else they would decide against it.
+  engine::Rows left_out;
+  /// Only the new one is. They count: it must not get the alias by rows that it is spared.
+  engine::Rows deciding;
+};
+
 /// `newer` is the model of `ours`.
-wire::Remeasurement measure_both(const wire::ModelDetails& ours,
-                                 const engine::LocalModel& newer,
-                                 const engine::LocalModel& older,
-                                 const std::string& file,
-                                 CoordinatorClient& link) {
-  engine::Rows incomplete;  // They count against both.
-  table::Table table = file.empty() ? validation_rows_of(ours, newer.signature(), link)
-                                    : read_rows_for(newer.signature(), {file}, &incomplete);
+Contest measure_both(const wire::ModelDetails& ours,
+                     const engine::LocalModel& newer,
+                     const engine::LocalModel& older,
+                     const std::string& file,
+                     CoordinatorClient& link) {
+  engine::Rows withheld;  // Among classes they count against both.
+  const table::Table table = file.empty() ? validation_rows_of(ours, newer.signature(), link)
+                                          : read_rows_for(newer.signature(), {file}, &withheld);
   if (file.empty()) {
     check_keeps_words(newer.signature().encoder, older.signature().encoder);
   }
-  const auto value = [&](const engine::LocalModel& model) {
-    const Metrics metrics = model.measure(table, usable_processors(), incomplete);
+  std::optional<table::Table> adopted;
+  if (older.signature().encoder.header() != newer.signature().encoder.header()) {
+    older.signature().adopt(adopted.emplace(table), "the table of its rows");
+  }
+  const table::Table& table_of_older = adopted ? *adopted : table;
+  Contest found;
+  found.left_out = older.far_off_rows(table_of_older, usable_processors(), withheld);
+  withheld.insert(withheld.end(), found.left_out.begin(), found.left_out.end());
+  std::ranges::sort(withheld);
+  found.deciding = newer.far_off_rows(table, usable_processors(), withheld);
+  const auto value = [&](const engine::LocalModel& model, const table::Table& rows) {
+    const Metrics metrics = model.measure(rows, usable_processors(), withheld);
     if (!metrics.contains(ours.metric)) {
       throw invalid_input("the rows give no " + ours.metric);
     }
     return metrics.at(ours.metric);
   };
-  wire::Remeasurement measured;
-  measured.ours = value(newer);
-  if (older.signature().encoder.header() != newer.signature().encoder.header()) {
-    older.signature().adopt(table, "the table of its rows");
+  found.measured.ours = value(newer, table);
+  found.measured.theirs = value(older, table_of_older);
+  return found;
+}
+
+/// Lines for people; `newer` and `older` are what the versions are called.
+std::string far_rows_text(const Contest& found,
+                          const std::string& newer,
+                          const std::string& older) {
+  std::string text;
+  if (!found.left_out.empty()) {
+    text += "left out for both: " + rows_text(found.left_out) + ", where " + older +
+            " is far off, as by a code for a gap\n";
   }
-  measured.theirs = value(older);
-  return measured;
+  if (!found.deciding.empty()) {
+    text += newer + " is far off in " + rows_text(found.deciding) +
+            "; if that is by a code for a gap, take it out\n";
+  }
+  return text;
 }
 
 }  // namespace
@@ -155,15 +190,15 @@ std::optional<wire::Remeasurement> remeasure(const wire::ModelDetails& ours,
                         targets_text(their_header) + "; --force promotes it all the same");
   }
   try {
-    wire::Remeasurement measured =
-        measure_both(ours, our_model, their_model, request.validation, link);
+    const Contest found = measure_both(ours, our_model, their_model, request.validation, link);
+    wire::Remeasurement measured = found.measured;
     measured.against = theirs.version;
     console.err << "measured again on "
                 << (request.validation.empty() ? "the validation rows of " + newer
                                                : request.validation)
                 << ": " << ours.metric << ' ' << error_text(measured.ours) << " of " << newer
                 << ", " << error_text(measured.theirs) << " of " << older << '\n'
-                << std::flush;
+                << far_rows_text(found, newer, older) << std::flush;
     return measured;
   } catch (const Error& error) {
     if (error.code() != ErrorCode::kInvalidInput) {
