@@ -43,8 +43,9 @@ class BatchQueue {
   using Batch = std::vector<Pointer>;
 
   /// Holds at most so many requests and rows of a model; a request beyond `rows_max` is let in when
-  /// no other waits for its model. Batches have up to `batch_rows` rows, of a large model fewer, or
-  /// one request; and they fit in one call, as each request does by itself.
+  /// no other waits for its model. So that no caller keeps the others out, as many again are let in
+  /// of those who have a sixteenth at most. Batches have up to `batch_rows` rows, of a large model
+  /// fewer, or one request; and they fit in one call, as each request does by itself.
   BatchQueue(std::size_t requests_max, std::uint64_t rows_max, std::uint64_t batch_rows)
       : requests_max_(requests_max), rows_max_(rows_max), batch_rows_(batch_rows) {}
 
@@ -54,7 +55,8 @@ class BatchQueue {
     auto line = line_of(*request);
     if (line == lines_.end()) {
       line = lines_.emplace(lines_.end());
-    } else if (line->waiting.size() >= requests_max_ || line->rows + rows > rows_max_) {
+    } else if ((line->waiting.size() >= requests_max_ || line->rows + rows > rows_max_) &&
+               !is_crowded_out(*request, *line)) {
       return false;
     }
     line->rows += rows;
@@ -175,6 +177,22 @@ class BatchQueue {
     return std::find_if(lines_.begin(), lines_.end(), [&](const Line& line) {
       return line.waiting.front()->model->file == request.model->file;
     });
+  }
+
+  /// Whether a request for a full line is of one who asks for little, and there is room for such.
+  [[nodiscard]] bool is_crowded_out(const Request& request, const Line& line) const {
+    constexpr std::uint64_t kPartsOfLittle = 16;
+    std::uint64_t requests = 1;
+    std::uint64_t rows = request.rows.rows;
+    for (const Pointer& other : line.waiting) {
+      if (other->caller == request.caller) {
+        ++requests;
+        rows += other->rows.rows;
+      }
+    }
+    return requests <= requests_max_ / kPartsOfLittle && rows <= rows_max_ / kPartsOfLittle &&
+           line.waiting.size() / 2 < requests_max_ &&
+           (line.rows + request.rows.rows) / 2 <= rows_max_;
   }
 
   /// A caller, and whether for models that are sent to a node in about the time of a call.

@@ -47,6 +47,25 @@ TEST_F(BatchQueueTest, ABatchIsWhatComesFirstUpToItsSize) {
   EXPECT_TRUE(queue.empty());
 }
 
+TEST_F(BatchQueueTest, NoCallerKeepsTheOthersOut) {
+  Queue queue(32, 1600, 10);
+  const auto admitted = [&](const std::string& caller, std::uint32_t rows) {
+    int count = 0;
+    for (int n = 0; n < 100; ++n) {
+      const auto one = request(rows);
+      one->caller = caller;
+      count += queue.add(one) ? 1 : 0;
+    }
+    return count;
+  };
+  EXPECT_EQ(admitted("greedy", 1), 32);
+  EXPECT_EQ(admitted("large", 101), 0);
+  for (int other = 0; other < 16; ++other) {
+    EXPECT_EQ(admitted(std::to_string(other), 1), 2);
+  }
+  EXPECT_EQ(admitted("one too many", 1), 0);
+}
+
 TEST_F(BatchQueueTest, ARequestMayBeLargerThanABatch) {
   Queue queue(100, 100, 10);
   ASSERT_TRUE(queue.add(request(30)));
