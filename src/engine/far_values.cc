@@ -108,13 +108,17 @@ std::string leave_out_far_rows(const table::Table& training,
     }
   }
   std::map<std::uint32_t, const table::Column*> far;
+  std::set<std::uint32_t> overflowing;
   for (const table::Column& column : validation.columns) {
     const auto span = spans.find(column.name);
     for (std::size_t n = 0; span != spans.end() && n < rows.size(); ++n) {
       const table::Cell cell = column.cells[rows[n]];
-      if (span->second.is_far_from(cell) &&
-          (features.contains(column.name) || !overflows_in_validation(cell, span->second, plan))) {
-        far.emplace(rows[n], &column);
+      if (!span->second.is_far_from(cell)) {
+        continue;
+      }
+      far.emplace(rows[n], &column);
+      if (!features.contains(column.name) && overflows_in_validation(cell, span->second, plan)) {
+        overflowing.insert(rows[n]);
       }
     }
   }
@@ -128,7 +132,8 @@ std::string leave_out_far_rows(const table::Table& training,
   if (4 * far.size() > rows.size()) {
     return line + "; is it in another unit?";
   }
-  std::erase_if(rows, [&](std::uint32_t row) { return far.contains(row); });
+  std::erase_if(rows,
+                [&](std::uint32_t row) { return far.contains(row) && !overflowing.contains(row); });
   return line + "; they are left out";
 }
 

@@ -15,8 +15,8 @@ namespace gradmill::engine {
 
 /// For a regression, whose squared error one such row would be all of: takes a few `rows` of
 /// `validation` out that are far beyond `learned` of `training`, in a target or in a column that
-/// the encoder does not bend. Rows that the validation of `plan` leaves out itself stay. Both
-/// tables have the columns of the encoder by their names.
+/// the encoder does not bend. Those whose targets the validation of `plan` leaves out itself are
+/// named, and stay. Both tables have the columns of the encoder by their names.
 [[nodiscard]] std::string leave_out_far_rows(const table::Table& training,
                                              const Rows& learned,
                                              const table::Table& validation,

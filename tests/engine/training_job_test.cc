@@ -205,6 +205,8 @@ TEST(TrainingJob, LeavesOutATargetBeyondFloatsWhereValidationWouldTakeIt) {
     EXPECT_EQ(job_of({training}, wishes, clean + "1,1,1e60\n").specification.blobs(),
               job_of({training}, wishes, clean).specification.blobs());
   }
+  EXPECT_THAT(job_of({training}, small_rounds(), clean + "1,1,1e60\n").schema.warnings,
+              Contains(HasSubstr("in row 21; they are left out")));
   // A float holds this one once it is standardized.
   EXPECT_EQ(job_of({training}, small_rounds(), clean + "1,1,2e39\n").specification.blobs(),
             job_of({training}, small_rounds(), clean).specification.blobs());
