@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <cmath>
 #include <cstring>
-#include <functional>
 #include <limits>
 #include <utility>
 #include <vector>
@@ -55,39 +54,22 @@ Metrics LocalModel::measure(const table::Table& table, int threads, const Rows& 
   return scores.metrics();
 }
 
-Rows LocalModel::far_off_rows(const table::Table& table,
-                              int threads,
-                              const Rows& incomplete) const {
-  constexpr double kFar = 10;
-  if (!signature_.labels.empty()) {
-    return {};
-  }
-  Rows rows = signature_.labelled_rows(table);
-  std::erase_if(rows,
-                [&](std::uint32_t row) { return std::ranges::binary_search(incomplete, row); });
+std::vector<double> LocalModel::misses(const table::Table& table,
+                                       const Rows& rows,
+                                       int threads) const {
   const ml::Shard truth = signature_.truth(table, rows);
   const Predictions said = predict(table, rows, threads);
-  std::vector<std::pair<double, std::uint32_t>> errors;
+  std::vector<double> all(rows.size(), std::numeric_limits<double>::infinity());
   for (std::size_t n = 0; n < rows.size(); ++n) {
-    const std::optional<RowPrediction> answer = said.view(layout_).at(n);
-    double error = answer ? 0 : std::numeric_limits<double>::infinity();
-    for (std::size_t k = 0; answer && k < truth.amounts; ++k) {
-      error = std::max(error, std::abs(answer->amounts[k] - truth.targets[n * truth.amounts + k]));
+    if (const std::optional<RowPrediction> answer = said.view(layout_).at(n)) {
+      all[n] = 0;
+      for (std::size_t k = 0; k < truth.amounts; ++k) {
+        all[n] =
+            std::max(all[n], std::abs(answer->amounts[k] - truth.targets[n * truth.amounts + k]));
+      }
     }
-    errors.emplace_back(error, rows[n]);
   }
-  std::ranges::sort(errors, std::greater());
-  std::size_t count = errors.size() / 4;
-  while (count > 0 && errors[count - 1].first <= kFar * std::max(errors[count].first, deviation_)) {
-    --count;
-  }
-  Rows far(count);
-  std::transform(
-      errors.begin(), errors.begin() + std::ssize(far), far.begin(), [](const auto& one) {
-        return one.second;
-      });
-  std::ranges::sort(far);
-  return far;
+  return all;
 }
 
 void withhold(Predictions& predictions,

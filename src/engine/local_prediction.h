@@ -7,6 +7,7 @@
 #include <optional>
 #include <span>
 #include <string>
+#include <vector>
 
 #include "engine/signature.h"
 #include "evaluation/scores.h"
@@ -32,16 +33,17 @@ class LocalModel {
   [[nodiscard]] Metrics measure(const table::Table& table,
                                 int threads,
                                 const Rows& incomplete = {}) const;
-  /// Those few of them, ascending, that alone would decide a metric of amounts, as a row with a
-  /// code for a gap does: the model has no answer, or it is off by ten times more than for all
-  /// other rows and than the deviation of what it learned. None if it tells classes.
-  [[nodiscard]] Rows far_off_rows(const table::Table& table,
-                                  int threads,
-                                  const Rows& incomplete = {}) const;
+  /// For each of `rows`, which have amounts: the largest distance of one from what the model says,
+  /// or infinity if it has no answer.
+  [[nodiscard]] std::vector<double> misses(const table::Table& table,
+                                           const Rows& rows,
+                                           int threads) const;
+  /// The largest of those of the amounts that it learned; 0 if it does not know them.
+  [[nodiscard]] double deviation() const { return deviation_; }
 
  private:
   Signature signature_;
-  double deviation_ = 0;  // the largest of its amounts; 0 if unknown
+  double deviation_ = 0;
   PredictionLayout layout_;
   std::shared_ptr<const ml::PreparedNetwork> network_;
 };

@@ -1,6 +1,7 @@
 #include "client/commands/remeasurement.h"
 
 #include <algorithm>
+#include <cmath>
 #include <map>
 #include <string>
 #include <string_view>
@@ -12,6 +13,7 @@
 #include "client/link/lookups.h"
 #include "client/report/figures.h"
 #include "engine/local_prediction.h"
+#include "evaluation/deciding_rows.h"
 #include "formats/shard_blob.h"
 #include "formats/text.h"
 #include "protocol/model_name.h"
@@ -95,17 +97,54 @@ std::string targets_text(const table::Header& header) {
   return text;
 }
 
-std::string rows_text(const engine::Rows& rows) {
-  return "row " + std::to_string(rows.front() + 1) +
-         (rows.size() > 1 ? " and " + std::to_string(rows.size() - 1) + " more" : "");
+/// A version, and the rows as it calls their columns.
+struct Contestant {
+  const engine::LocalModel& model;
+  const table::Table& table;
+};
+
+/// Adds those rows of amounts to `withheld`, ascending, that must not decide; returns lines for
+/// people. The rows are those of `file`, or without one in an order that the user does not know.
+std::string withhold_deciding_rows(const Contestant& newer,
+                                   const Contestant& older,
+                                   const std::string& file,
+                                   engine::Rows& withheld) {
+  engine::Rows rows = newer.model.signature().labelled_rows(newer.table);
+  std::erase_if(rows, [&](std::uint32_t row) { return std::ranges::binary_search(withheld, row); });
+  const std::vector<double> misses = newer.model.misses(newer.table, rows, usable_processors());
+  const evaluation::DecidingRows found =
+      evaluation::deciding_rows(older.model.misses(older.table, rows, usable_processors()),
+                                misses,
+                                std::max(newer.model.deviation(), older.model.deviation()));
+  const auto text_of = [&](const std::vector<std::size_t>& places) {
+    return std::to_string(places.size()) + " of " + std::to_string(rows.size()) + " rows" +
+           (file.empty() ? "" : ", as row " + std::to_string(rows[places.front()] + 1));
+  };
+  std::vector<std::size_t> unanswered = found.against_challenger;
+  std::erase_if(unanswered, [&](std::size_t place) { return !std::isinf(misses[place]); });
+  if (!unanswered.empty()) {
+    throw invalid_input("it has no answer for " + text_of(unanswered) +
+                        ", whose values are too large for it");
+  }
+  std::string lines;
+  if (!found.left_out.empty()) {
+    lines +=
+        "left out for both, as far off as by a code for a gap: " + text_of(found.left_out) + '\n';
+  }
+  if (!found.against_challenger.empty()) {
+    lines += "the new version is far off in " + text_of(found.against_challenger) +
+             "; if codes for gaps are the cause, take them out\n";
+  }
+  for (const std::size_t place : found.left_out) {
+    withheld.push_back(rows[place]);
+  }
+  std::ranges::sort(withheld);
+  return lines;
 }
 
 struct Contest {
   wire::Remeasurement measured;
-  /// The old version is far off there. They count for neither, else they would decide against it.
-  engine::Rows left_out;
-  /// Only the new one is. They count: it must not get the alias by rows that it is spared.
-  engine::Rows deciding;
+  std::string remarks;  ///< Lines for people.
 };
 
 /// `newer` is the model of `ours`.
@@ -126,10 +165,9 @@ Contest measure_both(const wire::ModelDetails& ours,
   }
   const table::Table& table_of_older = adopted ? *adopted : table;
   Contest found;
-  found.left_out = older.far_off_rows(table_of_older, usable_processors(), withheld);
-  withheld.insert(withheld.end(), found.left_out.begin(), found.left_out.end());
-  std::ranges::sort(withheld);
-  found.deciding = newer.far_off_rows(table, usable_processors(), withheld);
+  if (newer.signature().labels.empty()) {
+    found.remarks = withhold_deciding_rows({newer, table}, {older, table_of_older}, file, withheld);
+  }
   const auto value = [&](const engine::LocalModel& model, const table::Table& rows) {
     const Metrics metrics = model.measure(rows, usable_processors(), withheld);
     if (!metrics.contains(ours.metric)) {
@@ -140,22 +178,6 @@ Contest measure_both(const wire::ModelDetails& ours,
   found.measured.ours = value(newer, table);
   found.measured.theirs = value(older, table_of_older);
   return found;
-}
-
-/// Lines for people; `newer` and `older` are what the versions are called.
-std::string far_rows_text(const Contest& found,
-                          const std::string& newer,
-                          const std::string& older) {
-  std::string text;
-  if (!found.left_out.empty()) {
-    text += "left out for both: " + rows_text(found.left_out) + ", where " + older +
-            " is far off, as by a code for a gap\n";
-  }
-  if (!found.deciding.empty()) {
-    text += newer + " is far off in " + rows_text(found.deciding) +
-            "; if that is by a code for a gap, take it out\n";
-  }
-  return text;
 }
 
 }  // namespace
@@ -198,7 +220,7 @@ std::optional<wire::Remeasurement> remeasure(const wire::ModelDetails& ours,
                                                : request.validation)
                 << ": " << ours.metric << ' ' << error_text(measured.ours) << " of " << newer
                 << ", " << error_text(measured.theirs) << " of " << older << '\n'
-                << far_rows_text(found, newer, older) << std::flush;
+                << found.remarks << std::flush;
     return measured;
   } catch (const Error& error) {
     if (error.code() != ErrorCode::kInvalidInput) {
