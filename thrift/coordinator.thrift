@@ -44,7 +44,8 @@ struct TrainingPlan {
   11: string metric,                           // that says what is best, such as auc; empty: the error
   12: string encoder,                          // JSON: how a table became the shards; empty: as it was
   13: list<string> labels,                     // of the classes; empty: their numbers
-  14: optional common.Digest validation_rows   // equal for the same rows and targets, however they are encoded
+  14: optional common.Digest validation_rows,  // equal for the same rows and targets, however they are encoded
+  15: optional bool lacks_far_rows             // validation rows far beyond those of training were left out
 }
 
 /** A job has the plan of one kind. Its digest, not its id, keys every random draw. */

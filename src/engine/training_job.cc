@@ -381,7 +381,9 @@ class JobMaker {
     Rows rows = data_.validation ? validation_rows() : held_out_;
     const table::Table& table = data_.validation ? *data_.validation : data_.training;
     if (!has_classes()) {
+      const std::size_t all = rows.size();
       warn(leave_out_far_rows(data_.training, rows_, table, rows, signature_.encoder, plan()));
+      plan().table.lacks_far_rows = rows.size() < all;
     }
     const std::vector<std::string> used = used_columns();
     const RowKeys of_training = table::row_keys(data_.training, used);

@@ -28,6 +28,7 @@ struct TableOrigin {
   std::string encoder;  ///< As table::Encoder::text(); empty: the rows are numbers as they were.
   std::vector<std::string> labels;  ///< Of the classes; empty: their numbers.
   Digest validation_rows;  ///< Equal for the same rows and targets, however encoded; zero: unknown.
+  bool lacks_far_rows = false;  ///< Validation rows far beyond those of training were left out.
 };
 
 /// What a training job is. That of an ensemble, whose rule has members, has as many rounds and

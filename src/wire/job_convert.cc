@@ -65,6 +65,9 @@ TrainingPlan training_to_wire(const gradmill::TrainingPlan& plan) {
   if (plan.table.validation_rows != gradmill::Digest{}) {
     to.__set_validation_rows(to_wire(plan.table.validation_rows));
   }
+  if (plan.table.lacks_far_rows) {
+    to.__set_lacks_far_rows(true);
+  }
   if (plan.initial_weights) {
     to.__set_initial_weights(to_wire(*plan.initial_weights));
   }
@@ -86,6 +89,7 @@ gradmill::TrainingPlan training_from(const TrainingPlan& plan) {
   to.metric = plan.metric;
   to.table.encoder = plan.encoder;
   to.table.labels = plan.labels;
+  to.table.lacks_far_rows = plan.lacks_far_rows;
   if (plan.__isset.validation_rows) {
     to.table.validation_rows = digest_from(plan.validation_rows, "the validation rows");
   }

@@ -319,6 +319,54 @@ TEST_F(Tables, AChampionIsNotMeasuredOnRowsThatLostItsWords) {
               HasSubstr("do not keep all values of column 'town'"));
 }
 
+TEST_F(Tables, AChampionIsNotMeasuredOnRowsThatLostTheirGaps) {
+  const Spelling with_gaps = [](double x, double y, int kind) {
+    return kind == 1 && x > 0.7 ? "," + number_text(y) + ",1" : as_numbers(x, y, kind);
+  };
+  static_cast<void>(error_of(file("gaps.csv", 300, with_gaps), rounds()));
+  const std::string validation = file("v.csv", 100, with_gaps);
+  static_cast<void>(error_of(file("whole.csv", 300), with(rounds(), {"--validation", validation})));
+  EXPECT_THAT(cluster_.client({"model", "promote", "m@2"}).err,
+              HasSubstr("do not keep the gaps of column '1'"));
+}
+
+TEST_F(Tables, AVersionIsNotComparedOnTheRowsThatAreLeftOfItsOwn) {
+  const auto amounts = [&](const std::string& name, int rows, double far) {
+    const Spelling spelling = [&](double x, double y, int) {
+      return number_text(x) + ',' + number_text(x + y + (drawn_ % 10 == 0 ? far : 0));
+    };
+    return file(name, rows, spelling);
+  };
+  const Strings options = with(rounds(), {"--validation", amounts("v.csv", 100, 1000)});
+  static_cast<void>(error_of(amounts("all.csv", 300, 1000), options));
+  ASSERT_EQ(cluster_.client({"model", "promote", "m@1"}).code, 0);
+  static_cast<void>(error_of(amounts("narrow.csv", 300, 0), options));
+  cluster_.restart_coordinator();
+  const Ended ended = cluster_.client({"model", "promote", "m@2"});
+  EXPECT_EQ(ended.code, 2);
+  EXPECT_THAT(ended.err, HasSubstr("lack those far beyond its training rows"));
+}
+
+TEST_F(Tables, VersionsGetTheirOwnColumnsThoughOnlyOneKnowsTheirNames) {
+  const Spelling label_first = [](double x, double y, int kind) {
+    return std::to_string(kind) + ',' + number_text(x) + ',' + number_text(y);
+  };
+  const Strings options = with(rounds(), {"--label", "first"});
+  const std::string named = file("named.csv", 300, label_first, "kind,a,b\n");
+  ASSERT_EQ(error_of(file("bare.csv", 300, label_first), options), 0);
+  ASSERT_EQ(error_of(named, options), 0);
+  const auto expect_few_errors = [&](const Strings& words) {
+    EXPECT_THAT(cluster_.client(with({"model", "promote"}, words)).err,
+                testing::ContainsRegex("error 0\\.0[0-9]* of m@., 0\\.0[0-9]* of m@."))
+        << json(words);
+  };
+  expect_few_errors({"m@2"});
+  expect_few_errors({"m@2", "--validation", named});
+  ASSERT_EQ(cluster_.client({"model", "promote", "m@2", "--force"}).code, 0);
+  expect_few_errors({"m@1"});
+  expect_few_errors({"m@1", "--validation", named});
+}
+
 TEST_F(Tables, OneOddRowDoesNotKeepVersionsFromBeingCompared) {
   const std::string table = file("t.csv", 300);
   static_cast<void>(error_of(table, gd("0.001")));

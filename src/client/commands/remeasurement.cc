@@ -2,9 +2,7 @@
 
 #include <algorithm>
 #include <cmath>
-#include <map>
 #include <string>
-#include <string_view>
 #include <vector>
 
 #include "base/error.h"
@@ -12,6 +10,7 @@
 #include "client/commands/model_source.h"
 #include "client/link/lookups.h"
 #include "client/report/figures.h"
+#include "engine/borrowed_rows.h"
 #include "engine/local_prediction.h"
 #include "evaluation/deciding_rows.h"
 #include "formats/shard_blob.h"
@@ -34,6 +33,9 @@ table::Table validation_rows_of(const wire::ModelDetails& version,
     throw Error(ErrorCode::kNotFound, "another job has its id");
   }
   const JobSpecification specification = wire::specification_from(job.specification);
+  if (specification.training().table.lacks_far_rows) {
+    throw invalid_input("its validation rows lack those far beyond its training rows");
+  }
   std::vector<ml::Shard> shards;
   for (const BlobRef& shard : specification.training().validation) {
     shards.push_back(formats::decode_shard(*link.get_blob(shard).bytes));
@@ -48,31 +50,6 @@ table::Table validation_rows_of(const wire::ModelDetails& version,
     throw invalid_input("its validation rows went with job " + version.job_id);
   }
   throw;
-}
-
-/// Rows that went through one encoder have lost the words that it does not know, and so would be
-/// unfair to a model that knows them.
-void check_keeps_words(const table::Encoder& ours, const table::Encoder& theirs) {
-  std::map<std::string_view, const table::EncodedColumn*> by_name;
-  for (const table::EncodedColumn& column : theirs.columns()) {
-    by_name.emplace(column.name, &column);
-  }
-  for (const table::EncodedColumn& column : ours.columns()) {
-    const auto other = by_name.find(column.name);
-    if (other == by_name.end()) {
-      continue;
-    }
-    const auto* const kept = std::get_if<table::CategoryInput>(&column.input);
-    const auto* const known = std::get_if<table::CategoryInput>(&other->second->input);
-    if ((kept == nullptr) != (known == nullptr) ||
-        (kept != nullptr && !std::includes(kept->values.begin(),
-                                           kept->values.end(),
-                                           known->values.begin(),
-                                           known->values.end()))) {
-      throw invalid_input("its validation rows do not keep all values of column " +
-                          formats::in_quotes(column.name) + " that the other one knows");
-    }
-  }
 }
 
 /// By their names if both tables had those, else by their places.
@@ -156,12 +133,15 @@ Contest measure_both(const wire::ModelDetails& ours,
   engine::Rows withheld;  // Among classes they count against both.
   const table::Table table = file.empty() ? validation_rows_of(ours, newer.signature(), link)
                                           : read_rows_for(newer.signature(), {file}, &withheld);
-  if (file.empty()) {
-    check_keeps_words(newer.signature().encoder, older.signature().encoder);
-  }
+  const table::Encoder& our_encoder = newer.signature().encoder;
+  const table::Encoder& their_encoder = older.signature().encoder;
   std::optional<table::Table> adopted;
-  if (older.signature().encoder.header() != newer.signature().encoder.header()) {
-    older.signature().adopt(adopted.emplace(table), "the table of its rows");
+  if (file.empty()) {
+    adopted = engine::borrowed_rows(table, our_encoder, their_encoder);
+  } else if (their_encoder.header() != our_encoder.header()) {
+    // A model that takes columns by their place has put numbers for the names of the file.
+    adopted.emplace(table).has_names = table.has_names && our_encoder.header().has_names;
+    older.signature().adopt(*adopted, file);
   }
   const table::Table& table_of_older = adopted ? *adopted : table;
   Contest found;

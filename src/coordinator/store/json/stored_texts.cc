@@ -103,6 +103,9 @@ json specification_json(const JobSpecification& specification) {
   for (const ml::ServerHyperparameter& one : ml::kServerHyperparameters) {
     object[field_key_of(one.name)] = plan.server.*one.field;
   }
+  if (plan.table.lacks_far_rows) {
+    object["lacks_far_rows"] = true;
+  }
   if (plan.initial_weights) {
     object["initial_weights"] = ref_json(*plan.initial_weights);
   }
@@ -126,6 +129,9 @@ TrainingPlan training_plan_of(const json& object) {
   plan.validation = refs_of(object.at("validation"));
   if (object.contains("initial_weights")) {
     plan.initial_weights = ref_of(object.at("initial_weights"));
+  }
+  if (object.contains("lacks_far_rows")) {
+    get(object, "lacks_far_rows", plan.table.lacks_far_rows);
   }
   if (object.contains("keep_best")) {  // Older folders have none of these.
     get(object, "keep_best", plan.keep_best);
