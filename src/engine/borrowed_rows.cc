@@ -54,10 +54,12 @@ std::string_view loss_in(const table::Column& column,
                ? ""
                : "all values";
   }
-  return std::get<table::NumberInput>(known.input).has_gaps &&
-                 may_hide_gaps(column, std::get<table::NumberInput>(kept.input))
-             ? "the gaps"
-             : "";
+  const auto& ours = std::get<table::NumberInput>(kept.input);
+  const auto& theirs = std::get<table::NumberInput>(known.input);
+  if (ours.date_format.empty() != theirs.date_format.empty()) {
+    return "the values";
+  }
+  return theirs.has_gaps && may_hide_gaps(column, ours) ? "the gaps" : "";
 }
 
 }  // namespace

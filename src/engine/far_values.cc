@@ -129,7 +129,7 @@ std::string leave_out_far_rows(const table::Table& training,
       "validation rows far beyond all training rows: " + std::to_string(far.size()) + " of " +
       std::to_string(rows.size()) + ", as where " +
       cell_in_words(*far.begin()->second, far.begin()->first);
-  if (4 * far.size() > rows.size()) {
+  if (4 * (far.size() - overflowing.size()) > rows.size()) {
     return line + "; is it in another unit?";
   }
   std::erase_if(rows,

@@ -30,10 +30,10 @@ DecidingRows deciding_rows(std::span<const double> holder,
                            double deviation) {
   const double usual_of_holder = largest_usual_miss(holder, deviation);
   const double usual_of_challenger = largest_usual_miss(challenger, deviation);
-  // More than a few that the challenger alone gets right are what it has learned anew.
   const auto far_off = static_cast<std::size_t>(
       std::ranges::count_if(holder, [&](double miss) { return miss > usual_of_holder; }));
-  const bool are_a_few = far_off <= 1 + holder.size() / 20;
+  const bool is_rare = are_a_few(far_off, holder.size());
+  const double times_spared = is_rare ? kTimesOfFarOff : 2;
   DecidingRows found;
   for (std::size_t row = 0; row < holder.size(); ++row) {
     const bool is_challenger_far = challenger[row] > usual_of_challenger;
@@ -41,10 +41,12 @@ DecidingRows deciding_rows(std::span<const double> holder,
     const double miss =
         std::isinf(challenger[row]) ? std::numeric_limits<float>::max() : challenger[row];
     if (holder[row] > usual_of_holder &&
-        (is_challenger_far ? miss <= kTimesOfFarOff * holder[row] : are_a_few)) {
+        (is_challenger_far ? miss <= times_spared * holder[row] : is_rare)) {
       found.left_out.push_back(row);
     } else if (is_challenger_far) {
       found.against_challenger.push_back(row);
+    } else if (holder[row] > usual_of_holder) {
+      found.against_holder.push_back(row);
     }
   }
   return found;

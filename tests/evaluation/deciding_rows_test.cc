@@ -42,10 +42,12 @@ TEST(DecidingRows, AreNotSparedAChallengerThatIsMuchFartherOff) {
     }
   }
   EXPECT_THAT(with_odd_misses(60, 1, kNoAnswer).against_challenger, SizeIs(60));
+  EXPECT_THAT(with_odd_misses(25, 25, 240).against_challenger, SizeIs(25));
 }
 
 TEST(DecidingRows, AreNotThoseThatTheChallengerHasLearnedAnew) {
   EXPECT_THAT(with_odd_misses(20, 9999, 1).left_out, IsEmpty());
+  EXPECT_THAT(with_odd_misses(20, 9999, 1).against_holder, SizeIs(20));
 }
 
 TEST(DecidingRows, AreNoneBesideRowsWithoutAnyError) {

@@ -347,6 +347,51 @@ TEST_F(Tables, AVersionIsNotComparedOnTheRowsThatAreLeftOfItsOwn) {
   EXPECT_THAT(ended.err, HasSubstr("lack those far beyond its training rows"));
 }
 
+TEST_F(Tables, AVersionThatLearnedACodeForAGapDoesNotWinByIt) {
+  const auto amounts = [&](const std::string& name, int rows, int coded_every) {
+    const Spelling spelling = [&](double x, double y, int) {
+      return number_text(x) + ',' + number_text(y) + ',' +
+             number_text(drawn_ % coded_every == 0 ? -9999 : x + y);
+    };
+    return file(name, rows, spelling);
+  };
+  static_cast<void>(error_of(amounts("clean.csv", 400, 10'000), rounds()));
+  static_cast<void>(error_of(amounts("coded.csv", 400, 25),
+                             with(rounds(), {"--validation", amounts("v.csv", 200, 25)})));
+  const Ended ended = cluster_.client({"model", "promote", "m@2"});
+  EXPECT_EQ(ended.code, 2);
+  EXPECT_THAT(ended.err, HasSubstr("left out for both"));
+}
+
+TEST_F(Tables, NoCodeForAGapDecidesBetweenVersionsWithTheSameValidationRows) {
+  const auto amounts = [&](const std::string& name, int rows, double coded_above) {
+    const Spelling spelling = [&](double x, double y, int) {
+      return number_text(x) + ',' + number_text(y) + ',' +
+             number_text(x + y > coded_above ? -35 : x + y);
+    };
+    return file(name, rows, spelling, "a,b,y\n");
+  };
+  const std::string table = amounts("t.csv", 400, 2);
+  const Strings options = with(rounds(), {"--validation", amounts("v.csv", 400, 1.8)});
+  const double good = error_of(table, options);
+  ASSERT_LT(error_of(table, with(options, {"--ignore", "b"})), good) << "by the codes";
+  ASSERT_EQ(cluster_.client({"model", "promote", "m@1"}).code, 0);
+  const Ended ended = cluster_.client({"model", "promote", "m@2"});
+  EXPECT_EQ(ended.code, 2);
+  EXPECT_THAT(ended.err, HasSubstr("left out for both"));
+}
+
+TEST_F(Tables, AVersionIsNotSparedManyRowsThatItCannotTake) {
+  const Spelling with_gaps = [](double x, double y, int kind) {
+    return x > 0.9 ? "," + number_text(y) + ',' + std::to_string(kind) : as_numbers(x, y, kind);
+  };
+  const std::string gaps = file("gaps.csv", 300, with_gaps);
+  static_cast<void>(error_of(gaps, rounds()));
+  static_cast<void>(error_of(file("whole.csv", 300), rounds()));
+  EXPECT_THAT(cluster_.client({"model", "promote", "m@2", "--validation", gaps}).err,
+              HasSubstr("of 300 rows that the other one can"));
+}
+
 TEST_F(Tables, VersionsGetTheirOwnColumnsThoughOnlyOneKnowsTheirNames) {
   const Spelling label_first = [](double x, double y, int kind) {
     return std::to_string(kind) + ',' + number_text(x) + ',' + number_text(y);
@@ -360,6 +405,9 @@ TEST_F(Tables, VersionsGetTheirOwnColumnsThoughOnlyOneKnowsTheirNames) {
                 testing::ContainsRegex("error 0\\.0[0-9]* of m@., 0\\.0[0-9]* of m@."))
         << json(words);
   };
+  const std::string turned = file("turned.csv", 50, as_numbers, "a,b,kind\n");
+  EXPECT_THAT(cluster_.client({"model", "promote", "m@2", "--validation", turned}).err,
+              HasSubstr("takes columns by their places"));
   expect_few_errors({"m@2"});
   expect_few_errors({"m@2", "--validation", named});
   ASSERT_EQ(cluster_.client({"model", "promote", "m@2", "--force"}).code, 0);

@@ -2,7 +2,9 @@
 
 #include <algorithm>
 #include <cmath>
+#include <iterator>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "base/error.h"
@@ -11,11 +13,13 @@
 #include "client/link/lookups.h"
 #include "client/report/figures.h"
 #include "engine/borrowed_rows.h"
+#include "engine/decimal_choice.h"
 #include "engine/local_prediction.h"
 #include "evaluation/deciding_rows.h"
 #include "formats/shard_blob.h"
 #include "formats/text.h"
 #include "protocol/model_name.h"
+#include "table/read_table.h"
 #include "wire/job_convert.h"
 
 namespace gradmill::client {
@@ -74,25 +78,106 @@ std::string targets_text(const table::Header& header) {
   return text;
 }
 
-/// A version, and the rows as it calls their columns.
-struct Contestant {
-  const engine::LocalModel& model;
-  const table::Table& table;
+/// The same rows as each version calls their columns.
+struct SharedRows {
+  table::Table of_newer;
+  table::Table of_older;
+  engine::Rows withheld;  ///< Ascending. They count for neither, or among classes against both.
 };
 
-/// Adds those rows of amounts to `withheld`, ascending, that must not decide; returns lines for
-/// people. The rows are those of `file`, or without one in an order that the user does not know.
-std::string withhold_deciding_rows(const Contestant& newer,
-                                   const Contestant& older,
+/// Throws if a version that takes the columns of `file` by their places may get the wrong ones.
+void check_places(const table::Table& file,
+                  const table::Header& ours,
+                  const table::Header& theirs) {
+  const auto has_name = [](const table::Column& column, const std::string& name) {
+    return column.name == name;
+  };
+  if (!ours.has_names || (file.has_names && theirs.has_names)) {
+    return;
+  }
+  if (file.has_names ? !std::ranges::equal(file.columns, ours.names, has_name)
+                     : theirs.has_names && theirs.names != ours.names) {
+    throw invalid_input(file.has_names
+                            ? "the other one takes columns by their places, and the file has "
+                              "others than its table had"
+                            : "their tables had other columns, and the file has no names for them");
+  }
+}
+
+/// Each version gets the file as it would for predictions.
+SharedRows rows_of_file(const std::string& file,
+                        const engine::Signature& newer,
+                        const engine::Signature& older) {
+  SharedRows rows;
+  rows.of_newer = engine::read_as_in_training(newer.encoder, table::files_of(file));
+  check_places(rows.of_newer, newer.encoder.header(), older.encoder.header());
+  rows.of_older = rows.of_newer;
+  engine::Rows ours;
+  engine::Rows theirs;
+  newer.adopt(rows.of_newer, file, &ours);
+  older.adopt(rows.of_older, file, &theirs);
+  std::ranges::set_union(ours, theirs, std::back_inserter(rows.withheld));
+  const std::size_t spared = rows.withheld.size() - theirs.size();
+  if (!evaluation::are_a_few(spared, rows.of_newer.rows())) {
+    throw invalid_input("it cannot take " + std::to_string(spared) + " of " +
+                        std::to_string(rows.of_newer.rows()) + " rows that the other one can");
+  }
+  return rows;
+}
+
+/// A version of a model, here in this process.
+struct Rival {
+  Rival(const wire::ModelDetails& version, CoordinatorClient& link)
+      : details(version),
+        name(version_reference(version.model, version.version)),
+        model(fetch_model(link, file_of(version)), name) {}
+
+  [[nodiscard]] const table::Encoder& encoder() const { return model.signature().encoder; }
+
+  const wire::ModelDetails& details;
+  std::string name;
+  engine::LocalModel model;
+};
+
+SharedRows rows_of_job(const Rival& newer, const Rival& older, CoordinatorClient& link) {
+  SharedRows rows;
+  rows.of_newer = validation_rows_of(newer.details, newer.model.signature(), link);
+  rows.of_older = engine::borrowed_rows(rows.of_newer, newer.encoder(), older.encoder());
+  return rows;
+}
+
+/// Whether another try would end the same way.
+bool is_lasting(const Error& error) {
+  return error.code() != ErrorCode::kCancelled && error.code() != ErrorCode::kUnreachable &&
+         error.code() != ErrorCode::kUnavailable;
+}
+
+/// Of versions that have the same validation rows: from the one that has kept enough of them.
+SharedRows rows_of_either_job(const Rival& one, const Rival& other, CoordinatorClient& link) try {
+  return rows_of_job(one, other, link);
+} catch (const Error& error) {
+  if (!is_lasting(error)) {
+    throw;
+  }
+  SharedRows rows = rows_of_job(other, one, link);
+  std::swap(rows.of_newer, rows.of_older);
+  return rows;
+}
+
+/// Withholds those rows of amounts that must not decide; returns lines for people. The rows are
+/// those of `file`, or without one in an order that the user does not know.
+std::string withhold_deciding_rows(const engine::LocalModel& newer,
+                                   const engine::LocalModel& older,
                                    const std::string& file,
-                                   engine::Rows& withheld) {
-  engine::Rows rows = newer.model.signature().labelled_rows(newer.table);
-  std::erase_if(rows, [&](std::uint32_t row) { return std::ranges::binary_search(withheld, row); });
-  const std::vector<double> misses = newer.model.misses(newer.table, rows, usable_processors());
-  const evaluation::DecidingRows found =
-      evaluation::deciding_rows(older.model.misses(older.table, rows, usable_processors()),
-                                misses,
-                                std::max(newer.model.deviation(), older.model.deviation()));
+                                   SharedRows& shared) {
+  engine::Rows rows = newer.signature().labelled_rows(shared.of_newer);
+  std::erase_if(
+      rows, [&](std::uint32_t row) { return std::ranges::binary_search(shared.withheld, row); });
+  const std::vector<double> misses = newer.misses(shared.of_newer, rows, usable_processors());
+  // The larger deviation may be that of codes for gaps, which one of them has learned.
+  const auto [less, more] = std::minmax({newer.deviation(), older.deviation()});
+  const evaluation::DecidingRows found = evaluation::deciding_rows(
+      older.misses(shared.of_older, rows, usable_processors()), misses, less > 0 ? less : more);
   const auto text_of = [&](const std::vector<std::size_t>& places) {
     return std::to_string(places.size()) + " of " + std::to_string(rows.size()) + " rows" +
            (file.empty() ? "" : ", as row " + std::to_string(rows[places.front()] + 1));
@@ -108,14 +193,18 @@ std::string withhold_deciding_rows(const Contestant& newer,
     lines +=
         "left out for both, as far off as by a code for a gap: " + text_of(found.left_out) + '\n';
   }
-  if (!found.against_challenger.empty()) {
-    lines += "the new version is far off in " + text_of(found.against_challenger) +
-             "; if codes for gaps are the cause, take them out\n";
-  }
+  const auto tell_of = [&](const std::string& version, const std::vector<std::size_t>& places) {
+    if (!places.empty()) {
+      lines += "the " + version + " version is far off in " + text_of(places) +
+               "; if codes for gaps are the cause, take them out\n";
+    }
+  };
+  tell_of("new", found.against_challenger);
+  tell_of("old", found.against_holder);
   for (const std::size_t place : found.left_out) {
-    withheld.push_back(rows[place]);
+    shared.withheld.push_back(rows[place]);
   }
-  std::ranges::sort(withheld);
+  std::ranges::sort(shared.withheld);
   return lines;
 }
 
@@ -124,40 +213,74 @@ struct Contest {
   std::string remarks;  ///< Lines for people.
 };
 
-/// `newer` is the model of `ours`.
-Contest measure_both(const wire::ModelDetails& ours,
-                     const engine::LocalModel& newer,
-                     const engine::LocalModel& older,
+/// `file` is that of the rows; empty if they are those of a job.
+Contest measure_both(const Rival& newer,
+                     const Rival& older,
+                     SharedRows rows,
+                     const std::string& file) {
+  Contest found;
+  if (newer.details.labels.empty()) {
+    found.remarks = withhold_deciding_rows(newer.model, older.model, file, rows);
+  }
+  const std::string& metric = newer.details.metric;
+  const auto value = [&](const engine::LocalModel& model, const table::Table& table) {
+    const Metrics metrics = model.measure(table, usable_processors(), rows.withheld);
+    if (!metrics.contains(metric)) {
+      throw invalid_input("the rows give no " + metric);
+    }
+    return metrics.at(metric);
+  };
+  found.measured.ours = value(newer.model, rows.of_newer);
+  found.measured.theirs = value(older.model, rows.of_older);
+  found.measured.against = older.details.version;
+  return found;
+}
+
+/// On the rows of `file`, or without one on those of the new version.
+Contest hold_contest(const Rival& newer,
+                     const Rival& older,
                      const std::string& file,
                      CoordinatorClient& link) {
-  engine::Rows withheld;  // Among classes they count against both.
-  const table::Table table = file.empty() ? validation_rows_of(ours, newer.signature(), link)
-                                          : read_rows_for(newer.signature(), {file}, &withheld);
-  const table::Encoder& our_encoder = newer.signature().encoder;
-  const table::Encoder& their_encoder = older.signature().encoder;
-  std::optional<table::Table> adopted;
-  if (file.empty()) {
-    adopted = engine::borrowed_rows(table, our_encoder, their_encoder);
-  } else if (their_encoder.header() != our_encoder.header()) {
-    // A model that takes columns by their place has put numbers for the names of the file.
-    adopted.emplace(table).has_names = table.has_names && our_encoder.header().has_names;
-    older.signature().adopt(*adopted, file);
+  const table::Header& ours = newer.encoder().header();
+  const table::Header& theirs = older.encoder().header();
+  if (!have_same_targets(ours, theirs)) {
+    throw invalid_input(newer.name + " tells " + targets_text(ours) + ", and " + older.name + " " +
+                        targets_text(theirs) + "; --force promotes it all the same");
   }
-  const table::Table& table_of_older = adopted ? *adopted : table;
-  Contest found;
-  if (newer.signature().labels.empty()) {
-    found.remarks = withhold_deciding_rows({newer, table}, {older, table_of_older}, file, withheld);
-  }
-  const auto value = [&](const engine::LocalModel& model, const table::Table& rows) {
-    const Metrics metrics = model.measure(rows, usable_processors(), withheld);
-    if (!metrics.contains(ours.metric)) {
-      throw invalid_input("the rows give no " + ours.metric);
+  try {
+    return measure_both(newer,
+                        older,
+                        file.empty()
+                            ? rows_of_job(newer, older, link)
+                            : rows_of_file(file, newer.model.signature(), older.model.signature()),
+                        file);
+  } catch (const Error& error) {
+    if (error.code() != ErrorCode::kInvalidInput) {
+      throw;
     }
-    return metrics.at(ours.metric);
-  };
-  found.measured.ours = value(newer, table);
-  found.measured.theirs = value(older, table_of_older);
-  return found;
+    throw invalid_input(newer.name + " cannot be compared with " + older.name +
+                        " on the same rows: " + error.what() +
+                        "; --validation FILE measures both, --force promotes it all the same");
+  }
+}
+
+/// The records of versions with the same validation rows stand, unless single rows of amounts have
+/// decided them. They do so too if the rows or a model's file are no longer to be had.
+std::optional<Contest> check_records(const wire::ModelDetails& ours,
+                                     const wire::ModelDetails& theirs,
+                                     CoordinatorClient& link) try {
+  if (!ours.labels.empty()) {
+    return std::nullopt;
+  }
+  const Rival newer(ours, link);
+  const Rival older(theirs, link);
+  Contest found = measure_both(newer, older, rows_of_either_job(newer, older, link), "");
+  return found.remarks.empty() ? std::nullopt : std::optional(std::move(found));
+} catch (const Error& error) {
+  if (!is_lasting(error)) {
+    throw;
+  }
+  return std::nullopt;
 }
 
 }  // namespace
@@ -175,41 +298,25 @@ std::optional<wire::Remeasurement> remeasure(const wire::ModelDetails& ours,
     }
     return std::nullopt;
   }
+  if (ours.version == theirs.version || ours.labels != theirs.labels) {
+    return std::nullopt;
+  }
+  const std::string& file = request.validation;
   const bool have_same_rows =
       ours.__isset.validation_rows && ours.validation_rows == theirs.validation_rows;
-  if (ours.version == theirs.version || ours.labels != theirs.labels ||
-      (have_same_rows && request.validation.empty())) {
+  const std::optional<Contest> found = have_same_rows && file.empty()
+                                           ? check_records(ours, theirs, link)
+                                           : hold_contest({ours, link}, {theirs, link}, file, link);
+  if (!found) {
     return std::nullopt;
   }
   const std::string newer = version_reference(ours.model, ours.version);
-  const std::string older = version_reference(theirs.model, theirs.version);
-  const engine::LocalModel our_model(fetch_model(link, file_of(ours)), newer);
-  const engine::LocalModel their_model(fetch_model(link, file_of(theirs)), older);
-  const table::Header& our_header = our_model.signature().encoder.header();
-  const table::Header& their_header = their_model.signature().encoder.header();
-  if (!have_same_targets(our_header, their_header)) {
-    throw invalid_input(newer + " tells " + targets_text(our_header) + ", and " + older + " " +
-                        targets_text(their_header) + "; --force promotes it all the same");
-  }
-  try {
-    const Contest found = measure_both(ours, our_model, their_model, request.validation, link);
-    wire::Remeasurement measured = found.measured;
-    measured.against = theirs.version;
-    console.err << "measured again on "
-                << (request.validation.empty() ? "the validation rows of " + newer
-                                               : request.validation)
-                << ": " << ours.metric << ' ' << error_text(measured.ours) << " of " << newer
-                << ", " << error_text(measured.theirs) << " of " << older << '\n'
-                << found.remarks << std::flush;
-    return measured;
-  } catch (const Error& error) {
-    if (error.code() != ErrorCode::kInvalidInput) {
-      throw;
-    }
-    throw invalid_input(newer + " cannot be compared with " + older +
-                        " on the same rows: " + error.what() +
-                        "; --validation FILE measures both, --force promotes it all the same");
-  }
+  console.err << "measured again on " << (file.empty() ? "the validation rows of " + newer : file)
+              << ": " << ours.metric << ' ' << error_text(found->measured.ours) << " of " << newer
+              << ", " << error_text(found->measured.theirs) << " of "
+              << version_reference(theirs.model, theirs.version) << '\n'
+              << found->remarks << std::flush;
+  return found->measured;
 }
 
 }  // namespace gradmill::client
