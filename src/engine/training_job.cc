@@ -377,6 +377,16 @@ class JobMaker {
     }
   }
 
+  /// Whether the encoder puts a median in for a feature of one of these rows.
+  [[nodiscard]] bool fills_gaps(const table::Table& table, const Rows& rows) const {
+    const std::vector<std::string>& targets = signature_.encoder.header().targets;
+    return std::ranges::any_of(table.columns, [&](const table::Column& column) {
+      return std::ranges::any_of(
+                 rows, [&](std::uint32_t row) { return !column.cells[row].is_number(); }) &&
+             std::ranges::find(targets, column.name) == targets.end();
+    });
+  }
+
   void choose_validation_shards() {
     Rows rows = data_.validation ? validation_rows() : held_out_;
     const table::Table& table = data_.validation ? *data_.validation : data_.training;
@@ -384,6 +394,10 @@ class JobMaker {
       const std::size_t all = rows.size();
       warn(leave_out_far_rows(data_.training, rows_, table, rows, signature_.encoder, plan()));
       plan().table.lacks_far_rows = rows.size() < all;
+    }
+    if (plan().table.encoder.empty() && fills_gaps(table, rows)) {
+      // Without its medians the model would have no answer for rows that its error counts.
+      plan().table.encoder = signature_.encoder.text();
     }
     const std::vector<std::string> used = used_columns();
     const RowKeys of_training = table::row_keys(data_.training, used);

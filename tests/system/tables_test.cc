@@ -381,6 +381,16 @@ TEST_F(Tables, NoCodeForAGapDecidesBetweenVersionsWithTheSameValidationRows) {
   EXPECT_THAT(ended.err, HasSubstr("left out for both"));
 }
 
+TEST_F(Tables, AModelTakesTheGapsThatItWasValidatedWith) {
+  const Spelling with_gaps = [](double x, double y, int kind) {
+    return x > 0.9 ? "," + number_text(y) + ',' + std::to_string(kind) : as_numbers(x, y, kind);
+  };
+  const std::string gaps = file("gaps.csv", 100, with_gaps);
+  const double error = error_of(file("whole.csv", 300), with(rounds(), {"--validation", gaps}));
+  const json said = cluster_.ask({"predict", "m@1", gaps, "--labelled"});
+  EXPECT_NEAR(said.at("accuracy").get<double>(), 1 - error, 1e-9);
+}
+
 TEST_F(Tables, AVersionIsNotSparedManyRowsThatItCannotTake) {
   const Spelling with_gaps = [](double x, double y, int kind) {
     return x > 0.9 ? "," + number_text(y) + ',' + std::to_string(kind) : as_numbers(x, y, kind);
