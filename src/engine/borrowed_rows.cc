@@ -42,6 +42,14 @@ bool may_hide_gaps(const table::Column& column, const table::NumberInput& input)
   });
 }
 
+/// Whether `theirs` tells numbers apart that are next to equal as the float of `ours`.
+bool blurs_edges(const table::NumberInput& ours, const table::NumberInput& theirs) {
+  constexpr double kHundredRoundings = 1e-5;
+  return std::ranges::adjacent_find(theirs.edges, [&](double low, double high) {
+           return high - low < kHundredRoundings * std::abs(low - ours.mean);
+         }) != theirs.edges.end();
+}
+
 /// What `column` has lost by way of `kept` that `known` tells apart, in words; empty: nothing.
 std::string_view loss_in(const table::Column& column,
                          const table::EncodedColumn& kept,
@@ -58,6 +66,9 @@ std::string_view loss_in(const table::Column& column,
   const auto& theirs = std::get<table::NumberInput>(known.input);
   if (ours.date_format.empty() != theirs.date_format.empty()) {
     return "the values";
+  }
+  if (blurs_edges(ours, theirs)) {
+    return "the digits";
   }
   return theirs.has_gaps && may_hide_gaps(column, ours) ? "the gaps" : "";
 }

@@ -391,6 +391,29 @@ TEST_F(Tables, AModelTakesTheGapsThatItWasValidatedWith) {
   EXPECT_NEAR(said.at("accuracy").get<double>(), 1 - error, 1e-9);
 }
 
+TEST_F(Tables, AChampionIsNotMeasuredOnRowsThatLostTheirDigits) {
+  const Spelling as_chance = [](double x, double y, int kind) {
+    return as_numbers(std::pow(10, 7 * x - 7), y, kind);
+  };
+  const Strings small = {"--hidden", "8", "--members", "2", "--preset", "fast", "--validation"};
+  for (const char* const name : {"old.csv", "new.csv"}) {
+    static_cast<void>(
+        error_of(file(name, 600, as_chance), with(small, {file("v.csv", 100, as_chance)})));
+  }
+  EXPECT_THAT(cluster_.client({"model", "promote", "m@2"}).err,
+              HasSubstr("do not keep the digits of column '1'"));
+}
+
+TEST_F(Tables, WhoPromotesADoubtedVersionIsTold) {
+  const Spelling by_chance = [&](double x, double y, int) {
+    return as_numbers(x, y, drawn_ % 7 == 0 ? 1 : 0);
+  };
+  static_cast<void>(error_of(file("t.csv", 300, by_chance), rounds()));
+  const Ended ended = cluster_.client({"model", "promote", "m@1"});
+  EXPECT_EQ(ended.code, 0);
+  EXPECT_THAT(ended.err, HasSubstr("warning: m@1: the model is no better than always guessing"));
+}
+
 TEST_F(Tables, AVersionIsNotSparedManyRowsThatItCannotTake) {
   const Spelling with_gaps = [](double x, double y, int kind) {
     return x > 0.9 ? "," + number_text(y) + ',' + std::to_string(kind) : as_numbers(x, y, kind);

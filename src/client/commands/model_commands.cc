@@ -14,6 +14,7 @@
 #include "base/durable_file.h"
 #include "base/error.h"
 #include "base/number.h"
+#include "base/plain_text.h"
 #include "client/commands/model_source.h"
 #include "client/commands/remeasurement.h"
 #include "client/link/lookups.h"
@@ -147,6 +148,12 @@ int run(const PromoteModelRequest& request, CoordinatorClient& link, const Conso
       ask.__set_measured(*measured);
     }
   });
+  if (!ours.doubt.empty()) {
+    console.err << "warning: "
+                << plain_line(version_reference(ours.model, ours.version) + ": " + ours.doubt)
+                << '\n'
+                << std::flush;
+  }
   write_move(console.out, parse_model_reference(request.model).model, answer.move, request.format);
   return program::kSucceeded;
 }

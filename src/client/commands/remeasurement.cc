@@ -260,7 +260,8 @@ Contest hold_contest(const Rival& newer,
     }
     throw invalid_input(newer.name + " cannot be compared with " + older.name +
                         " on the same rows: " + error.what() +
-                        "; --validation FILE measures both, --force promotes it all the same");
+                        (file.empty() ? "; --validation FILE measures both, " : "; ") +
+                        "--force promotes it all the same");
   }
 }
 
