@@ -29,6 +29,7 @@ Predictions LocalModel::predict(const table::Table& table,
   constexpr std::size_t kAtOnce = 1024;
   std::vector<Predictions> parts((rows.size() + kAtOnce - 1) / kAtOnce);
   ml::parallel_for(parts.size(), threads, [&](std::size_t n, int /*worker*/) {
+    const ml::KeepSubnormals keep;
     const ml::Shard features = signature_.features(
         table, rows.subspan(n * kAtOnce, std::min(kAtOnce, rows.size() - n * kAtOnce)));
     ml::Predictor predictor(network_);

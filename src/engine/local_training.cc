@@ -90,6 +90,7 @@ class LocalTraining {
     std::atomic<std::uint32_t> next = rounds_;
     ml::parallel_for(
         results.size() - rounds_, options_.threads, [&](std::size_t /*task*/, int /*worker*/) {
+          const ml::KeepSubnormals keep;
           const std::uint32_t fit = next++;
           ml::TrainingResult trained =
               ml::train_shard(plan_.rule, all, start, {1, plan_.rounds, fit}, 1, options_.stop);
@@ -139,6 +140,7 @@ class LocalTraining {
     while (rounds_ < plan_.rounds && !result_.diverged &&
            (plan_.early_stop == 0 || rounds_ - result_.outcome.round < plan_.early_stop)) {
       ml::parallel_for(shards, options_.threads, [&](std::size_t n, int worker) {
+        const ml::KeepSubnormals keep;
         results[n] = train_task(n, trainers[static_cast<std::size_t>(worker)]);
       });
       std::vector<ml::WeightedDelta> deltas;

@@ -8,18 +8,22 @@
 
 namespace gradmill::ml {
 
-/// For as long as it lives, operations of this thread take and give zero for subnormal numbers.
-class FlushSubnormals {
+/// For as long as it lives, operations of this thread take and give zero for subnormal numbers; or,
+/// without `Flushes`, they compute with them.
+template <bool Flushes>
+class SubnormalMode {
  public:
 #ifdef __SSE2__
-  FlushSubnormals() : before_(_mm_getcsr()) { _mm_setcsr(before_ | kFlush); }
-  ~FlushSubnormals() { _mm_setcsr(before_); }
+  SubnormalMode() : before_(_mm_getcsr()) {
+    _mm_setcsr(Flushes ? before_ | kFlush : before_ & ~kFlush);
+  }
+  ~SubnormalMode() { _mm_setcsr(before_); }
 #else
-  FlushSubnormals() = default;
-  ~FlushSubnormals() = default;
+  SubnormalMode() = default;
+  ~SubnormalMode() = default;
 #endif
-  FlushSubnormals(const FlushSubnormals&) = delete;
-  FlushSubnormals& operator=(const FlushSubnormals&) = delete;
+  SubnormalMode(const SubnormalMode&) = delete;
+  SubnormalMode& operator=(const SubnormalMode&) = delete;
 
  private:
 #ifdef __SSE2__
@@ -28,5 +32,9 @@ class FlushSubnormals {
   unsigned before_;
 #endif
 };
+
+using FlushSubnormals = SubnormalMode<true>;
+/// For work within parallel_for() that must give the bits which it gives on a node, outside of it.
+using KeepSubnormals = SubnormalMode<false>;
 
 }  // namespace gradmill::ml

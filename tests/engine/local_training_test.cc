@@ -1,3 +1,4 @@
+#include <algorithm>
 #include <array>
 #include <cstddef>
 #include <functional>
@@ -245,6 +246,19 @@ TEST(LocalTraining, OfAnyTableBeatsGuessingOrSaysSo) {
     }
   }
   EXPECT_GE(good, 4);
+}
+
+TEST(LocalTraining, AnswersSoundRowsOfAColumnThatHadASubnormalNumber) {
+  const std::string text = table_by("a,p,kind", 400, [](int n) {
+    const std::string p = n % 5 == 1 ? "1e-320" : n % 5 == 0 ? number_text(n * 0.1) : "0";
+    return number_text(n * 0.37) + ',' + p + ',' + (n % 5 == 0 ? "high" : "low");
+  });
+  const LocalModel model(model_of(job_of({text}, small_recipe())), "model");
+  const table::Table table = table::table_of(text);
+  const Rows rows = rows_from(0, table.rows());
+  const Predictions said = model.predict(table, rows, 2);
+  EXPECT_TRUE(std::ranges::all_of(
+      rows, [&](std::uint32_t row) { return said.view(model.layout()).at(row).has_value(); }));
 }
 
 TEST(LocalTraining, GivesANumberBeyondFloatsAnErrorOfItsOwnRow) {
