@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cmath>
+#include <limits>
 #include <map>
 #include <string>
 #include <string_view>
@@ -45,8 +46,9 @@ bool may_hide_gaps(const table::Column& column, const table::NumberInput& input)
 /// Whether `theirs` tells numbers apart that are next to equal as the float of `ours`.
 bool blurs_edges(const table::NumberInput& ours, const table::NumberInput& theirs) {
   constexpr double kHundredRoundings = 1e-5;
+  const double least = ours.deviation * std::numeric_limits<float>::min();
   return std::ranges::adjacent_find(theirs.edges, [&](double low, double high) {
-           return high - low < kHundredRoundings * std::abs(low - ours.mean);
+           return high - low < std::max(least, kHundredRoundings * std::abs(low - ours.mean));
          }) != theirs.edges.end();
 }
 
@@ -67,7 +69,8 @@ std::string_view loss_in(const table::Column& column,
   if (ours.date_format.empty() != theirs.date_format.empty()) {
     return "the values";
   }
-  if (blurs_edges(ours, theirs)) {
+  if (blurs_edges(ours, theirs) ||
+      blurs_edges(ours, ours)) {  // The lender is measured on them too.
     return "the digits";
   }
   return theirs.has_gaps && may_hide_gaps(column, ours) ? "the gaps" : "";

@@ -404,6 +404,22 @@ TEST_F(Tables, AChampionIsNotMeasuredOnRowsThatLostTheirDigits) {
               HasSubstr("do not keep the digits of column '1'"));
 }
 
+TEST_F(Tables, NoVersionIsMeasuredOnNumbersThatHaveBecomeZero) {
+  const Spelling as_chance = [](double x, double y, int kind) {
+    return as_numbers(std::pow(10, 90 * x - 90), y, kind);
+  };
+  const Strings small = {
+      "--hidden", "8", "--members", "2", "--validation", file("v.csv", 100, as_chance)};
+  const std::string table = file("t.csv", 600, as_chance);
+  static_cast<void>(error_of(table, small));
+  static_cast<void>(error_of(table, rounds()));
+  EXPECT_THAT(cluster_.client({"model", "promote", "m@2"}).err,
+              HasSubstr("do not keep the digits"));
+  ASSERT_EQ(cluster_.client({"model", "promote", "m@2", "--force"}).code, 0);
+  EXPECT_THAT(cluster_.client({"model", "promote", "m@1"}).err,
+              HasSubstr("do not keep the digits"));
+}
+
 TEST_F(Tables, WhoPromotesADoubtedVersionIsTold) {
   const Spelling by_chance = [&](double x, double y, int) {
     return as_numbers(x, y, drawn_ % 7 == 0 ? 1 : 0);
