@@ -29,6 +29,9 @@ class Tables : public testing::Test {
   static std::string as_numbers(double x, double y, int kind) {
     return number_text(x) + ',' + number_text(y) + ',' + std::to_string(kind);
   }
+  static std::string with_some_gaps(double x, double y, int kind) {
+    return x > 0.9 ? "," + number_text(y) + ',' + std::to_string(kind) : as_numbers(x, y, kind);
+  }
   static std::string as_people_do(double x, double y, int kind) {
     return number_text(x) + (y > 0.99 ? ";?;" : ';' + number_text(y) + ';') +
            (x > 0 ? "\"up; high\";" : "down;") + (kind == 1 ? "yes" : "no");
@@ -382,10 +385,7 @@ TEST_F(Tables, NoCodeForAGapDecidesBetweenVersionsWithTheSameValidationRows) {
 }
 
 TEST_F(Tables, AModelTakesTheGapsThatItWasValidatedWith) {
-  const Spelling with_gaps = [](double x, double y, int kind) {
-    return x > 0.9 ? "," + number_text(y) + ',' + std::to_string(kind) : as_numbers(x, y, kind);
-  };
-  const std::string gaps = file("gaps.csv", 100, with_gaps);
+  const std::string gaps = file("gaps.csv", 100, with_some_gaps);
   const double error = error_of(file("whole.csv", 300), with(rounds(), {"--validation", gaps}));
   const json said = cluster_.ask({"predict", "m@1", gaps, "--labelled"});
   EXPECT_NEAR(said.at("accuracy").get<double>(), 1 - error, 1e-9);
@@ -431,10 +431,7 @@ TEST_F(Tables, WhoPromotesADoubtedVersionIsTold) {
 }
 
 TEST_F(Tables, AVersionIsNotSparedManyRowsThatItCannotTake) {
-  const Spelling with_gaps = [](double x, double y, int kind) {
-    return x > 0.9 ? "," + number_text(y) + ',' + std::to_string(kind) : as_numbers(x, y, kind);
-  };
-  const std::string gaps = file("gaps.csv", 300, with_gaps);
+  const std::string gaps = file("gaps.csv", 300, with_some_gaps);
   static_cast<void>(error_of(gaps, rounds()));
   static_cast<void>(error_of(file("whole.csv", 300), rounds()));
   EXPECT_THAT(cluster_.client({"model", "promote", "m@2", "--validation", gaps}).err,
