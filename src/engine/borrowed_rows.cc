@@ -14,6 +14,8 @@
 namespace gradmill::engine {
 namespace {
 
+constexpr double kHundredRoundings = 1e-5;  // Of a float, as a share of it.
+
 void rename_by_place(table::Table& rows, const table::Header& from, const table::Header& to) {
   if (from.names.size() != to.names.size()) {
     throw invalid_input("its table had " + std::to_string(from.names.size()) +
@@ -45,11 +47,31 @@ bool may_hide_gaps(const table::Column& column, const table::NumberInput& input)
 
 /// Whether `theirs` tells numbers apart that are next to equal as the float of `ours`.
 bool blurs_edges(const table::NumberInput& ours, const table::NumberInput& theirs) {
-  constexpr double kHundredRoundings = 1e-5;
   const double least = ours.deviation * std::numeric_limits<float>::min();
   return std::ranges::adjacent_find(theirs.edges, [&](double low, double high) {
            return high - low < std::max(least, kHundredRoundings * std::abs(low - ours.mean));
          }) != theirs.edges.end();
+}
+
+/// Whether the float of `ours` keeps too little of a cell for `theirs`: where it is far from the
+/// mean of the first, or on the flat end of only that one's curve.
+bool blurs_cells(const table::Column& column,
+                 const table::NumberInput& ours,
+                 const table::NumberInput& theirs) {
+  constexpr double kBlurred = 1000;  // Deviations; from here on a value is off by a hundredth.
+  constexpr double kFlat = 100;
+  const auto is_blurred = [&](double number) {
+    const double our_distance = std::abs(number - ours.mean);
+    const double their_distance = std::abs(number - theirs.mean);
+    if (theirs.is_bent && their_distance > kFlat * theirs.deviation) {
+      return false;
+    }
+    return (ours.is_bent && our_distance > kBlurred * ours.deviation) ||
+           kHundredRoundings * our_distance > std::max(theirs.deviation, their_distance);
+  };
+  return std::any_of(column.cells.begin(), column.cells.end(), [&](table::Cell cell) {
+    return cell.is_number() && is_blurred(cell.number());
+  });
 }
 
 /// What `column` has lost by way of `kept` that `known` tells apart, in words; empty: nothing.
@@ -69,7 +91,7 @@ std::string_view loss_in(const table::Column& column,
   if (ours.date_format.empty() != theirs.date_format.empty()) {
     return "the values";
   }
-  if (blurs_edges(ours, theirs) ||
+  if (blurs_cells(column, ours, theirs) || blurs_edges(ours, theirs) ||
       blurs_edges(ours, ours)) {  // The lender is measured on them too.
     return "the digits";
   }

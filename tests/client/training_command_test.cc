@@ -153,8 +153,8 @@ TEST_F(TrainingCommandTest, TellsWhatTheNameOfTheModelAloneStandsFor) {
   err_.str("");
   link_.answers.back().champion = 1;
   EXPECT_EQ(run(), 0);
-  EXPECT_NE(err_.str().find("\nletters alone stands for version 1; change that with: "
-                            "client model promote letters@2 --force\n"),
+  EXPECT_NE(err_.str().find("\nletters alone stands for version 1; this changes that if the new "
+                            "one is better: client model promote letters@2\n"),
             std::string::npos)
       << err_.str();
 }

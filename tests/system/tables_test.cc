@@ -420,6 +420,29 @@ TEST_F(Tables, NoVersionIsMeasuredOnNumbersThatHaveBecomeZero) {
               HasSubstr("do not keep the digits"));
 }
 
+TEST_F(Tables, AChampionIsNotMeasuredOnLargeValuesThatTheOtherOneHasFlattened) {
+  const Spelling in_millions = [](double x, double y, int kind) {
+    return as_numbers(1e6 * x, y, kind);
+  };
+  const Strings rows = {"--validation", file("v.csv", 100, in_millions)};
+  const Strings small = {"--hidden", "8", "--members", "2"};
+  static_cast<void>(error_of(file("old.csv", 300, in_millions), small));
+  static_cast<void>(error_of(file("new.csv", 300), with(small, rows)));
+  EXPECT_THAT(cluster_.client({"model", "promote", "m@2"}).err,
+              HasSubstr("do not keep the digits of column '1'"));
+}
+
+TEST_F(Tables, AChampionIsNotMeasuredOnValuesFarFromWhatTheOtherOneTakesOff) {
+  const Spelling far_off = [](double x, double y, int kind) {
+    return as_numbers(x + 1e9, y, kind);
+  };
+  static_cast<void>(error_of(file("old.csv", 300), rounds()));
+  static_cast<void>(error_of(file("new.csv", 300, far_off),
+                             with(rounds(), {"--validation", file("v.csv", 100)})));
+  EXPECT_THAT(cluster_.client({"model", "promote", "m@2"}).err,
+              HasSubstr("do not keep the digits of column '1'"));
+}
+
 TEST_F(Tables, WhoPromotesADoubtedVersionIsTold) {
   const Spelling by_chance = [&](double x, double y, int) {
     return as_numbers(x, y, drawn_ % 7 == 0 ? 1 : 0);

@@ -36,8 +36,8 @@ std::string champion_notice(const wire::JobStatus& job) {
     return "";
   }
   return plain_line(name + " alone stands for version " + std::to_string(job.champion) +
-                    "; change that with: " + program_name() + " model promote " + job.registered +
-                    " --force") +
+                    "; this changes that if the new one is better: " + program_name() +
+                    " model promote " + job.registered) +
          '\n';
 }
 
