@@ -140,7 +140,8 @@ std::optional<double> VersionBuilder::validation_error() const {
       found = error.error;
     }
   }
-  return found;
+  const ml::Objective objective = job_.specification->training().rule.objective;
+  return found ? found : value_of(metric_called("", objective), metrics_);
 }
 
 std::optional<Confusion> VersionBuilder::confusion() const {

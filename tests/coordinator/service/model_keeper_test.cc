@@ -213,6 +213,11 @@ TEST_F(ModelBuildingTest, TheErrorOfTheBestRoundIsKnownAlsoIfTheFiguresOfRoundsA
   EXPECT_EQ(build().version.lineage.validation_error, 0.25);
 }
 
+TEST_F(ModelBuildingTest, AnErrorThatIsLostAltogetherIsMeasuredAgain) {
+  trained_.errors.clear();
+  EXPECT_EQ(build().version.lineage.validation_error, 0.5);
+}
+
 TEST_F(ModelBuildingTest, AnEndFarWorseThanTheBestIsDoubtedAlsoIfTheFiguresOfRoundsAreLost) {
   trained_.errors.clear();
   trained_.course = {0, 1};
