@@ -34,8 +34,9 @@ struct QueuedRows {
 
 /// Requests that leave in batches of one model, within bounds. Callers take turns, and so do the
 /// models of each, so that nobody waits for a crowd that asks others, be it each one of its own
-/// that a node has to be sent. A caller's small models have a turn beside his large ones. Requests
-/// for one model go in order of arrival. `Request` is a QueuedRows. A single-threaded value.
+/// that a node has to be sent. A caller's small models have a turn beside his large ones. His
+/// requests for one model go in order of arrival. `Request` is a QueuedRows. A single-threaded
+/// value.
 template <class Request>
 class BatchQueue {
  public:
@@ -60,7 +61,8 @@ class BatchQueue {
       return false;
     }
     line->rows += rows;
-    line->waiting.push_back(std::move(request));
+    const auto place = std::ranges::upper_bound(line->waiting, request, by_turn());
+    line->waiting.insert(place, std::move(request));
     return true;
   }
 
@@ -74,9 +76,9 @@ class BatchQueue {
     if (next == lines_.end()) {
       return false;
     }
-    std::uint64_t earliest = lines_.size() > 1 ? last_turn_of(*next) : 0;
+    std::uint64_t earliest = last_turn_of(*next->waiting.front());
     for (auto line = std::next(next); line != lines_.end() && earliest > 0; ++line) {
-      const std::uint64_t turn = last_turn_of(*line);
+      const std::uint64_t turn = last_turn_of(*line->waiting.front());
       if (turn < earliest && suits(*line->waiting.front())) {
         next = line;
         earliest = turn;
@@ -87,6 +89,11 @@ class BatchQueue {
   }
   /// The request that is next.
   [[nodiscard]] const Request& front() const { return *lines_.front().waiting.front(); }
+  /// When the first came of those that wait for its model.
+  [[nodiscard]] std::chrono::steady_clock::time_point waits_since() const {
+    const auto arrival = [](const Pointer& request) { return request->arrived; };
+    return std::ranges::min(lines_.front().waiting, {}, arrival)->arrived;
+  }
   /// Whether a batch with it would be as large as batches get.
   [[nodiscard]] bool has_full_batch() const {
     Size size;
@@ -120,10 +127,10 @@ class BatchQueue {
         rest.push_back(std::move(request));
       }
     }
-    count_turn(batch);
     if (!rest.empty()) {
       lines_.push_back({std::move(rest), line.rows - size.rows});
     }
+    count_turn(batch);
     return batch;
   }
 
@@ -143,6 +150,7 @@ class BatchQueue {
     for (const Pointer& request : batch) {
       line.rows += request->rows.rows;
     }
+    put_in_turn(line);
   }
 
   /// Everything.
@@ -167,7 +175,7 @@ class BatchQueue {
     }
   };
 
-  /// What waits for one model, in order; never empty.
+  /// What waits for one model, in the order of by_turn(); never empty.
   struct Line {
     std::deque<Pointer> waiting;
     std::uint64_t rows = 0;
@@ -203,14 +211,23 @@ class BatchQueue {
     return {request.caller, request.model->file.bytes < kSmallModel};
   }
 
-  /// Of those who wait in it, the one whose last turn is longest ago; 0 if one has had none.
-  [[nodiscard]] std::uint64_t last_turn_of(const Line& line) const {
-    std::uint64_t earliest = turns_;
-    for (const Pointer& request : line.waiting) {
-      const auto last = last_turns_.find(party_of(*request));
-      earliest = std::min(earliest, last == last_turns_.end() ? 0 : last->second);
+  /// Of its party; 0 if that has had none.
+  [[nodiscard]] std::uint64_t last_turn_of(const Request& request) const {
+    const auto last = last_turns_.find(party_of(request));
+    return last == last_turns_.end() ? 0 : last->second;
+  }
+
+  /// An order of requests for one model: first those whose party's last turn is longest ago.
+  [[nodiscard]] auto by_turn() const {
+    return [this](const Pointer& one, const Pointer& other) {
+      return one->caller != other->caller && last_turn_of(*one) < last_turn_of(*other);
+    };
+  }
+
+  void put_in_turn(Line& line) const {
+    if (!std::ranges::is_sorted(line.waiting, by_turn())) {
+      std::ranges::stable_sort(line.waiting, by_turn());
     }
-    return earliest;
   }
 
   void count_turn(const Batch& batch) {
@@ -225,6 +242,9 @@ class BatchQueue {
     ++turns_;
     for (const Pointer& request : batch) {
       last_turns_[party_of(*request)] = turns_;
+    }
+    for (Line& line : lines_) {
+      put_in_turn(line);
     }
   }
 

@@ -84,7 +84,7 @@ void RemotePredictor::drop(const std::shared_ptr<Link>& link) {
 bool RemotePredictor::holds_back() const {
   const auto now = Clock::now();
   return options_.batch_delay.count() > 0 && !choice_.has_idle_node(now) &&
-         !queue_.has_full_batch() && now < queue_.front().arrived + options_.batch_delay;
+         !queue_.has_full_batch() && now < queue_.waits_since() + options_.batch_delay;
 }
 
 /// Gives what waits to nodes with room; returns those who make the calls, to be woken. Under the
@@ -186,7 +186,7 @@ void RemotePredictor::keep_time() {
     if (queue_.empty()) {
       held_back_.wait(lock);
     } else {
-      const auto due = queue_.front().arrived + options_.batch_delay;
+      const auto due = queue_.waits_since() + options_.batch_delay;
       if (Clock::now() < due) {
         held_back_.wait_until(lock, due);
       } else {

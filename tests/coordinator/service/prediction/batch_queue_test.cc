@@ -1,8 +1,11 @@
 #include "coordinator/service/prediction/batch_queue.h"
 
+#include <algorithm>
+#include <iterator>
 #include <numeric>
 #include <vector>
 
+#include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 namespace gradmill::coordinator {
@@ -209,6 +212,32 @@ TEST_F(BatchQueueTest, ACrowdOfModelsHasOneTurnAndSmallOnesAnother) {
   queue.put_back(first);
   for (const char* const name : {"15", "own", "tiny", "0", "1"}) {
     EXPECT_EQ(next().front()->model->model, name);
+  }
+}
+
+TEST_F(BatchQueueTest, WhoWaitsBehindACrowdHasHisTurnHimself) {
+  Queue queue(100, 1000, 10);
+  const auto add = [&](const std::string& caller, std::uint32_t rows, const std::string& name) {
+    const auto one = request(rows, name);
+    one->caller = caller;
+    ASSERT_TRUE(queue.add(one));
+  };
+  const auto next = [&] {
+    EXPECT_TRUE(queue.bring_forward([](const QueuedRows& /*next*/) { return true; }));
+    return rows_of(queue.take());
+  };
+  for (int n = 0; n < 20; ++n) {
+    add("crowd", 9, "a");
+  }
+  EXPECT_EQ(next(), (Rows{9}));
+  for (int n = 0; n < 3; ++n) {
+    add("light", 1, "a");
+    add("other", 2, "b");
+    Rows served;
+    for (int turn = 0; turn < 3; ++turn) {
+      std::ranges::copy(next(), std::back_inserter(served));
+    }
+    EXPECT_THAT(served, testing::IsSupersetOf({1U, 2U, 9U}));
   }
 }
 
