@@ -10,7 +10,9 @@
 #include <list>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -61,8 +63,7 @@ class BatchQueue {
       return false;
     }
     line->rows += rows;
-    const auto place = std::ranges::upper_bound(line->waiting, request, by_turn());
-    line->waiting.insert(place, std::move(request));
+    line->waiting.push_back(std::move(request));
     return true;
   }
 
@@ -76,9 +77,9 @@ class BatchQueue {
     if (next == lines_.end()) {
       return false;
     }
-    std::uint64_t earliest = last_turn_of(*next->waiting.front());
+    std::uint64_t earliest = lines_.size() > 1 ? last_turn_of(*next) : 0;
     for (auto line = std::next(next); line != lines_.end() && earliest > 0; ++line) {
-      const std::uint64_t turn = last_turn_of(*line->waiting.front());
+      const std::uint64_t turn = last_turn_of(*line);
       if (turn < earliest && suits(*line->waiting.front())) {
         next = line;
         earliest = turn;
@@ -127,10 +128,11 @@ class BatchQueue {
         rest.push_back(std::move(request));
       }
     }
+    count_turn(batch);
     if (!rest.empty()) {
+      move_callers_back(batch, rest);
       lines_.push_back({std::move(rest), line.rows - size.rows});
     }
-    count_turn(batch);
     return batch;
   }
 
@@ -150,7 +152,6 @@ class BatchQueue {
     for (const Pointer& request : batch) {
       line.rows += request->rows.rows;
     }
-    put_in_turn(line);
   }
 
   /// Everything.
@@ -175,7 +176,7 @@ class BatchQueue {
     }
   };
 
-  /// What waits for one model, in the order of by_turn(); never empty.
+  /// What waits for one model, in order; never empty.
   struct Line {
     std::deque<Pointer> waiting;
     std::uint64_t rows = 0;
@@ -184,6 +185,18 @@ class BatchQueue {
   [[nodiscard]] typename std::list<Line>::iterator line_of(const Request& request) {
     return std::find_if(lines_.begin(), lines_.end(), [&](const Line& line) {
       return line.waiting.front()->model->file == request.model->file;
+    });
+  }
+
+  /// Those who have had rows in the batch go behind all others. Else one who waits behind a crowd
+  /// would lend his turn to all of it.
+  static void move_callers_back(const Batch& batch, std::deque<Pointer>& waiting) {
+    std::set<std::string_view> served;
+    for (const Pointer& request : batch) {
+      served.insert(request->caller);
+    }
+    std::stable_partition(waiting.begin(), waiting.end(), [&](const Pointer& request) {
+      return !served.contains(request->caller);
     });
   }
 
@@ -211,23 +224,14 @@ class BatchQueue {
     return {request.caller, request.model->file.bytes < kSmallModel};
   }
 
-  /// Of its party; 0 if that has had none.
-  [[nodiscard]] std::uint64_t last_turn_of(const Request& request) const {
-    const auto last = last_turns_.find(party_of(request));
-    return last == last_turns_.end() ? 0 : last->second;
-  }
-
-  /// An order of requests for one model: first those whose party's last turn is longest ago.
-  [[nodiscard]] auto by_turn() const {
-    return [this](const Pointer& one, const Pointer& other) {
-      return one->caller != other->caller && last_turn_of(*one) < last_turn_of(*other);
-    };
-  }
-
-  void put_in_turn(Line& line) const {
-    if (!std::ranges::is_sorted(line.waiting, by_turn())) {
-      std::ranges::stable_sort(line.waiting, by_turn());
+  /// Of those who wait in it, the one whose last turn is longest ago; 0 if one has had none.
+  [[nodiscard]] std::uint64_t last_turn_of(const Line& line) const {
+    std::uint64_t earliest = turns_;
+    for (const Pointer& request : line.waiting) {
+      const auto last = last_turns_.find(party_of(*request));
+      earliest = std::min(earliest, last == last_turns_.end() ? 0 : last->second);
     }
+    return earliest;
   }
 
   void count_turn(const Batch& batch) {
@@ -242,9 +246,6 @@ class BatchQueue {
     ++turns_;
     for (const Pointer& request : batch) {
       last_turns_[party_of(*request)] = turns_;
-    }
-    for (Line& line : lines_) {
-      put_in_turn(line);
     }
   }
 

@@ -215,30 +215,44 @@ TEST_F(BatchQueueTest, ACrowdOfModelsHasOneTurnAndSmallOnesAnother) {
   }
 }
 
-TEST_F(BatchQueueTest, WhoWaitsBehindACrowdHasHisTurnHimself) {
-  Queue queue(100, 1000, 10);
-  const auto add = [&](const std::string& caller, std::uint32_t rows, const std::string& name) {
-    const auto one = request(rows, name);
-    one->caller = caller;
-    ASSERT_TRUE(queue.add(one));
-  };
-  const auto next = [&] {
-    EXPECT_TRUE(queue.bring_forward([](const QueuedRows& /*next*/) { return true; }));
-    return rows_of(queue.take());
-  };
-  for (int n = 0; n < 20; ++n) {
-    add("crowd", 9, "a");
+class TurnsOfCallers : public BatchQueueTest {
+ protected:
+  void add(const std::string& caller, std::uint32_t rows, const std::string& name, int times = 1) {
+    for (int n = 0; n < times; ++n) {
+      const auto one = request(rows, name);
+      one->caller = caller;
+      ASSERT_TRUE(queue_.add(one));
+    }
   }
-  EXPECT_EQ(next(), (Rows{9}));
+  /// The rows of each request in so many batches.
+  Rows serve(int batches) {
+    Rows served;
+    for (int n = 0; n < batches; ++n) {
+      EXPECT_TRUE(queue_.bring_forward([](const QueuedRows& /*next*/) { return true; }));
+      std::ranges::copy(rows_of(queue_.take()), std::back_inserter(served));
+    }
+    return served;
+  }
+
+  Queue queue_{100, 1000, 10};
+};
+
+TEST_F(TurnsOfCallers, WhoWaitsBehindACrowdHasHisTurnHimself) {
+  add("crowd", 9, "a", 20);
+  EXPECT_EQ(serve(1), (Rows{9}));
   for (int n = 0; n < 3; ++n) {
     add("light", 1, "a");
     add("other", 2, "b");
-    Rows served;
-    for (int turn = 0; turn < 3; ++turn) {
-      std::ranges::copy(next(), std::back_inserter(served));
-    }
-    EXPECT_THAT(served, testing::IsSupersetOf({1U, 2U, 9U}));
+    EXPECT_THAT(serve(3), testing::IsSupersetOf({1U, 2U, 9U}));
   }
+}
+
+TEST_F(TurnsOfCallers, WhoIsServedForOneModelIsNotPassedOverForAnother) {
+  add("one", 9, "a", 20);
+  add("other", 8, "b", 20);
+  static_cast<void>(serve(3));
+  add("other", 7, "a");
+  EXPECT_THAT(serve(4), testing::Contains(7U));
 }
 
 TEST_F(BatchQueueTest, WhatComesBackIsFirst) {
