@@ -14,8 +14,6 @@
 namespace gradmill::engine {
 namespace {
 
-constexpr double kHundredRoundings = 1e-5;  // Of a float, as a share of it.
-
 void rename_by_place(table::Table& rows, const table::Header& from, const table::Header& to) {
   if (from.names.size() != to.names.size()) {
     throw invalid_input("its table had " + std::to_string(from.names.size()) +
@@ -47,30 +45,41 @@ bool may_hide_gaps(const table::Column& column, const table::NumberInput& input)
 
 /// Whether `theirs` tells numbers apart that are next to equal as the float of `ours`.
 bool blurs_edges(const table::NumberInput& ours, const table::NumberInput& theirs) {
+  constexpr double kHundredRoundings = 1e-5;
   const double least = ours.deviation * std::numeric_limits<float>::min();
   return std::ranges::adjacent_find(theirs.edges, [&](double low, double high) {
            return high - low < std::max(least, kHundredRoundings * std::abs(low - ours.mean));
          }) != theirs.edges.end();
 }
 
-/// Whether the float of `ours` keeps too little of a cell for `theirs`: where it is far from the
-/// mean of the first, or on the flat end of only that one's curve.
+/// The difference between numbers that matters to `input`. One that does not scale them leaves that
+/// to the network, so that only the cells can tell.
+double scale_of(const table::Column& column, const table::NumberInput& input) {
+  if (input.is_bent) {
+    return input.deviation;
+  }
+  double largest = input.deviation;
+  for (const table::Cell cell : column.cells) {
+    largest = std::max(largest, cell.is_number() ? std::abs(cell.number() - input.mean) : 0);
+  }
+  return largest;
+}
+
+/// Whether the float of `ours` keeps too little of a cell for `theirs`.
 bool blurs_cells(const table::Column& column,
                  const table::NumberInput& ours,
                  const table::NumberInput& theirs) {
-  constexpr double kBlurred = 1000;  // Deviations; from here on a value is off by a hundredth.
-  constexpr double kFlat = 100;
-  const auto is_blurred = [&](double number) {
-    const double our_distance = std::abs(number - ours.mean);
-    const double their_distance = std::abs(number - theirs.mean);
-    if (theirs.is_bent && their_distance > kFlat * theirs.deviation) {
+  constexpr double kFlat = 100;  // Deviations, beyond which a bent feature hardly moves.
+  const double scale = scale_of(column, theirs);
+  return std::any_of(column.cells.begin(), column.cells.end(), [&](table::Cell cell) {
+    if (!cell.is_number()) {
       return false;
     }
-    return (ours.is_bent && our_distance > kBlurred * ours.deviation) ||
-           kHundredRoundings * our_distance > std::max(theirs.deviation, their_distance);
-  };
-  return std::any_of(column.cells.begin(), column.cells.end(), [&](table::Cell cell) {
-    return cell.is_number() && is_blurred(cell.number());
+    const double distance = cell.number() - theirs.mean;
+    const bool is_flat_from_here = theirs.is_bent && std::abs(distance) > kFlat * scale &&
+                                   (distance > 0) == (cell.number() > ours.mean);
+    return !is_flat_from_here &&
+           100 * ours.rounding(cell.number()) > std::max(scale, std::abs(distance));
   });
 }
 

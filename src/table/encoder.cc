@@ -27,6 +27,7 @@ std::size_t features_of(const CategoryInput& input) {
 }
 
 constexpr double kBent = 3;
+constexpr double kFloatStep = 1e-7;  // What a float tells apart from 1.
 
 double bent(double z) {
   constexpr double kFlat = 1e9;  // The curve is flat from here on, and squares do not overflow.
@@ -35,8 +36,7 @@ double bent(double z) {
 }
 
 double unbent(double feature) {
-  constexpr double kLeast = 1e-7;  // What a float tells apart from 1.
-  return feature / std::sqrt(std::max(kLeast, 1 - feature / kBent * (feature / kBent)));
+  return feature / std::sqrt(std::max(kFloatStep, 1 - feature / kBent * (feature / kBent)));
 }
 
 /// Writes the features of a number to `to`.
@@ -156,6 +156,12 @@ std::vector<std::string> Header::target_names(const std::string& unnamed) const 
 bool NumberInput::takes(double number) const {
   constexpr double kBeyondFloats = 0x1.ffffffp127;  // The least that is rounded to infinity.
   return is_bent || std::abs((number - mean) / deviation) < kBeyondFloats;
+}
+
+double NumberInput::rounding(double number) const {
+  const double z = (number - mean) / deviation;
+  const double share = kFloatStep * (is_bent ? 1 + z / kBent * (z / kBent) : 1);
+  return share < 0.1 ? share * std::abs(number - mean) : std::numeric_limits<double>::infinity();
 }
 
 bool NumberInput::takes_for_gap(std::string_view word) const {

@@ -38,6 +38,9 @@ struct NumberInput {
 
   /// Whether a float holds the feature of this number.
   [[nodiscard]] bool takes(double number) const;
+  /// By how much a number that Encoder::decode() gives may be off; infinite at the end of the
+  /// curve.
+  [[nodiscard]] double rounding(double number) const;
   /// Whether a text that is no number or date of it counts as a gap. Among dates none does that has
   /// a digit but 0, since it may be a date in another format.
   [[nodiscard]] bool takes_for_gap(std::string_view word) const;

@@ -443,6 +443,23 @@ TEST_F(Tables, AChampionIsNotMeasuredOnValuesFarFromWhatTheOtherOneTakesOff) {
               HasSubstr("do not keep the digits of column '1'"));
 }
 
+TEST_F(Tables, ZerosAmongLargeNumbersHaveEnoughDigitsForAPromotion) {
+  const Spelling as_prices = [](double x, double y, int kind) {
+    return as_numbers(std::max(0.0, 1e6 * (x + 0.9)), y, kind);
+  };
+  static_cast<void>(error_of(file("old.csv", 300, as_prices), rounds()));
+  static_cast<void>(error_of(file("new.csv", 300, as_prices),
+                             {"--hidden",
+                              "8",
+                              "--members",
+                              "2",
+                              "--preset",
+                              "fast",
+                              "--validation",
+                              file("v.csv", 100, as_prices)}));
+  EXPECT_THAT(cluster_.client({"model", "promote", "m@2"}).err, HasSubstr("measured again"));
+}
+
 TEST_F(Tables, WhoPromotesADoubtedVersionIsTold) {
   const Spelling by_chance = [&](double x, double y, int) {
     return as_numbers(x, y, drawn_ % 7 == 0 ? 1 : 0);

@@ -9,6 +9,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "base/number_text.h"
 #include "formats/error_of.h"
 #include "table/table_file.h"
 
@@ -139,6 +140,19 @@ TEST(EncoderOfManyTargets, NamesColumnsInLinearTime) {
   const std::clock_t start = std::clock();
   EXPECT_THROW(encoder.name_columns(table), Error);
   EXPECT_LT(std::clock() - start, 10 * CLOCKS_PER_SEC);
+}
+
+TEST(Encoder, DecodesANumberWithinItsRounding) {
+  NumberInput input;
+  input.mean = 5;
+  input.deviation = 2;
+  const Encoder encoder({.names = {"x"}, .targets = {}, .has_names = true}, {{"x", input}});
+  for (double x = 0.001; x < 1e12; x *= 1.7) {
+    const Table table = table_of("x\n" + number_text(x) + '\n');
+    const std::vector<float> features = encoder.encode(table, all_rows(table));
+    const double again = encoder.decode(features).columns[0].cells[0].number();
+    EXPECT_LE(std::abs(again - x), input.rounding(again)) << x;
+  }
 }
 
 }  // namespace
