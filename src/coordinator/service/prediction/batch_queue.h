@@ -110,6 +110,7 @@ class BatchQueue {
   [[nodiscard]] Batch take() {
     Line line = std::move(lines_.front());
     lines_.pop_front();
+    const std::uint64_t due = lines_.empty() ? 0 : last_turn_of(line);
     Batch batch;
     const std::uint64_t batch_rows = batch_rows_of(*line.waiting.front());
     Size size;
@@ -128,7 +129,7 @@ class BatchQueue {
         rest.push_back(std::move(request));
       }
     }
-    count_turn(batch);
+    count_turn(batch, due);
     if (!rest.empty()) {
       move_callers_back(batch, rest);
       lines_.push_back({std::move(rest), line.rows - size.rows});
@@ -224,17 +225,24 @@ class BatchQueue {
     return {request.caller, request.model->file.bytes < kSmallModel};
   }
 
-  /// Of those who wait in it, the one whose last turn is longest ago; 0 if one has had none.
+  /// Of its party; 0 if that has had none.
+  [[nodiscard]] std::uint64_t last_turn_of(const Request& request) const {
+    const auto last = last_turns_.find(party_of(request));
+    return last == last_turns_.end() ? 0 : last->second;
+  }
+
+  /// The earliest of those who wait in it.
   [[nodiscard]] std::uint64_t last_turn_of(const Line& line) const {
     std::uint64_t earliest = turns_;
     for (const Pointer& request : line.waiting) {
-      const auto last = last_turns_.find(party_of(*request));
-      earliest = std::min(earliest, last == last_turns_.end() ? 0 : last->second);
+      earliest = std::min(earliest, last_turn_of(*request));
     }
     return earliest;
   }
 
-  void count_turn(const Batch& batch) {
+  /// `due` is the last turn of those for whom the batch went. Who has only gone along, and waits
+  /// for another model too, keeps his place: else his turn for that one might never come.
+  void count_turn(const Batch& batch, std::uint64_t due) {
     if (lines_.empty()) {
       return;  // Nobody has waited for it.
     }
@@ -243,9 +251,20 @@ class BatchQueue {
     if (last_turns_.size() >= kPartiesKept) {
       last_turns_.clear();
     }
-    ++turns_;
+    std::set<Party> served;
     for (const Pointer& request : batch) {
-      last_turns_[party_of(*request)] = turns_;
+      served.insert(party_of(*request));
+    }
+    for (const Line& line : lines_) {
+      for (const Pointer& request : line.waiting) {
+        if (last_turn_of(*request) > due) {
+          served.erase(party_of(*request));
+        }
+      }
+    }
+    ++turns_;
+    for (const Party& party : served) {
+      last_turns_[party] = turns_;
     }
   }
 

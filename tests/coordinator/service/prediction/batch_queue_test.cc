@@ -2,7 +2,9 @@
 
 #include <algorithm>
 #include <iterator>
+#include <map>
 #include <numeric>
+#include <random>
 #include <vector>
 
 #include <gmock/gmock.h>
@@ -253,6 +255,32 @@ TEST_F(TurnsOfCallers, WhoIsServedForOneModelIsNotPassedOverForAnother) {
   static_cast<void>(serve(3));
   add("other", 7, "a");
   EXPECT_THAT(serve(4), testing::Contains(7U));
+}
+
+TEST_F(TurnsOfCallers, NobodyWaitsWithoutBoundWhileAllAskAgainAtOnce) {
+  constexpr std::uint32_t kRequests = 12;
+  for (unsigned seed = 0; seed < 300; ++seed) {
+    std::mt19937 random(seed);
+    Queue queue(100, 1000, 10);
+    std::map<Queue::Pointer, std::uint32_t> since;
+    for (std::uint32_t n = 0; n < kRequests; ++n) {
+      const auto rows = static_cast<std::uint32_t>(1 + random() % 9);
+      const auto one = request(rows, random() % 4 > 0 ? "a" : std::to_string(random() % 2));
+      one->caller = std::to_string(random() % 8);
+      ASSERT_TRUE(queue.add(one));
+      since[one] = 0;
+    }
+    for (std::uint32_t batch = 1; batch < 200; ++batch) {
+      ASSERT_TRUE(queue.bring_forward([](const QueuedRows& /*next*/) { return true; }));
+      for (const Queue::Pointer& served : queue.take()) {
+        ASSERT_TRUE(queue.add(served));
+        since[served] = batch;
+      }
+      for (const auto& [one, last] : since) {
+        ASSERT_LE(batch - last, 5 * kRequests) << "seed " << seed;
+      }
+    }
+  }
 }
 
 TEST_F(BatchQueueTest, WhatComesBackIsFirst) {
