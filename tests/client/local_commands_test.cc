@@ -153,6 +153,26 @@ TEST_F(LocalOutputTest, LeavesAFileAloneThatHasTakenTheDefaultNameMeanwhile) {
   EXPECT_EQ(std::filesystem::file_size(path("trees.safetensors")), 4U);
 }
 
+TEST_F(LocalOutputTest, LeavesAModelAloneThatHasTakenTheDefaultNameMeanwhile) {
+  const std::filesystem::path before = std::filesystem::current_path();
+  std::filesystem::current_path(folder_);
+  std::uintmax_t size = 0;
+  OnOutput buffer([&] {
+    EXPECT_EQ(run({"train", "trees.csv", "--members", "2"}), 0);
+    size = std::filesystem::file_size("trees.safetensors");
+  });
+  std::ostream progress(&buffer);
+  std::ostringstream result;
+  EXPECT_EQ(client::run(*parse_request({"train", "trees.csv", "--hidden", "8", "--format", "json"}),
+                        link_.client(),
+                        {result, progress, 0, interrupted_}),
+            0);
+  std::filesystem::current_path(before);
+  EXPECT_EQ(std::filesystem::file_size(path("trees.safetensors")), size);
+  EXPECT_THAT(result.str(), HasSubstr("trees.2.safetensors"));
+  EXPECT_EQ(run({"predict", path("trees.2.safetensors"), "--row", "10.3"}), 0);
+}
+
 TEST_F(LocalCommandsTest, ShowsAndExportsAFileAndTakesAThreshold) {
   ASSERT_EQ(run({"train", path("trees.csv"), "--output", path("m.npz")}), 0);
   EXPECT_EQ(run({"model", "show", path("m")}), 0);

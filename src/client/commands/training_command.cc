@@ -182,6 +182,20 @@ void check_output(const TrainRequest& request) {
                             : check_model_output(request.output);
 }
 
+/// Where the whole model goes; `before` is when the output was written_at() as the training began.
+std::string final_output(const TrainRequest& request,
+                         std::filesystem::file_time_type before,
+                         const Console& console) {
+  std::string path =
+      request.output_is_default ? place_of_whole(request.output, before).string() : request.output;
+  if (path != request.output) {
+    console.err << plain_line("another model has come to " + request.output +
+                              " meanwhile, and stays; this one goes to " + path)
+                << '\n';
+  }
+  return path;
+}
+
 /// Writes a model that nobody else has. If that fails it is kept elsewhere, and the error says
 /// where.
 void write_only_copy(const TrainRequest& request,
@@ -200,7 +214,10 @@ void write_only_copy(const TrainRequest& request,
                                    : "; nor could the model be kept in TMPDIR or /tmp"));
 }
 
-int train_here(const TrainRequest& request, engine::TrainingJob& job, const Console& console) {
+int train_here(const TrainRequest& request,
+               std::filesystem::file_time_type before,
+               engine::TrainingJob& job,
+               const Console& console) {
   write_summary(console.err, job.schema);
   FollowedJob followed;
   Progress progress = progress_of(job, console);
@@ -216,8 +233,9 @@ int train_here(const TrainRequest& request, engine::TrainingJob& job, const Cons
                 "ended before anything was learned; " + request.output + " is not written");
   }
   if (!console.interrupted) {
-    write_only_copy(request, request.output, job.specification, followed, result.weights);
-    followed.output = request.output;
+    const std::string path = final_output(request, before, console);
+    write_only_copy(request, path, job.specification, followed, result.weights);
+    followed.output = path;
     add_what_was_submitted(followed, job);
     return show_end(followed, request.format, progress, console);
   }
@@ -231,6 +249,7 @@ int train_here(const TrainRequest& request, engine::TrainingJob& job, const Cons
 }
 
 int train_there(const TrainRequest& request,
+                std::filesystem::file_time_type before,
                 const engine::TrainingJob& made,
                 CoordinatorClient& link,
                 const Console& console) {
@@ -273,14 +292,15 @@ int train_there(const TrainRequest& request,
         [&] {
           const Blob weights = find_weights(link, job->status);
           check_output(request);
-          write_model(request.output, submission.specification, *job, weights);
+          const std::string path = final_output(request, before, console);
+          write_model(path, submission.specification, *job, weights);
           confirm_weights(link, weights.ref);
+          job->output = path;
         },
         "the model comes also with: " + program_name() + " job output " + request.job +
             " --output FILE",
         console);
     is_written = is_written && has_model;
-    job->output = has_model ? request.output : "";
   }
   if (job->status.state == wire::JobState::SUCCEEDED && job->status.registered.empty()) {
     console.err << program_name() << ": the result is no version of " << submission.options.model
@@ -302,6 +322,7 @@ int train_there(const TrainRequest& request,
 
 int run(const TrainRequest& request, CoordinatorClient& link, const Console& console) {
   check_output(request);
+  const std::filesystem::file_time_type before = written_at(request.output);
   check_writable("--timing", request.timing);
   check_job_id(request.job);
   const engine::DataFiles files = engine::find_data_files(request.tables, request.validation);
@@ -313,8 +334,8 @@ int run(const TrainRequest& request, CoordinatorClient& link, const Console& con
     job.schema.notes.push_back("the model in " + request.output +
                                " is replaced once this one is whole; --output FILE names another");
   }
-  return request.is_local ? train_here(request, job, console)
-                          : train_there(request, job, link, console);
+  return request.is_local ? train_here(request, before, job, console)
+                          : train_there(request, before, job, link, console);
 }
 
 }  // namespace gradmill::client

@@ -16,6 +16,21 @@
 #include "wire/wire_convert.h"
 
 namespace gradmill::client {
+namespace {
+
+/// The first that nothing has, with `tag` of 1, 2, ... before the ending.
+std::filesystem::path free_name_beside(const std::filesystem::path& file, std::string (*tag)(int)) {
+  for (int n = 1;; ++n) {
+    std::filesystem::path path = file;
+    path.replace_extension('.' + tag(n) + file.extension().string());
+    std::error_code failure;
+    if (!std::filesystem::exists(std::filesystem::symlink_status(path, failure))) {
+      return path;
+    }
+  }
+}
+
+}  // namespace
 
 void check_model_output(const std::string& path) {
   if (path.empty()) {
@@ -45,14 +60,21 @@ std::filesystem::path place_of_partial(const std::filesystem::path& output) {
   if (std::filesystem::file_size(output, failure) == 0 || failure) {
     return output;
   }
-  for (int n = 1;; ++n) {
-    std::filesystem::path path = output;
-    path.replace_extension(".partial" + (n == 1 ? "" : '-' + std::to_string(n)) +
-                           output.extension().string());
-    if (!std::filesystem::exists(std::filesystem::symlink_status(path, failure))) {
-      return path;
-    }
+  return free_name_beside(
+      output, [](int n) { return n == 1 ? "partial" : "partial-" + std::to_string(n); });
+}
+
+std::filesystem::file_time_type written_at(const std::filesystem::path& file) {
+  std::error_code failure;
+  return std::filesystem::last_write_time(file, failure);
+}
+
+std::filesystem::path place_of_whole(const std::filesystem::path& output,
+                                     std::filesystem::file_time_type before) {
+  if (written_at(output) == before || !exchange::is_own_model(output)) {
+    return output;
   }
+  return free_name_beside(output, [](int n) { return std::to_string(n + 1); });
 }
 
 void write_model(const std::string& path,

@@ -23,6 +23,14 @@ void check_guarded_output(const std::string& path);
 /// Half a model replaces nothing: `output` if nothing is in it, else a free name beside it.
 [[nodiscard]] std::filesystem::path place_of_partial(const std::filesystem::path& output);
 
+/// When the file was last written; the same for all that are not there.
+[[nodiscard]] std::filesystem::file_time_type written_at(const std::filesystem::path& file);
+
+/// A whole model replaces none that has come since `output` was written_at() `before`: it then gets
+/// a free name beside it.
+[[nodiscard]] std::filesystem::path place_of_whole(const std::filesystem::path& output,
+                                                   std::filesystem::file_time_type before);
+
 /// Writes the trained model, with the weights of the result's round, in the format that the ending
 /// of `path` names. Throws Error(kInvalidInput) naming the file.
 void write_model(const std::string& path,

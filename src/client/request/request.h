@@ -47,6 +47,7 @@ struct TrainRequest : CommonRequest, engine::TrainingWishes {
   std::string output;      ///< Where the model goes; empty: nowhere.
   /// The output may have any ending, and replaces nothing but a model of ours.
   bool output_is_guarded = false;
+  bool output_is_default = false;  ///< Nobody has named it, so another training may take it too.
   std::string model;     ///< What the result is registered as; empty: as the table is called.
   JobPriority priority;  ///< Beside other jobs.
   bool wait = true;      ///< Follow the job to its end.

@@ -46,7 +46,8 @@ std::optional<Request> parse_train(const std::vector<std::string>& words) {
   request.tables.insert(request.tables.begin(), arguments->text("<file>"));
   request.columns.weight = arguments->text("--weight");
   request.output_is_guarded = true;
-  if (request.output.empty()) {
+  request.output_is_default = request.output.empty();
+  if (request.output_is_default) {
     request.output =
         (request.model.empty() ? engine::name_of_table(request.tables.front()) : request.model) +
         ".safetensors";
