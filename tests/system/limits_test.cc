@@ -308,6 +308,42 @@ TEST(Limits, JobsThatDoNotFitAreRefusedInOneLine) {
               testing::ContainsRegex("have [0-9]+ bytes; .* at most 10000 \\(its --cache-bytes"));
 }
 
+TEST(Limits, AJobOfLowPriorityMakesRoomForAModelThatIsImported) {
+  const Folder folder;
+  std::string rows;
+  for (int row = 0; row < 50; ++row) {
+    rows += std::to_string(row % 7) + (row % 7 > 3 ? ",1\n" : ",0\n");
+  }
+  folder.write("t.csv", rows);
+  const std::string model = folder.path("m.safetensors");
+  const std::vector<std::string> few_rounds = {"--eta=0.0001", "--rounds=1", "--epochs=1"};
+  ASSERT_EQ(
+      run("gradmill",
+          with({"train", folder.path("t.csv"), "--hidden=350,350", "--output", model}, few_rounds))
+          .code,
+      0);
+  Cluster::Options options;
+  options.coordinator_options = {"--cache-bytes", "600000"};
+  const Cluster cluster(options);
+  ASSERT_EQ(cluster
+                .client({"job",
+                         "submit",
+                         "train",
+                         "--data",
+                         GRADMILL_LETTERS,
+                         "--rounds=1000000",
+                         "--epochs=1",
+                         "--hidden=4",
+                         "--eta=0.0001",
+                         "--priority=-100",
+                         "--no-wait"})
+                .code,
+            0);
+  const Ended imported =
+      cluster.client({"model", "import", model, "--model=m", "--reconnect-timeout=20s"});
+  EXPECT_EQ(imported.code, 0) << imported.err;
+}
+
 TEST(Limits, JobsBeyondTheLimitAreRefusedUntilOneEnds) {
   Cluster::Options options;
   options.coordinator_options = {"--max-jobs", "1"};

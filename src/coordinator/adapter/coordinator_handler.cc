@@ -103,6 +103,7 @@ class CoordinatorHandler final : public CheckedHandler {
       const JobSpecification specification = wire::specification_from(request.specification);
       std::vector<Digest> digests = coordinator_.submissions().submit(
           request.job_id, specification, wire::submit_options_from(request));
+      puts_for_job_ = !digests.empty();
       if (digests.empty()) {
         held_.release();
         audit("submitJob", request);
@@ -428,8 +429,11 @@ class CoordinatorHandler final : public CheckedHandler {
           response.received = static_cast<std::int64_t>(receiver_.received());
         }
         coordinator_.data().expect_blob(ref);
-      } catch (const Error&) {
+      } catch (const Error& error) {
         held_.release();  // Two who wait for each other's room would both get nowhere.
+        if (error.code() == ErrorCode::kUnavailable && !puts_for_job_) {
+          coordinator_.data().prepare_room({ref}, {});
+        }
         throw;
       }
     });
@@ -499,6 +503,7 @@ class CoordinatorHandler final : public CheckedHandler {
   rpc::BlobReceiver receiver_;
   std::optional<Blob> wanted_;  // in pieces: it may have been read from disk, and checked
   HeldBlobs held_;              // what this client has put, until it has submitted what that is for
+  bool puts_for_job_ = false;   // which has asked for room by its own priority
 };
 
 class ProcessorFactory final : public apache::thrift::TProcessorFactory {

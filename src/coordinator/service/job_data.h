@@ -41,8 +41,8 @@ class JobData final : public ByteRoom {
   [[nodiscard]] std::uint64_t bytes_max() const noexcept { return blobs_.bytes_max(); }
   /// Throws Error(kInvalidInput) if the blobs are more than is ever kept.
   void check_size(const std::vector<BlobRef>& blobs) const;
-  /// Sees to it that there is room for what is missing of a job that is about to be submitted, or
-  /// will be when its client tries again.
+  /// Sees to it that there is room for what is missing of a job that is about to be submitted or
+  /// a model to be imported, or will be when its client tries again.
   void prepare_room(const std::vector<BlobRef>& blobs, const JobPriority& priority);
   /// Notes that a piece of the blob came: room that others have made for it stays free.
   void expect_blob(const BlobRef& blob);

@@ -102,6 +102,7 @@ http::Response import_model(Call& call) {
   check_signature(file);
   request.file = wire::to_wire(file.ref);
   HeldBlobs held = call.backend.coordinator.data().held_blobs();
+  call.backend.coordinator.data().prepare_room({file.ref}, {});
   call.backend.coordinator.data().put_blob(file);
   held.hold({&file.ref, 1});
   return json_response(wire::to_json(call.ask(&Service::importModel, request)));
