@@ -190,14 +190,14 @@ class BatchQueue {
   }
 
   /// Those who have had rows in the batch go behind all others. Else one who waits behind a crowd
-  /// would lend his turn to all of it.
+  /// would lend his turn to all of it. What could not go along keeps its place.
   static void move_callers_back(const Batch& batch, std::deque<Pointer>& waiting) {
     std::set<std::string_view> served;
     for (const Pointer& request : batch) {
       served.insert(request->caller);
     }
     std::stable_partition(waiting.begin(), waiting.end(), [&](const Pointer& request) {
-      return !served.contains(request->caller);
+      return !served.contains(request->caller) || !go_together(*request, *batch.front());
     });
   }
 

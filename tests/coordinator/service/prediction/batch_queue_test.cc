@@ -259,18 +259,20 @@ TEST_F(TurnsOfCallers, WhoIsServedForOneModelIsNotPassedOverForAnother) {
 
 TEST_F(TurnsOfCallers, NobodyWaitsWithoutBoundWhileAllAskAgainAtOnce) {
   constexpr std::uint32_t kRequests = 12;
-  for (unsigned seed = 0; seed < 300; ++seed) {
+  for (unsigned seed = 0; seed < 600; ++seed) {
     std::mt19937 random(seed);
     Queue queue(100, 1000, 10);
     std::map<Queue::Pointer, std::uint32_t> since;
     for (std::uint32_t n = 0; n < kRequests; ++n) {
       const auto rows = static_cast<std::uint32_t>(1 + random() % 9);
-      const auto one = request(rows, random() % 4 > 0 ? "a" : std::to_string(random() % 2));
+      const std::string name = random() % 4 > 0 ? "a" : std::to_string(random() % 2);
+      const auto one =
+          request(rows, name, random() % 12 < seed % 3 ? ElementType::kFloat : ElementType::kByte);
       one->caller = std::to_string(random() % 8);
       ASSERT_TRUE(queue.add(one));
       since[one] = 0;
     }
-    for (std::uint32_t batch = 1; batch < 200; ++batch) {
+    for (std::uint32_t batch = 1; batch < 120; ++batch) {
       ASSERT_TRUE(queue.bring_forward([](const QueuedRows& /*next*/) { return true; }));
       for (const Queue::Pointer& served : queue.take()) {
         ASSERT_TRUE(queue.add(served));
