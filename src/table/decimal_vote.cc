@@ -121,9 +121,9 @@ std::string doubt_about_decimal(std::span<const Votes> columns, std::size_t rows
   const std::int64_t sure = decimal == ',' ? all.commas : all.points;
   // One odd row has a slip in each of its columns, and a small file has few other rows.
   constexpr std::int64_t kUnsureOfRow = 3;
-  const bool may_be_one_row = sure > 1 && std::ranges::all_of(columns, [&](const Votes& votes) {
-                                return votes[decimal == ',' ? Vote::kComma : Vote::kPoint] <= 1;
-                              });
+  const bool may_be_one_row = std::ranges::all_of(columns, [&](const Votes& votes) {
+    return votes[decimal == ',' ? Vote::kComma : Vote::kPoint] <= 1;
+  });
   const auto by_few = [&](std::int64_t unsure, const std::string& reading) {
     return unsure <= (may_be_one_row ? kUnsureOfRow : kUnsureOfSlip) * sure
                ? ""

@@ -159,6 +159,10 @@ bool NumberInput::takes(double number) const {
 }
 
 double NumberInput::rounding(double number) const {
+  constexpr double kWholeFloats = 0x1p22;  // Below, floats have places behind the point.
+  if (!is_bent && mean == 0 && number == std::floor(number) && std::abs(number) < kWholeFloats) {
+    return 0;
+  }
   const double z = (number - mean) / deviation;
   const double share = kFloatStep * (is_bent ? 1 + z / kBent * (z / kBent) : 1);
   return share < 0.1 ? share * std::abs(number - mean) : std::numeric_limits<double>::infinity();

@@ -38,7 +38,7 @@ struct NumberInput {
 
   /// Whether a float holds the feature of this number.
   [[nodiscard]] bool takes(double number) const;
-  /// By how much a number that Encoder::decode() gives may be off; infinite at the end of the
+  /// By about how much a number that Encoder::decode() gives may be off; infinite at the end of the
   /// curve.
   [[nodiscard]] double rounding(double number) const;
   /// Whether a text that is no number or date of it counts as a gap. Among dates none does that has

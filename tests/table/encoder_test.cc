@@ -153,6 +153,8 @@ TEST(Encoder, DecodesANumberWithinItsRounding) {
     const double again = encoder.decode(features).columns[0].cells[0].number();
     EXPECT_LE(std::abs(again - x), input.rounding(again)) << x;
   }
+  const Encoder plain = Encoder::plain(1, 1);
+  EXPECT_EQ(std::get<NumberInput>(plain.columns()[0].input).rounding(202401), 0);
 }
 
 }  // namespace

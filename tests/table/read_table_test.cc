@@ -630,6 +630,8 @@ TEST(ReadTable, SaysSoIfOneRowDecidesTheDecimalSignOfASmallFile) {
   const std::string text = repeated("7.492\t1.234\t5.678\n", 9) + "2,5\t2,5\t2,5\n";
   EXPECT_THAT(table_of(text).notes,
               ElementsAre(HasSubstr("27 numbers such as 1.234 are read as 1234")));
+  EXPECT_THAT(table_of(repeated("7.492\t1.234\t5.678\n", 9) + "2,5\t1\t1\n").notes,
+              ElementsAre(HasSubstr("since 1 other fits")));
 }
 
 }  // namespace
