@@ -324,24 +324,17 @@ TEST(Limits, AJobOfLowPriorityMakesRoomForAModelThatIsImported) {
       0);
   Cluster::Options options;
   options.coordinator_options = {"--cache-bytes", "600000"};
-  const Cluster cluster(options);
-  ASSERT_EQ(cluster
-                .client({"job",
-                         "submit",
-                         "train",
-                         "--data",
-                         GRADMILL_LETTERS,
-                         "--rounds=1000000",
-                         "--epochs=1",
-                         "--hidden=4",
-                         "--eta=0.0001",
-                         "--priority=-100",
-                         "--no-wait"})
-                .code,
-            0);
+  Cluster cluster(options);
+  const std::vector<std::string> low = {
+      GRADMILL_LETTERS, "1000000", "1", "4", "0.0001", "--id=low"};
+  Process follower(command("client", with(cluster.train_words(low), {"--priority=-100"})));
+  ASSERT_TRUE(follower.says("round 2/", seconds(60))) << follower.err();
   const Ended imported =
       cluster.client({"model", "import", model, "--model=m", "--reconnect-timeout=20s"});
   EXPECT_EQ(imported.code, 0) << imported.err;
+  EXPECT_TRUE(cluster.coordinator().says("makes room in memory", seconds(20)));
+  EXPECT_THAT(cluster.client({"job", "show", "low"}).out,
+              testing::Not(testing::HasSubstr("being submitted")));
 }
 
 TEST(Limits, JobsBeyondTheLimitAreRefusedUntilOneEnds) {

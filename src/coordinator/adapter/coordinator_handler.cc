@@ -269,10 +269,10 @@ class CoordinatorHandler final : public CheckedHandler {
                    const wire::ImportModelRequest& request) override {
     response.model = request.model;
     response.version = wire::translate([&] {
+      const BlobRef file = wire::blob_from(request.file, "the model file");
+      coordinator_.data().forget_expected(file);
       return coordinator_.models()
-          .import_version(request.model,
-                          wire::blob_from(request.file, "the model file"),
-                          wire::call_from(request.call_id))
+          .import_version(request.model, file, wire::call_from(request.call_id))
           .version;
     });
     held_.release();

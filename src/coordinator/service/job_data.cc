@@ -50,6 +50,10 @@ void JobData::expect_blob(const BlobRef& blob) {
   scheduler_->newcomer_goes_on(blob, std::chrono::steady_clock::now());
 }
 
+void JobData::forget_expected(const BlobRef& file) {
+  scheduler_.handle([&](TimePoint now) { return scheduler_->newcomer_left(file, now); });
+}
+
 void JobData::release(const std::string& job, const JobSpecification& specification) {
   if (pinned_.erase(job) == 1) {
     blobs_.unpin(specification.blobs());

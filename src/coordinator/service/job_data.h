@@ -46,6 +46,8 @@ class JobData final : public ByteRoom {
   void prepare_room(const std::vector<BlobRef>& blobs, const JobPriority& priority);
   /// Notes that a piece of the blob came: room that others have made for it stays free.
   void expect_blob(const BlobRef& blob);
+  /// The file of a model has come: jobs no longer wait for it.
+  void forget_expected(const BlobRef& file);
   /// Throws Error(kUnavailable) if there is no room.
   void put_blob(const Blob& blob) {
     with_room([&] { blobs_.put(blob); });

@@ -203,6 +203,13 @@ Actions Scheduler::newcomer_found_no_room(const std::vector<BlobRef>& blobs,
   return actions;
 }
 
+Actions Scheduler::newcomer_left(const BlobRef& blob, TimePoint now) {
+  Actions actions;
+  turns_.newcomer_left(blob);
+  dispatch(now, actions);
+  return actions;
+}
+
 Actions Scheduler::tell(const std::string& id, WorkNews news, TimePoint now) {
   Actions actions;
   if (Job* const job = jobs_.find(id)) {

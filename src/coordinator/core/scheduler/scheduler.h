@@ -67,6 +67,8 @@ class Scheduler {
                                                TimePoint now);
   /// A piece of the blob has come: newcomers that need it are still there.
   void newcomer_goes_on(const BlobRef& blob, TimePoint now) { turns_.newcomer_goes_on(blob, now); }
+  /// The file of a model has come, and no job follows it.
+  [[nodiscard]] Actions newcomer_left(const BlobRef& blob, TimePoint now);
   /// Something has come for the work of the job, if that is still there.
   [[nodiscard]] Actions tell(const std::string& job, WorkNews news, TimePoint now);
   /// Forgets a job that has ended and is forgettable. That is no record: it must be durable before.

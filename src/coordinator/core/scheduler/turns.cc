@@ -224,6 +224,10 @@ void Turns::newcomer_came(const Job& job) {
   }
 }
 
+void Turns::newcomer_left(const BlobRef& blob) {
+  std::erase_if(newcomers_, [&](const Newcomer& one) { return one.blobs == std::vector{blob}; });
+}
+
 bool Turns::is_behind_newcomer(const Job& job, TimePoint now) const {
   return std::any_of(newcomers_.begin(), newcomers_.end(), [&](const Newcomer& one) {
     return now < one.until && job.priority.level <= one.priority &&

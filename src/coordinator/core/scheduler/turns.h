@@ -56,6 +56,8 @@ class Turns {
   /// The job, which has its number, was submitted or is resumed with its data: it is no newcomer
   /// any more.
   void newcomer_came(const Job& job);
+  /// Those that need nothing but this blob, as a model that is imported does, have had their room.
+  void newcomer_left(const BlobRef& blob);
   /// Whether the job may not start yet, for the sake of one that is being submitted.
   [[nodiscard]] bool is_behind_newcomer(const Job& job, TimePoint now) const;
   /// When, after `now`, the next newcomer is given up.

@@ -1,8 +1,8 @@
 // Uploaded tables, and the jobs that are made of them as a client would.
 #include <filesystem>
-#include <thread>
 
 #include "base/random_id.h"
+#include "coordinator/web/blob_intake.h"
 #include "coordinator/web/routes/routes.h"
 #include "engine/decimal_choice.h"
 #include "engine/prediction_job.h"
@@ -95,30 +95,6 @@ std::string model_of_table(const std::string& file) {
   return name.empty() ? "model" : name;
 }
 
-constexpr std::chrono::seconds kRoomWait{10};
-
-/// Jobs that make room for a newcomer take a moment for it, and tell nobody when they have.
-void put_data(Coordinator& coordinator,
-              const std::vector<Blob>& blobs,
-              HeldBlobs& held,
-              TimePoint deadline) {
-  if (TimePoint::clock::now() > deadline) {
-    throw Error(ErrorCode::kUnavailable, "there is no room for the data of the job; try again");
-  }
-  try {
-    for (const Blob& blob : blobs) {
-      coordinator.data().put_blob(blob);
-      held.hold({&blob.ref, 1});
-    }
-  } catch (const Error& error) {
-    if (error.code() != ErrorCode::kUnavailable) {
-      throw;
-    }
-    held.release();
-    std::this_thread::sleep_for(std::chrono::milliseconds(100));
-  }
-}
-
 /// Returns the id of the job, once that is durable.
 template <class Request, class Job>
 std::string submit(Call& call, const Request& request, const Job& job, const std::string& model) {
@@ -127,13 +103,12 @@ std::string submit(Call& call, const Request& request, const Job& job, const std
   check_job_id(id);
   const SubmitOptions options = {
       model, {request.priority, wire::unsigned_from<std::uint32_t>(request.weight, "'weight'")}};
-  HeldBlobs held = coordinator.data().held_blobs();
-  for (const auto deadline = std::chrono::steady_clock::now() + kRoomWait;;) {
+  for (BlobIntake intake(coordinator.data());;) {
     try {
       if (coordinator.submissions().submit(id, job.specification, options).empty()) {
         return id;
       }
-      put_data(coordinator, job.blobs, held, deadline);
+      intake.try_to_put(job.blobs);
     } catch (const NotDurableYet&) {
       // A client that is told to try again, and has no id of its own, would make a second job.
       if (!request.job_id.empty()) {

@@ -1,6 +1,7 @@
 #include <ctime>
 
 #include "base/number_text.h"
+#include "coordinator/web/blob_intake.h"
 #include "coordinator/web/routes/routes.h"
 #include "exchange/onnx_file.h"
 #include "formats/npz_file.h"
@@ -101,10 +102,11 @@ http::Response import_model(Call& call) {
   const Blob file = make_blob(call.read_change(kFileBytesMax));
   check_signature(file);
   request.file = wire::to_wire(file.ref);
-  HeldBlobs held = call.backend.coordinator.data().held_blobs();
-  call.backend.coordinator.data().prepare_room({file.ref}, {});
-  call.backend.coordinator.data().put_blob(file);
-  held.hold({&file.ref, 1});
+  JobData& data = call.backend.coordinator.data();
+  BlobIntake intake(data);
+  while (!intake.try_to_put({&file, 1})) {
+    data.prepare_room({file.ref}, {});
+  }
   return json_response(wire::to_json(call.ask(&Service::importModel, request)));
 }
 
