@@ -317,6 +317,25 @@ TEST(SchedulerRoom, StaysKeptForANewcomerWhenOthersAreSubmittedAndThoseThatFitBe
   EXPECT_EQ(cluster.state("runs"), JobState::kRunning);
 }
 
+TEST(SchedulerRoom, IsGivenToANewcomerByEqualsThatHaveComeSinceItFirstAsked) {
+  FullCluster cluster;
+  cluster.cancel("runs");
+  answer_cancelled(cluster);
+  cluster.submit("early", 2, 60);
+  cluster.expect_large();
+  cluster.submit("late", 2, 60);
+  cluster.expect_large();
+  EXPECT_EQ(cluster.state("late"), JobState::kRunning) << "to wait would be of no use yet";
+  EXPECT_FALSE(cluster.job("late").move);
+  cluster.cancel("early");
+  answer_cancelled(cluster);
+  cluster.expect_large();
+  answer_cancelled(cluster);
+  EXPECT_EQ(cluster.state("late"), JobState::kPending);
+  cluster.submit("large", 3, 60);
+  EXPECT_EQ(cluster.state("large"), JobState::kRunning);
+}
+
 TEST(SchedulerRoom, IsMadeWhileAnotherJobEndsWhoseRoomIsNotEnough) {
   FullCluster cluster;
   cluster.submit("small", 1, 60);

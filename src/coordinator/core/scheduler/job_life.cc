@@ -49,12 +49,12 @@ void JobLife::make_room_for(const std::vector<BlobRef>& blobs,
 }
 
 void JobLife::yield(Job& job, TimePoint now, Actions& actions) {
-  actions.emplace_back(
-      job_note(job,
-               "turn_over",
-               turns_.has_had_turn(job, now)
-                   ? "has run for long while others wait; goes on behind them in line"
-                   : "makes room in memory for a more urgent job; goes on behind it in line"));
+  actions.emplace_back(job_note(
+      job,
+      "turn_over",
+      turns_.has_had_turn(job, now)
+          ? "has run for long while others wait; goes on behind them in line"
+          : "makes room in memory for what is more urgent or asked first; goes on in line"));
   begin_move(job, {JobState::kPending, {}, true}, now, actions);
 }
 

@@ -76,7 +76,8 @@ std::vector<Job*> Turns::who_gives_room(const std::vector<BlobRef>& blobs,
   std::vector<Job*> givers;
   bool is_one_going = false;
   for (const auto& [number, job] : jobs_.running()) {
-    if (job->has_data && !job->move && gives_room_to(*job, priority, now)) {
+    if (job->has_data && !job->move &&
+        (gives_room_to(*job, priority, now) || has_overtaken(*job, blobs))) {
       givers.push_back(job);
     }
     is_one_going = is_one_going || (job->move && job->move->to == JobState::kPending);
@@ -87,8 +88,9 @@ std::vector<Job*> Turns::who_gives_room(const std::vector<BlobRef>& blobs,
     givers.resize(is_one_going || givers.empty() ? 0 : 1);
     return givers;
   }
-  std::optional<SpareRoom> room = room_left(
-      blobs, [&](const Job& job) { return job.has_data && stays_for(job, priority, now); });
+  std::optional<SpareRoom> room = room_left(blobs, [&](const Job& job) {
+    return job.has_data && stays_for(job, priority, now) && !has_overtaken(job, blobs);
+  });
   if (!room) {
     return {};
   }
@@ -101,9 +103,16 @@ std::vector<Job*> Turns::who_gives_room(const std::vector<BlobRef>& blobs,
   return going;
 }
 
+bool Turns::has_overtaken(const Job& job, const std::vector<BlobRef>& blobs) const {
+  return !job.move && std::ranges::any_of(newcomers_, [&](const Newcomer& one) {
+    return one.overtakers.contains(job.number) && one.priority == job.priority.level &&
+           one.blobs == blobs;
+  });
+}
+
 bool Turns::may_load(const Job& job, TimePoint now) const {
   const auto is_for_newcomer = [&](const Newcomer& one) {
-    return now < one.until && one.priority > job.priority.level;
+    return one.is_waited_for(now) && one.priority > job.priority.level;
   };
   const auto is_for_running = [&](const auto& one) {
     return one.second->gets_next_room && one.second->priority.level > job.priority.level;
@@ -194,14 +203,13 @@ bool Turns::expect_newcomer(const std::vector<BlobRef>& blobs,
   }
   std::optional<SpareRoom> left =
       room_left(blobs, [&](const Job& job) { return stays_for(job, priority, now); });
-  if (!left) {
-    newcomers_.erase(known);
-    return false;
-  }
+  known->can_fit = left || fit_beside(blobs, [&](const Job& job) {
+                     return stays_for(job, priority, now) && !has_overtaken(job, blobs);
+                   });
   known->until = now + kNewcomerSilence;
-  known->spare_room = *std::move(left);
+  known->spare_room = std::move(left).value_or(SpareRoom{});
   known->spare_room.at = now;
-  return true;
+  return known->can_fit;
 }
 
 void Turns::newcomer_goes_on(const BlobRef& blob, TimePoint now) {
@@ -214,14 +222,20 @@ void Turns::newcomer_goes_on(const BlobRef& blob, TimePoint now) {
 
 void Turns::newcomer_came(const Job& job) {
   const std::vector<BlobRef> blobs = job.specification->blobs();
-  std::erase_if(newcomers_, [&](const Newcomer& one) {
+  const auto is_the_job = [&](const Newcomer& one) {
     return one.priority <= job.priority.level && one.blobs == blobs;
-  });
+  };
+  bool has_asked = false;  // Newcomers are in the order in which they first did.
   for (Newcomer& one : newcomers_) {
+    has_asked = has_asked || is_the_job(one);
     if (one.priority == job.priority.level) {  // A less urgent one would start only to give room.
       one.came_since.insert(job.number);
+      if (!has_asked) {
+        one.overtakers.insert(job.number);
+      }
     }
   }
+  std::erase_if(newcomers_, is_the_job);
 }
 
 void Turns::newcomer_left(const BlobRef& blob) {
@@ -230,7 +244,7 @@ void Turns::newcomer_left(const BlobRef& blob) {
 
 bool Turns::is_behind_newcomer(const Job& job, TimePoint now) const {
   return std::any_of(newcomers_.begin(), newcomers_.end(), [&](const Newcomer& one) {
-    return now < one.until && job.priority.level <= one.priority &&
+    return one.is_waited_for(now) && job.priority.level <= one.priority &&
            !(one.came_since.contains(job.number) && fits_into(one.spare_room, job));
   });
 }
@@ -238,7 +252,7 @@ bool Turns::is_behind_newcomer(const Job& job, TimePoint now) const {
 std::optional<TimePoint> Turns::next_expiry(TimePoint now) const {
   std::optional<TimePoint> earliest;
   for (const Newcomer& one : newcomers_) {
-    if (one.until > now) {
+    if (one.is_waited_for(now)) {
       earliest = std::min(earliest.value_or(one.until), one.until);
     }
   }

@@ -47,7 +47,8 @@ class Turns {
 
   /// Somebody is about to submit a job with these blobs: none of this priority or a lower one
   /// starts meanwhile, but for an equal that came later, if there is room for both. False, and
-  /// nothing waits, if they would not fit in any case.
+  /// nothing waits, if they would not fit in any case; he keeps his place as long as he asks, and
+  /// equals that have come since he first did give him their room once that is enough.
   [[nodiscard]] bool expect_newcomer(const std::vector<BlobRef>& blobs,
                                      std::int32_t priority,
                                      TimePoint now);
@@ -71,8 +72,14 @@ class Turns {
     TimePoint until{};                 ///< Unless more is heard of it.
     std::set<JobNumber> came_since{};  ///< Jobs of its priority.
     SpareRoom spare_room{};            ///< For these.
+    std::set<JobNumber> overtakers{};  ///< Those of them that did not ask for room before him.
+    bool can_fit = false;              ///< As of when he last asked.
+
+    [[nodiscard]] bool is_waited_for(TimePoint now) const { return can_fit && now < until; }
   };
 
+  /// Whether the job has overtaken a newcomer of these blobs and its own priority.
+  [[nodiscard]] bool has_overtaken(const Job& job, const std::vector<BlobRef>& blobs) const;
   /// Whether the job is less urgent than `priority`, or as urgent and has had its turn.
   [[nodiscard]] bool gives_room_to(const Job& job, std::int32_t priority, TimePoint now) const;
   /// Whether the running `other` is more urgent than `job`, or started before and has not had its
