@@ -232,9 +232,11 @@ int train_here(const TrainRequest& request,
     throw Error(ErrorCode::kFailed,
                 "ended before anything was learned; " + request.output + " is not written");
   }
+  Descriptor lock = lock_folder_of(request.output);
   if (!console.interrupted) {
     const std::string path = final_output(request, before, console);
     write_only_copy(request, path, job.specification, followed, result.weights);
+    lock.close();
     followed.output = path;
     add_what_was_submitted(followed, job);
     return show_end(followed, request.format, progress, console);
@@ -291,9 +293,11 @@ int train_there(const TrainRequest& request,
     const bool has_model = tell_of_failure(
         [&] {
           const Blob weights = find_weights(link, job->status);
+          Descriptor lock = lock_folder_of(request.output);
           check_output(request);
           const std::string path = final_output(request, before, console);
           write_model(path, submission.specification, *job, weights);
+          lock.close();
           confirm_weights(link, weights.ref);
           job->output = path;
         },

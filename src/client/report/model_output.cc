@@ -1,13 +1,19 @@
 #include "client/report/model_output.h"
 
+#include <fcntl.h>
 #include <unistd.h>
 
+#include <cerrno>
+#include <chrono>
 #include <cstdint>
 #include <cstdlib>
 #include <filesystem>
 #include <string_view>
+#include <thread>
 #include <utility>
 #include <vector>
+
+#include <sys/file.h>
 
 #include "base/error.h"
 #include "client/report/output_file.h"
@@ -53,6 +59,18 @@ void check_guarded_output(const std::string& path) {
     throw invalid_input(path +
                         ": is there, and is no model of gradmill; --output FILE names another");
   }
+}
+
+Descriptor lock_folder_of(const std::filesystem::path& output) {
+  Descriptor folder(
+      ::open((output.parent_path() / ".").c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+  // flock() has no deadline, and whoever has started this program may hold the lock for good.
+  const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(10);
+  while (::flock(folder.get(), LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK &&
+         std::chrono::steady_clock::now() < deadline) {
+    std::this_thread::sleep_for(std::chrono::milliseconds(5));
+  }
+  return folder;
 }
 
 std::filesystem::path place_of_partial(const std::filesystem::path& output) {

@@ -6,6 +6,7 @@
 #include <string>
 
 #include "base/blob.h"
+#include "base/descriptor.h"
 #include "client/report/report.h"
 #include "ml/training_rule.h"
 #include "protocol/job_specification.h"
@@ -19,6 +20,10 @@ void check_model_output(const std::string& path);
 
 /// As check_model_output() for a path of any ending, which may not be a file of somebody else.
 void check_guarded_output(const std::string& path);
+
+/// As long as the result lives, no other training chooses a name or writes a model in the folder of
+/// `output`. Where the folder cannot be locked within seconds it holds nothing.
+[[nodiscard]] Descriptor lock_folder_of(const std::filesystem::path& output);
 
 /// Half a model replaces nothing: `output` if nothing is in it, else a free name beside it.
 [[nodiscard]] std::filesystem::path place_of_partial(const std::filesystem::path& output);
