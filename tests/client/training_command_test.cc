@@ -408,6 +408,22 @@ TEST_F(TrainingCommandTest, ALostCoordinatorLeavesTheIdOfTheJob) {
   }
 }
 
+TEST_F(TrainingCommandTest, NoFailureAfterTheSubmissionLooksLikeARefusal) {
+  for (const ErrorCode code : {ErrorCode::kUnavailable, ErrorCode::kFailed}) {
+    link_.before_end = [&] { throw Error(code, "the coordinator is stopping"); };
+    try {
+      static_cast<void>(run());
+      FAIL() << "the job was followed";
+    } catch (const Error& error) {
+      EXPECT_NE(std::string(error.what()).find("has job j"), std::string::npos) << error.what();
+    }
+  }
+  request_.wait = false;
+  out_.setstate(std::ios::badbit);
+  static_cast<void>(run());
+  EXPECT_NE(err_.str().find("has job j"), std::string::npos) << err_.str();
+}
+
 TEST_F(TrainingCommandTest, LeavesAJobThatGoesOn) {
   interrupted_ = true;
   EXPECT_EQ(run(), 130);

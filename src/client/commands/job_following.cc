@@ -109,14 +109,11 @@ std::optional<FollowedJob> follow_submitted(CoordinatorClient& link,
     }
     return job;
   } catch (const Error& error) {
-    if (error.code() == ErrorCode::kUnreachable) {
+    if (error.code() != ErrorCode::kNotFound) {  // Else it would look like a refusal.
       throw Error(error.code(),
                   std::string(error.what()) + "; the coordinator has job " + submitted.job +
                       ", which goes on once it runs: " + program_name() + " job follow " +
                       submitted.job);
-    }
-    if (error.code() != ErrorCode::kNotFound) {
-      throw;
     }
     throw Error(ErrorCode::kNotFound,
                 "job " + submitted.job + " is gone: deleted, or the coordinator at " +
@@ -130,7 +127,10 @@ void show_submitted(const std::string& job, Format format, const Console& consol
     shown.job_id = job;
     write_json(console.out, wire::to_json(shown));
   } else {
-    console.out << job << '\n' << std::flush;
+    console.out << job << '\n';
+  }
+  if (!console.out.flush()) {
+    console.err << program_name() << ": the coordinator has job " << job << ", which goes on\n";
   }
 }
 
