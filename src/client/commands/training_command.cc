@@ -232,8 +232,9 @@ int train_here(const TrainRequest& request,
     throw Error(ErrorCode::kFailed,
                 "ended before anything was learned; " + request.output + " is not written");
   }
+  const bool is_whole = !console.interrupted;  // A signal from here on comes too late.
   Descriptor lock = lock_folder_of(request.output);
-  if (!console.interrupted) {
+  if (is_whole) {
     const std::string path = final_output(request, before, console);
     write_only_copy(request, path, job.specification, followed, result.weights);
     lock.close();
