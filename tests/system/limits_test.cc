@@ -334,7 +334,8 @@ TEST(Limits, AJobOfLowPriorityMakesRoomForAModelThatIsImported) {
   EXPECT_EQ(imported.code, 0) << imported.err;
   EXPECT_TRUE(cluster.coordinator().says("makes room in memory", seconds(20)));
   EXPECT_THAT(cluster.client({"job", "show", "low"}).out,
-              testing::Not(testing::HasSubstr("being submitted")));
+              testing::AllOf(testing::HasSubstr("low"),
+                             testing::Not(testing::HasSubstr("being submitted"))));
 }
 
 TEST(Limits, JobsBeyondTheLimitAreRefusedUntilOneEnds) {

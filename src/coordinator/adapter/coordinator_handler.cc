@@ -270,12 +270,23 @@ class CoordinatorHandler final : public CheckedHandler {
     response.model = request.model;
     response.version = wire::translate([&] {
       const BlobRef file = wire::blob_from(request.file, "the model file");
-      coordinator_.data().forget_expected(file);
-      return coordinator_.models()
-          .import_version(request.model, file, wire::call_from(request.call_id))
-          .version;
+      // Jobs that have made room go on only once it is free again.
+      const auto free_room = [&] {
+        held_.release();
+        coordinator_.data().forget_expected(file);
+      };
+      try {
+        const std::uint32_t version =
+            coordinator_.models()
+                .import_version(request.model, file, wire::call_from(request.call_id))
+                .version;
+        free_room();
+        return version;
+      } catch (const Error&) {
+        free_room();
+        throw;
+      }
     });
-    held_.release();
     audit("importModel", request);
   }
 

@@ -336,6 +336,19 @@ TEST(SchedulerRoom, IsGivenToANewcomerByEqualsThatHaveComeSinceItFirstAsked) {
   EXPECT_EQ(cluster.state("large"), JobState::kRunning);
 }
 
+TEST(SchedulerRoom, IsNotGivenByALaterEqualThatFitsBesideTheNewcomer) {
+  FullCluster cluster;
+  cluster.cancel("runs");
+  answer_cancelled(cluster);
+  cluster.submit("early", 2, 60);
+  cluster.expect_large();
+  cluster.submit("small", 1, 60);
+  cluster.cancel("early");
+  answer_cancelled(cluster);
+  cluster.expect_large();
+  EXPECT_FALSE(cluster.job("small").move);
+}
+
 TEST(SchedulerRoom, IsMadeWhileAnotherJobEndsWhoseRoomIsNotEnough) {
   FullCluster cluster;
   cluster.submit("small", 1, 60);

@@ -122,7 +122,7 @@ Actions Scheduler::submit(JobSubmission submission, TimePoint now) {
   actions.emplace_back(job_note(job, "submitted", job.work->in_words()));
   const std::string id = job.id;
   jobs_.add(std::move(job));
-  turns_.newcomer_came(*jobs_.find(id));
+  turns_.newcomer_came(*jobs_.find(id), now);
   dispatch(now, actions);
   return actions;
 }
@@ -164,7 +164,7 @@ Actions Scheduler::data_came(const std::string& id, TimePoint now) {
   Actions actions;
   Job& job = *jobs_.find(id);
   if (job.state == JobState::kPaused) {
-    turns_.newcomer_came(job);
+    turns_.newcomer_came(job, now);
   }
   job.turn_from = job.has_data ? job.turn_from : now;
   job.has_data = true;

@@ -77,7 +77,7 @@ std::vector<Job*> Turns::who_gives_room(const std::vector<BlobRef>& blobs,
   bool is_one_going = false;
   for (const auto& [number, job] : jobs_.running()) {
     if (job->has_data && !job->move &&
-        (gives_room_to(*job, priority, now) || has_overtaken(*job, blobs))) {
+        (gives_room_to(*job, priority, now) || has_overtaken(*job, blobs, priority, now))) {
       givers.push_back(job);
     }
     is_one_going = is_one_going || (job->move && job->move->to == JobState::kPending);
@@ -85,11 +85,13 @@ std::vector<Job*> Turns::who_gives_room(const std::vector<BlobRef>& blobs,
   std::ranges::stable_sort(
       givers, {}, [](const Job* job) { return std::pair(job->priority.level, job->turn_from); });
   if (fit_beside(blobs, has_room)) {  // Memory holds more than these books tell.
+    std::erase_if(givers, [&](const Job* job) { return !gives_room_to(*job, priority, now); });
     givers.resize(is_one_going || givers.empty() ? 0 : 1);
     return givers;
   }
   std::optional<SpareRoom> room = room_left(blobs, [&](const Job& job) {
-    return job.has_data && stays_for(job, priority, now) && !has_overtaken(job, blobs);
+    return job.has_data && stays_for(job, priority, now) &&
+           !has_overtaken(job, blobs, priority, now);
   });
   if (!room) {
     return {};
@@ -103,10 +105,13 @@ std::vector<Job*> Turns::who_gives_room(const std::vector<BlobRef>& blobs,
   return going;
 }
 
-bool Turns::has_overtaken(const Job& job, const std::vector<BlobRef>& blobs) const {
+bool Turns::has_overtaken(const Job& job,
+                          const std::vector<BlobRef>& blobs,
+                          std::int32_t priority,
+                          TimePoint now) const {
   return !job.move && std::ranges::any_of(newcomers_, [&](const Newcomer& one) {
-    return one.overtakers.contains(job.number) && one.priority == job.priority.level &&
-           one.blobs == blobs;
+    return one.overtakers.contains(job.number) && one.priority == priority &&
+           job.priority.level == priority && now < one.until && one.blobs == blobs;
   });
 }
 
@@ -203,9 +208,10 @@ bool Turns::expect_newcomer(const std::vector<BlobRef>& blobs,
   }
   std::optional<SpareRoom> left =
       room_left(blobs, [&](const Job& job) { return stays_for(job, priority, now); });
-  known->can_fit = left || fit_beside(blobs, [&](const Job& job) {
-                     return stays_for(job, priority, now) && !has_overtaken(job, blobs);
-                   });
+  known->can_fit =
+      left || fit_beside(blobs, [&](const Job& job) {
+        return stays_for(job, priority, now) && !has_overtaken(job, blobs, priority, now);
+      });
   known->until = now + kNewcomerSilence;
   known->spare_room = std::move(left).value_or(SpareRoom{});
   known->spare_room.at = now;
@@ -220,7 +226,8 @@ void Turns::newcomer_goes_on(const BlobRef& blob, TimePoint now) {
   }
 }
 
-void Turns::newcomer_came(const Job& job) {
+void Turns::newcomer_came(const Job& job, TimePoint now) {
+  std::erase_if(newcomers_, [&](const Newcomer& one) { return now >= one.until; });
   const std::vector<BlobRef> blobs = job.specification->blobs();
   const auto is_the_job = [&](const Newcomer& one) {
     return one.priority <= job.priority.level && one.blobs == blobs;
@@ -230,7 +237,7 @@ void Turns::newcomer_came(const Job& job) {
     has_asked = has_asked || is_the_job(one);
     if (one.priority == job.priority.level) {  // A less urgent one would start only to give room.
       one.came_since.insert(job.number);
-      if (!has_asked) {
+      if (!has_asked && !one.can_fit) {
         one.overtakers.insert(job.number);
       }
     }

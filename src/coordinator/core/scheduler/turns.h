@@ -56,7 +56,7 @@ class Turns {
   void newcomer_goes_on(const BlobRef& blob, TimePoint now);
   /// The job, which has its number, was submitted or is resumed with its data: it is no newcomer
   /// any more.
-  void newcomer_came(const Job& job);
+  void newcomer_came(const Job& job, TimePoint now);
   /// Those that need nothing but this blob, as a model that is imported does, have had their room.
   void newcomer_left(const BlobRef& blob);
   /// Whether the job may not start yet, for the sake of one that is being submitted.
@@ -72,14 +72,17 @@ class Turns {
     TimePoint until{};                 ///< Unless more is heard of it.
     std::set<JobNumber> came_since{};  ///< Jobs of its priority.
     SpareRoom spare_room{};            ///< For these.
-    std::set<JobNumber> overtakers{};  ///< Those of them that did not ask for room before him.
+    std::set<JobNumber> overtakers{};  ///< Those that asked later, and came while he could not fit.
     bool can_fit = false;              ///< As of when he last asked.
 
     [[nodiscard]] bool is_waited_for(TimePoint now) const { return can_fit && now < until; }
   };
 
-  /// Whether the job has overtaken a newcomer of these blobs and its own priority.
-  [[nodiscard]] bool has_overtaken(const Job& job, const std::vector<BlobRef>& blobs) const;
+  /// Whether the job has overtaken a newcomer of these blobs and this priority, who still asks.
+  [[nodiscard]] bool has_overtaken(const Job& job,
+                                   const std::vector<BlobRef>& blobs,
+                                   std::int32_t priority,
+                                   TimePoint now) const;
   /// Whether the job is less urgent than `priority`, or as urgent and has had its turn.
   [[nodiscard]] bool gives_room_to(const Job& job, std::int32_t priority, TimePoint now) const;
   /// Whether the running `other` is more urgent than `job`, or started before and has not had its

@@ -103,6 +103,11 @@ http::Response import_model(Call& call) {
   check_signature(file);
   request.file = wire::to_wire(file.ref);
   JobData& data = call.backend.coordinator.data();
+  if (file.ref.bytes > data.bytes_max()) {
+    throw invalid_input("the model file has " + std::to_string(file.ref.bytes) +
+                        " bytes; the coordinator keeps at most " +
+                        std::to_string(data.bytes_max()) + " (its --cache-bytes)");
+  }
   BlobIntake intake(data);
   while (!intake.try_to_put({&file, 1})) {
     data.prepare_room({file.ref}, {});
