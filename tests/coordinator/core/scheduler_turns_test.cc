@@ -317,12 +317,18 @@ TEST(SchedulerRoom, StaysKeptForANewcomerWhenOthersAreSubmittedAndThoseThatFitBe
   EXPECT_EQ(cluster.state("runs"), JobState::kRunning);
 }
 
+/// "large" has asked for room, and does not fit beside "early", which has its priority.
+struct BlockedNewcomer : FullCluster {
+  BlockedNewcomer() {
+    cancel("runs");
+    answer_cancelled(*this);
+    submit("early", 2, 60);
+    expect_large();
+  }
+};
+
 TEST(SchedulerRoom, IsGivenToANewcomerByEqualsThatHaveComeSinceItFirstAsked) {
-  FullCluster cluster;
-  cluster.cancel("runs");
-  answer_cancelled(cluster);
-  cluster.submit("early", 2, 60);
-  cluster.expect_large();
+  BlockedNewcomer cluster;
   cluster.submit("late", 2, 60);
   cluster.expect_large();
   EXPECT_EQ(cluster.state("late"), JobState::kRunning) << "to wait would be of no use yet";
@@ -337,11 +343,7 @@ TEST(SchedulerRoom, IsGivenToANewcomerByEqualsThatHaveComeSinceItFirstAsked) {
 }
 
 TEST(SchedulerRoom, IsNotGivenByALaterEqualThatFitsBesideTheNewcomer) {
-  FullCluster cluster;
-  cluster.cancel("runs");
-  answer_cancelled(cluster);
-  cluster.submit("early", 2, 60);
-  cluster.expect_large();
+  BlockedNewcomer cluster;
   cluster.submit("small", 1, 60);
   cluster.cancel("early");
   answer_cancelled(cluster);
