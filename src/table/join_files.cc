@@ -86,7 +86,8 @@ void take_later_headers(std::span<FileTable> files, std::span<const std::string>
     for (const std::string& field : header_of(file)) {
       known += names.count(field);
     }
-    const bool has_words = !row.empty() && std::none_of(row.begin(), row.end(), spells_number);
+    const bool has_words = !row.empty() && !repeats_one_word(row) &&
+                           std::none_of(row.begin(), row.end(), spells_number);
     const bool is_same = !row.empty() && (row == first.first_row || known == row.size());
     const HeaderEvidence needed =
         has_names && 2 * known > row.size() ? HeaderEvidence::kWeak : HeaderEvidence::kStrong;

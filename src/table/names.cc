@@ -206,6 +206,12 @@ HeaderEvidence header_evidence(const Table& table) {
              : HeaderEvidence::kNone;
 }
 
+bool repeats_one_word(const Fields& row) {
+  Fields words = row;
+  std::erase(words, "");
+  return words.size() > 1 && std::ranges::count(words, words.front()) == std::ssize(words);
+}
+
 bool begins_with_names(const Table& table,
                        const Fields& first_row,
                        std::span<const std::string> wanted) {
@@ -221,6 +227,9 @@ bool begins_with_names(const Table& table,
   const bool wants_words = !std::all_of(wanted.begin(), wanted.end(), spells_number);
   if (wants_words && (found == std::ssize(wanted) || is_some_of(first_row, wanted))) {
     return true;
+  }
+  if (!wanted.empty() && repeats_one_word(first_row)) {
+    return false;
   }
   const HeaderEvidence evidence = header_evidence(table);
   if (evidence != HeaderEvidence::kWeak || wanted.empty()) {

@@ -31,6 +31,9 @@ enum class HeaderEvidence {
 /// The evidence by all rows of the table, in whatever order they stand below the first.
 [[nodiscard]] HeaderEvidence header_evidence(const Table& table);
 
+/// Whether all fields that are not empty are the same, as a sign for a gap is and names are not.
+[[nodiscard]] bool repeats_one_word(const Fields& row);
+
 /// Whether the first row, which is written as `first_row`, has names; see read_table() for
 /// `wanted`.
 [[nodiscard]] bool begins_with_names(const Table& table,

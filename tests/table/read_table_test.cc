@@ -182,6 +182,12 @@ TEST(ReadTable, KnowsNamesThatItIsToldOfFew) {
   EXPECT_THAT(names("a,b\n1,2\n", {"1", "2"}), ElementsAre("a", "b"));
 }
 
+TEST(ReadTable, AFirstRowOfOneWordInAllCellsIsARow) {
+  const std::vector<std::string> wanted = {"1", "2", "3"};
+  EXPECT_EQ(table_of_text("-,-,-\n1,2,3\n4,5,6\n", "t", wanted).rows(), 3U);
+  EXPECT_EQ(table_of_text("-,,-\n1,2,3\n4,5,6\n", "t", wanted).rows(), 3U);
+}
+
 TEST(ReadTable, TakesForANumberWhateverSpellsIt) {
   const Table table =
       table_of("\"2,388.5\",1e3,+7,01,-0,1.0\n\"1\",.5,-.25,2,12345678901234567890,3\n");
