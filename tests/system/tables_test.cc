@@ -382,6 +382,9 @@ TEST_F(Tables, NoCodeForAGapDecidesBetweenVersionsWithTheSameValidationRows) {
   const Ended ended = cluster_.client({"model", "promote", "m@2"});
   EXPECT_EQ(ended.code, 2);
   EXPECT_THAT(ended.err, HasSubstr("left out for both"));
+  ASSERT_EQ(cluster_.client({"gc", "--keep-jobs", "0"}).code, 0);
+  EXPECT_THAT(cluster_.client({"model", "promote", "m@2"}).err,
+              HasSubstr("warning: only the recorded"));
 }
 
 TEST_F(Tables, AModelTakesTheGapsThatItWasValidatedWith) {

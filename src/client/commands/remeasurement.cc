@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "base/error.h"
+#include "base/plain_text.h"
 #include "base/processors.h"
 #include "client/commands/model_source.h"
 #include "client/link/lookups.h"
@@ -266,10 +267,11 @@ Contest hold_contest(const Rival& newer,
 }
 
 /// The records of versions with the same validation rows stand, unless single rows of amounts have
-/// decided them. They do so too if the rows or a model's file are no longer to be had.
+/// decided them. They do so too, with a warning, if the rows or a model's file are not to be had.
 std::optional<Contest> check_records(const wire::ModelDetails& ours,
                                      const wire::ModelDetails& theirs,
-                                     CoordinatorClient& link) try {
+                                     CoordinatorClient& link,
+                                     const Console& console) try {
   if (!ours.labels.empty()) {
     return std::nullopt;
   }
@@ -281,6 +283,12 @@ std::optional<Contest> check_records(const wire::ModelDetails& ours,
   if (!is_lasting(error)) {
     throw;
   }
+  console.err << plain_line("warning: only the recorded " + ours.metric +
+                            " of both is compared, which one code for a gap can decide (measuring "
+                            "one of them again failed: " +
+                            error.what() + "); --validation FILE measures both")
+              << '\n'
+              << std::flush;
   return std::nullopt;
 }
 
@@ -306,7 +314,7 @@ std::optional<wire::Remeasurement> remeasure(const wire::ModelDetails& ours,
   const bool have_same_rows =
       ours.__isset.validation_rows && ours.validation_rows == theirs.validation_rows;
   const std::optional<Contest> found = have_same_rows && file.empty()
-                                           ? check_records(ours, theirs, link)
+                                           ? check_records(ours, theirs, link, console)
                                            : hold_contest({ours, link}, {theirs, link}, file, link);
   if (!found) {
     return std::nullopt;
