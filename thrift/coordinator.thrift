@@ -61,7 +61,8 @@ struct SubmitJobRequest {
   3: string model,           // what its result is registered as; empty: not at all. Of a prediction
                              // job: the reference that its version was asked for by, or empty
   4: i32 priority,           // -100 to 100: jobs of a higher one come first at each free slot
-  5: i32 weight              // 1 to 1000: shares of slot time go by it
+  5: i32 weight,             // 1 to 1000: shares of slot time go by it
+  6: common.CallId call_id   // with it the job is not run again even if it is gone by the next try
 }
 
 /** Returns once the job is durable, or the list of what is missing. */

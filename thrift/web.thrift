@@ -138,7 +138,8 @@ struct TrainDataRequest {
   9: string metric,             // that says what is best, such as auc; empty: the error
   10: i64 seed = 1,             // 0 to 4294967295
   11: i32 priority,             // -100 to 100: jobs of a higher one come first
-  12: i32 weight = 1            // 1 to 1000: shares of slot time go by it
+  12: i32 weight = 1,           // 1 to 1000: shares of slot time go by it
+  13: string call_id            // requests with the same one make one job, even if that is gone by the second
 }
 
 /** A prediction job over the rows of an uploaded table. */
@@ -148,7 +149,8 @@ struct PredictDataRequest {
   3: string model,    // NAME, NAME@VERSION or NAME@ALIAS
   4: bool labelled,   // the table has the true classes, to be compared with
   5: i32 priority,    // -100 to 100: jobs of a higher one come first
-  6: i32 weight = 1   // 1 to 1000: shares of slot time go by it
+  6: i32 weight = 1,  // 1 to 1000: shares of slot time go by it
+  7: string call_id   // as in TrainDataRequest
 }
 
 /** The job is durable. */

@@ -86,6 +86,7 @@ class FakeCoordinator final : public wire::CoordinatorServiceNull, public CallCh
   void submitJob(wire::SubmitJobResponse& response,
                  const wire::SubmitJobRequest& request) override {
     submitted_id = request.job_id;
+    submission_calls.insert(request.call_id);
     submit_options = wire::submit_options_from(request);
     specification = wire::specification_from(request.specification);
     ++submits;
@@ -355,6 +356,7 @@ class FakeCoordinator final : public wire::CoordinatorServiceNull, public CallCh
   std::deque<Digest> files = {Digest{}};  ///< Of the models that predictions are of.
   int submits = 0;
   std::string submitted_id;
+  std::set<std::string> submission_calls;
   SubmitOptions submit_options;
   std::vector<wire::ModelSummary> all_models;
   wire::ModelDetails model_details;

@@ -389,9 +389,29 @@ TEST_F(TrainingCommandTest, AJobThatTheCoordinatorForgotIsNotFound) {
   } catch (const Error& error) {
     EXPECT_EQ(error.code(), ErrorCode::kNotFound);
     EXPECT_EQ(std::string(error.what()),
-              "job j is gone: deleted, or the coordinator at host:1 was started anew without its "
-              "state");
+              "job j is gone: deleted, beyond the coordinator's --keep-jobs, or the one at host:1 "
+              "was started anew without its state");
   }
+}
+
+TEST_F(TrainingCommandTest, AJobThatHasLeftTheHistoryIsFoundByItsVersion) {
+  static_cast<void>(run());
+  link_.gone = true;
+  wire::ModelSummary& version = link_.all_models.emplace_back();
+  version.model = "m";
+  version.version = 3;
+  version.job_id = "j";
+  const auto follow = [&] { static_cast<void>(run()); };
+  EXPECT_THAT(follow, testing::ThrowsMessage<Error>(testing::HasSubstr("started anew")))
+      << "another job had the id";
+  link_.model_details.job_digest = wire::to_wire(job_digest(link_.specification));
+  EXPECT_THAT(follow, testing::ThrowsMessage<Error>(testing::HasSubstr("model export m@3")));
+}
+
+TEST_F(TrainingCommandTest, AllTriesOfASubmissionAreOneCall) {
+  static_cast<void>(run());
+  ASSERT_GT(link_.submits, 1);
+  EXPECT_THAT(link_.submission_calls, testing::ElementsAre(testing::Not("")));
 }
 
 TEST_F(TrainingCommandTest, ALostCoordinatorLeavesTheIdOfTheJob) {

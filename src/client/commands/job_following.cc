@@ -17,6 +17,7 @@
 #include "client/report/metric_output.h"
 #include "client/request/program_name.h"
 #include "program/exit_code.h"
+#include "protocol/model_name.h"
 #include "wire/description.h"
 #include "wire/json.h"
 #include "wire/status_convert.h"
@@ -39,6 +40,33 @@ std::string champion_notice(const wire::JobStatus& job) {
                     "; this changes that if the new one is better: " + program_name() +
                     " model promote " + job.registered) +
          '\n';
+}
+
+/// The version that a job which is gone has left; empty if none is found.
+std::string version_left_by(const SubmittedJob& submitted, CoordinatorClient& link) try {
+  if (submitted.model.empty()) {
+    return "";
+  }
+  for (const wire::ModelSummary& version : find_models(link, submitted.model)) {
+    if (std::string name = version_reference(version.model, version.version);
+        version.job_id == submitted.job &&
+        find_model(link, name).job_digest == wire::to_wire(submitted.digest)) {
+      return name;
+    }
+  }
+  return "";
+} catch (const Error&) {
+  return "";
+}
+
+std::string gone_text(const SubmittedJob& submitted, CoordinatorClient& link) {
+  const std::string gone = "job " + submitted.job + " is gone: deleted, ";
+  if (const std::string version = version_left_by(submitted, link); !version.empty()) {
+    return gone + "or beyond the coordinator's --keep-jobs; its model is there: " + program_name() +
+           " model export " + version + " --output FILE";
+  }
+  return gone + "beyond the coordinator's --keep-jobs, or the one at " +
+         submitted.coordinator.text() + " was started anew without its state";
 }
 
 }  // namespace
@@ -115,9 +143,7 @@ std::optional<FollowedJob> follow_submitted(CoordinatorClient& link,
                       ", which goes on once it runs: " + program_name() + " job follow " +
                       submitted.job);
     }
-    throw Error(ErrorCode::kNotFound,
-                "job " + submitted.job + " is gone: deleted, or the coordinator at " +
-                    submitted.coordinator.text() + " was started anew without its state");
+    throw Error(ErrorCode::kNotFound, gone_text(submitted, link));
   }
 }
 

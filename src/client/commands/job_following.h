@@ -28,9 +28,11 @@ struct SubmittedJob {
   const Digest digest;
   const Address& coordinator;
   bool with_tasks = false;
+  std::string model{};  ///< That its result becomes a version of; empty: none.
 };
 
-/// As follow_to_end(), of a job that the coordinator must know even after a restart.
+/// As follow_to_end(), of a job that the coordinator must know even after a restart. If it is
+/// gone all the same, the error names the version that it has left.
 [[nodiscard]] std::optional<FollowedJob> follow_submitted(CoordinatorClient& link,
                                                           const SubmittedJob& submitted,
                                                           Progress& progress,

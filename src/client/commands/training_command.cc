@@ -271,7 +271,8 @@ int train_there(const TrainRequest& request,
       {.job = request.job,
        .digest = job_digest(submission.specification),
        .coordinator = request.coordinator,
-       .with_tasks = !request.timing.empty() || made.specification.training().rule.search > 0},
+       .with_tasks = !request.timing.empty() || made.specification.training().rule.search > 0,
+       .model = submission.options.model},
       progress,
       console);
   if (!job) {

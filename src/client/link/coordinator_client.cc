@@ -29,9 +29,10 @@ CoordinatorClient::CoordinatorClient(CallChannel& channel,
                                      ReconnectOptions options)
     : channel_(channel), timer_(timer), options_(std::move(options)) {}
 
-void CoordinatorClient::submit(const wire::SubmitJobRequest& job,
+void CoordinatorClient::submit(wire::SubmitJobRequest job,
                                const BlobSource& blob_of,
                                std::string_view doubt) {
+  name_change(job);
   std::set<std::string> put_before;
   const auto attempt = [&](Outage& outage) {
     for (bool has_put = false;; has_put = true) {

@@ -162,7 +162,7 @@ class CoordinatorClient {
   /// Submits a job and the blobs that it needs. They are put and asked for again together, since
   /// some may make room for others until the job is there, for as long as that brings more of them.
   /// `doubt` ends the message of an error after which the job may be there all the same.
-  void submit(const wire::SubmitJobRequest& job, const BlobSource& blob_of, std::string_view doubt);
+  void submit(wire::SubmitJobRequest job, const BlobSource& blob_of, std::string_view doubt);
   /// The blob, checked against its name.
   [[nodiscard]] Blob get_blob(const BlobRef& blob);
 
@@ -199,12 +199,17 @@ class CoordinatorClient {
   static Request request_by(const Fill& fill) {
     Request request;
     fill(request);
+    name_change(request);
+    return request;
+  }
+
+  template <class Request>
+  static void name_change(Request& request) {
     if constexpr (requires { request.call_id; }) {
       if (request.call_id.empty()) {
         request.call_id = random_id(32);
       }
     }
-    return request;
   }
 
   template <class Response, class Request>

@@ -101,8 +101,11 @@ class CoordinatorHandler final : public CheckedHandler {
                  const wire::SubmitJobRequest& request) override {
     const std::vector<Digest> missing = wire::translate([&] {
       const JobSpecification specification = wire::specification_from(request.specification);
-      std::vector<Digest> digests = coordinator_.submissions().submit(
-          request.job_id, specification, wire::submit_options_from(request));
+      std::vector<Digest> digests =
+          coordinator_.submissions().submit(request.job_id,
+                                            specification,
+                                            wire::submit_options_from(request),
+                                            wire::call_from(request.call_id));
       puts_for_job_ = !digests.empty();
       if (digests.empty()) {
         held_.release();

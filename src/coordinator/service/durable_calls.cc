@@ -25,6 +25,14 @@ void DurableCalls::check_store() {
   }
 }
 
+void DurableCalls::count_as_made(const std::string& call) {
+  if (!call.empty() && !made(call)) {
+    const CallMade record = {call, scheduler_->wall_ms(TimePoint::clock::now())};
+    recent_calls_.add(record);
+    journal_.add(0, record);
+  }
+}
+
 void DurableCalls::run_in_journal(const std::string& call, const std::function<void()>& work) {
   bool has_begun = false;
   try {

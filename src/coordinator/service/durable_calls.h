@@ -39,6 +39,8 @@ class DurableCalls {
   }
   /// A call was made and committed without the scheduler.
   void add(const CallMade& call) { recent_calls_.add(call); }
+  /// What the call asks for is durable, though perhaps by another one. From now on it is made.
+  void count_as_made(const std::string& call);
   /// As Journal::run(), for `work` that commits what `call` asks for, unless that is made. If its
   /// turn does not come, and an earlier try is being committed or has been, throws NotDurableYet:
   /// the same call again learns the outcome.

@@ -65,35 +65,27 @@ bool has_options(const Job& job, const SubmitOptions& options) {
 
 std::vector<Digest> Submissions::submit(const std::string& id,
                                         const JobSpecification& specification,
-                                        const SubmitOptions& options) {
+                                        const SubmitOptions& options,
+                                        const std::string& call) {
   check_specification(specification);
   check_submit_options(options, specification);
   const auto shared = std::make_shared<const JobSpecification>(specification);
   const std::vector<BlobRef> blobs = shared->blobs();
-  const auto submitted = [&] {
-    const Job* const job = scheduler_->find(id);
-    if (job != nullptr && job->digest != job_digest(*shared)) {
-      throw invalid_input("job '" + id + "' exists with another specification; use another --id");
-    }
-    if (job != nullptr && !has_options(*job, options)) {
-      throw invalid_input("job '" + id + "' exists with another --model, --priority or --weight; " +
-                          "use another --id");
-    }
-    return job != nullptr;
-  };
+  const auto submitted = [&] { return calls_.made(call) || has_job(id, specification, options); };
   std::shared_ptr<void> own_try = await_earlier_tries(id);
   {
     std::unique_lock lock = scheduler_.lock();
     if (submitted()) {
       own_try.reset();
       calls_.await_durable(lock, id);
+      calls_.count_as_made(call);
       return {};
     }
   }
   data_.check_size(blobs);
   {
     const std::unique_lock lock = scheduler_.lock();
-    check_room_for_a_job(specification);
+    check_room_for_a_job(specification, options.priority);
   }
   if (!options.model.empty() && !specification.prediction()) {
     model_keeper_.check_room(options.model);
@@ -120,9 +112,10 @@ std::vector<Digest> Submissions::submit(const std::string& id,
     if (submitted()) {
       data_.blobs().unpin(blobs);
     } else {
-      check_room_for_a_job(specification);
+      check_room_for_a_job(specification, options.priority);
       data_.adopt(id);
-      calls_.ask({}, [&](TimePoint now) { return scheduler_->submit(std::move(submission), now); });
+      calls_.ask(call,
+                 [&](TimePoint now) { return scheduler_->submit(std::move(submission), now); });
     }
   } catch (const std::exception&) {
     data_.blobs().unpin(blobs);
@@ -131,7 +124,31 @@ std::vector<Digest> Submissions::submit(const std::string& id,
   }
   own_try.reset();
   calls_.await_durable(lock, id);
+  calls_.count_as_made(call);
   return {};
+}
+
+bool Submissions::has_taken(const std::string& id, const std::string& call) {
+  std::unique_lock lock = scheduler_.lock();
+  if (!calls_.made(call)) {
+    return false;
+  }
+  calls_.await_durable(lock, id);
+  return true;
+}
+
+bool Submissions::has_job(const std::string& id,
+                          const JobSpecification& specification,
+                          const SubmitOptions& options) const {
+  const Job* const job = scheduler_->find(id);
+  if (job != nullptr && job->digest != job_digest(specification)) {
+    throw invalid_input("job '" + id + "' exists with another specification; use another --id");
+  }
+  if (job != nullptr && !has_options(*job, options)) {
+    throw invalid_input("job '" + id + "' exists with another --model, --priority or --weight; " +
+                        "use another --id");
+  }
+  return job != nullptr;
 }
 
 std::shared_ptr<void> Submissions::await_earlier_tries(const std::string& id) {
@@ -207,7 +224,8 @@ JobSubmission Submissions::admit(const std::string& id,
   return admit_prediction(id, specification, *file, data_.blobs());
 }
 
-void Submissions::check_room_for_a_job(const JobSpecification& specification) const {
+void Submissions::check_room_for_a_job(const JobSpecification& specification,
+                                       const JobPriority& priority) const {
   // There may be more than that: it may have been lowered at the last start.
   if (const std::size_t jobs = scheduler_->jobs().all().size() - scheduler_->jobs().ended().size();
       jobs >= jobs_max_) {
@@ -223,14 +241,20 @@ void Submissions::check_room_for_a_job(const JobSpecification& specification) co
     return bytes_of_rounds(job, 1);
   };
   std::uint64_t held = 0;
+  bool is_most_urgent = true;
   for (const std::string& id : scheduler_->jobs().all()) {
     const Job& job = scheduler_.job_at(id);
     held += has_ended(job.state) ? 0 : more_bytes(*job.specification);
+    is_most_urgent =
+        is_most_urgent && (has_ended(job.state) || job.priority.level < priority.level);
   }
   const std::uint64_t room = std::max(data_.bytes_max(), kRoomForWeightsMin);
-  // A job alone is taken whatever its size, since no waiting would help it.
-  if (const std::uint64_t more = more_bytes(specification);
-      held > 0 && more > room - std::min(held, room)) {
+  const std::uint64_t more = more_bytes(specification);
+  // A job alone is taken whatever its size, since no waiting would help it. Less urgent ones cannot
+  // give their room back, so it is overdrawn for their betters, and for jobs within an even share.
+  const bool may_overdraw =
+      held == 0 || more <= room / jobs_max_ || (is_most_urgent && more <= room && held / 2 <= room);
+  if (!may_overdraw && more > room - std::min(held, room)) {
     throw Error(ErrorCode::kUnavailable,
                 "the coordinator has no room for the weights of the job, " + std::to_string(more) +
                     " bytes: jobs that have not ended take " + std::to_string(held) + " of " +

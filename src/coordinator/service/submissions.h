@@ -36,19 +36,28 @@ class Submissions {
         jobs_max_(jobs_max) {}
 
   /// Queues the job and returns nothing, or returns the blobs that must be put first. The same id
-  /// with the same specification is the same job, already submitted. Throws Error(kInvalidInput)
+  /// with the same specification is the same job, already submitted. So is that of the same `call`,
+  /// as in DurableCalls, though it may have ended and be gone by now. Throws Error(kInvalidInput)
   /// that names what is wrong, Error(kUnavailable) when stopping or when there are too many jobs,
   /// Error(kFailed) when the store cannot take it.
   [[nodiscard]] std::vector<Digest> submit(const std::string& id,
                                            const JobSpecification& specification,
-                                           const SubmitOptions& options = {});
+                                           const SubmitOptions& options = {},
+                                           const std::string& call = {});
+  /// Whether submit() has taken the job by this call, for a caller who cannot make it again.
+  [[nodiscard]] bool has_taken(const std::string& id, const std::string& call);
 
  private:
+  /// With the scheduler's lock. Throws Error(kInvalidInput) if another job has the id.
+  [[nodiscard]] bool has_job(const std::string& id,
+                             const JobSpecification& specification,
+                             const SubmitOptions& options) const;
   /// See job_intake.h. Throws Error(kNotFound) if the model of a prediction job is not here.
   [[nodiscard]] JobSubmission admit(const std::string& id,
                                     const std::shared_ptr<const JobSpecification>& specification);
   /// Throws Error(kUnavailable) if there are too many jobs for one more, or too many weights.
-  void check_room_for_a_job(const JobSpecification& specification) const;
+  void check_room_for_a_job(const JobSpecification& specification,
+                            const JobPriority& priority) const;
   /// Tries for one id come one after the other: a client that had no answer in time would else have
   /// the same work done twice, and give up on a job that is still to come. Throws NotDurableYet
   /// after some seconds.

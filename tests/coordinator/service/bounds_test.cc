@@ -112,6 +112,28 @@ TEST_F(Bounds, NoJobIsTakenWhoseWeightsHaveNoRoomBesideThoseOfOthers) {
   EXPECT_THAT(coordinator_->submissions().submit("c", small, {}), SizeIs(1)) << "its shard";
 }
 
+TEST_F(Bounds, TheWeightsOfAJobKeepNeitherASmallNorAMoreUrgentOneOut) {
+  JobSpecification small = *ended_job("job").specification;
+  small.training().rule = {.topology = {{2, 2, 2}}, .eta = 1, .epochs = 1};
+  small.training().validation = small.shards;
+  JobSpecification medium = small;
+  medium.training().rule.topology = {{2, 512, 512, 2}};
+  JobSpecification large = small;
+  large.training().rule.topology = {{2, 3000, 3000, 2}};  // Beyond the room of 64 MiB.
+  options_.blob_bytes_max = 1000;
+  StoredState state = store_.load();
+  StoredJob& job = state.jobs.emplace_back(ended_job("paused"));
+  job.specification = std::make_shared<JobSpecification>(large);
+  job.state = JobState::kPaused;
+  job.checkpoint.weights = make_blob("weights");
+  start({}, std::move(state));
+  Submissions& submissions = coordinator_->submissions();
+  EXPECT_THAT(submissions.submit("job", small), SizeIs(1)) << "its shard";
+  EXPECT_THAT(submissions.submit("job", medium, {.priority = {.level = 1}}), SizeIs(1));
+  EXPECT_THAT([&] { return submissions.submit("job", medium); },
+              testing::ThrowsMessage<Error>(HasSubstr("no room for the weights")));
+}
+
 TEST_F(Bounds, TheWeightsOfAJobAloneAlwaysHaveRoom) {
   JobSpecification large = *ended_job("job").specification;
   large.training().rule = {.topology = {{2, 3000, 3000, 2}}, .eta = 1, .epochs = 1};

@@ -76,6 +76,36 @@ TEST_F(RepeatedCalls, SubmitTheSameJobOnlyIfAllThatIsAskedForIsTheSame) {
       coordinator_->submissions().submit("nightly", specification_, {.model = "m"})));
 }
 
+TEST_F(RepeatedCalls, RunNoJobAgainThatIsGoneByNow) {
+  const auto try_once = [&](const std::string& call) {
+    for (const Blob& blob : blobs_) {
+      coordinator_->data().put_blob(blob);
+    }
+    EXPECT_TRUE(
+        coordinator_->submissions().submit("mine", specification_, {.model = "m"}, call).empty());
+  };
+  try_once("call");
+  ASSERT_EQ(finish("mine").state, wire::JobState::SUCCEEDED);
+  try_once("finds it there");
+  remove_when_settled("mine");
+  try_once("call");
+  try_once("finds it there");
+  EXPECT_TRUE(coordinator_->jobs().list(0, {}).empty());
+  restart();
+  try_once("call");
+  try_once("finds it there");
+  EXPECT_TRUE(coordinator_->jobs().list(0, {}).empty());
+  try_once("another");
+  EXPECT_EQ(finish("mine").registered, "m@2");
+}
+
+TEST_F(RepeatedCalls, FindNewsOfAJobAfterARestart) {
+  train("job", "");
+  const std::int64_t before = finish("job").revision;
+  restart();
+  EXPECT_GT(finish("job").revision, before);
+}
+
 TEST_F(RepeatedCalls, DeleteNoModelThatHasTheNameByNow) {
   train("a", "m");
   coordinator_->models().delete_model("m", "call");

@@ -64,6 +64,7 @@ Actions Scheduler::restore(std::vector<StoredJob> jobs,
   const std::set<std::string> taken = with_taken_results(jobs);
   for (StoredJob& stored : jobs) {
     Job job = job_from(std::move(stored));
+    job.version += (options_.epoch - 1) << 32U;  // News to whoever followed it before this start.
     if (planted("restore-forgets-line")) {
       job.place = jobs_.new_place();
     }

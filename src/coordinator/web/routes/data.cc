@@ -103,9 +103,10 @@ std::string submit(Call& call, const Request& request, const Job& job, const std
   check_job_id(id);
   const SubmitOptions options = {
       model, {request.priority, wire::unsigned_from<std::uint32_t>(request.weight, "'weight'")}};
+  const std::string change = request.call_id.empty() ? random_id(32) : request.call_id;
   for (BlobIntake intake(coordinator.data());;) {
     try {
-      if (coordinator.submissions().submit(id, job.specification, options).empty()) {
+      if (coordinator.submissions().submit(id, job.specification, options, change).empty()) {
         return id;
       }
       intake.try_to_put(job.blobs);
@@ -189,6 +190,26 @@ wire::JobAccepted predict_data(Call& call, const wire::PredictDataRequest& reque
   return accepted;
 }
 
+/// All tries with one call_id are about one job, which stays accepted when its table or its model
+/// is gone by the next try.
+template <class Request, wire::JobAccepted (*kAccept)(Call&, const Request&)>
+wire::JobAccepted accept_once(Call& call, const Request& request) {
+  Request named = request;
+  if (named.job_id.empty() && !named.call_id.empty()) {
+    named.job_id = "job-" + named.call_id.substr(0, 12);  // Of a digest: see with_own_call_id().
+  }
+  try {
+    return kAccept(call, named);
+  } catch (const Error&) {
+    if (!call.backend.coordinator.submissions().has_taken(named.job_id, named.call_id)) {
+      throw;
+    }
+    wire::JobAccepted accepted;
+    accepted.job_id = call.subject = named.job_id;
+    return accepted;
+  }
+}
+
 }  // namespace
 
 Routes data_routes() {
@@ -210,14 +231,17 @@ Routes data_routes() {
             "deleteData",
             "Deletes a table; its jobs and models stay.",
             delete_data),
-      route("POST /api/v1/jobs", "submitJob", "Trains a model of a table.", train_data)
+      route("POST /api/v1/jobs",
+            "submitJob",
+            "Trains a model of a table.",
+            accept_once<wire::TrainDataRequest, train_data>)
           .needing("data_id")
           .failing(404)
           .failing(503),
       route("POST /api/v1/jobs:predict",
             "submitJob.prediction",
             "Predicts all rows of a table, as a job.",
-            predict_data)
+            accept_once<wire::PredictDataRequest, predict_data>)
           .needing("data_id")
           .needing("model")
           .failing(404)
