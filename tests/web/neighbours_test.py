@@ -67,6 +67,37 @@ class Submissions(Case):
             self.ok("POST jobs/" + change, {"call_id": "1"})
             eventually(lambda: self.ok("GET jobs/" + change[0])["state"] == state, 20)
 
+    def test_one_with_a_call_id_runs_once_though_its_job_is_gone(self):
+        self.start(nodes=0)
+        request = {"data_id": self.upload(), "call_id": "1"}
+        job = self.ok("POST jobs", request)["job_id"]
+        self.ok(f"POST jobs/{job}:cancel", {})
+        eventually(lambda: self.ask(f"DELETE jobs/{job}").status == 200)
+        self.assertEqual(self.ok("POST jobs", request)["job_id"], job)
+        self.ok("DELETE data/" + request["data_id"])
+        self.assertEqual(self.ok("POST jobs", request)["job_id"], job)
+        self.assertEqual(self.ok("GET jobs")["jobs"], [])
+
+    def test_a_table_of_answers_is_not_refused_for_the_size_of_their_json(self):
+        self.start()
+        labels = "".join(f"{n % 100},{'x' * 100}{n % 100}\n" for n in range(1000))
+        self.ok("POST jobs", {"data_id": self.upload(f"a,b\n{labels}".encode()), "job_id": "j", "model": "m", "preset": "fast"})
+        eventually(lambda: self.ok("GET jobs/j")["state"] == "succeeded", 120)
+        for accepted, status in ("text/csv", 200), ("application/json", 413):
+            headers = {"Content-Type": "text/csv", "Accept": accepted}
+            self.assertEqual(self.ask("POST predictions?model=m", b"a\n" + b"1\n" * 6000, headers).status, status)
+
+    def test_short_jobs_leave_a_running_task_in_the_timeline(self):
+        self.start(nodes=2)
+        table = self.folder / "few.csv"
+        table.write_bytes(fruit(60))
+        train = ("job", "submit", "train", "--data", table, "--hidden", "4", "--rounds", "1", "--eta", "0.00001", "--min-loss-change", "0")
+        self.client(*train, "--epochs", "99999999", "--id", "long", "--no-wait")
+        eventually(lambda: self.ok("GET timeline?job_id=long")["spans"])
+        for _ in range(65):
+            self.client(*train, "--epochs", "1")
+        self.assertTrue(self.ok("GET timeline?job_id=long")["spans"])
+
     def test_many_tables_of_one_caller_hold_up_another_one_for_a_turn(self):
         self.start()
         self.train()

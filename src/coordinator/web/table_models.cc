@@ -18,12 +18,16 @@ TableModel spelled(std::shared_ptr<const ServedModel> served) {
     longest = std::max(longest, bytes);
   }
   model.answer_bytes += longest;
+  // All probabilities are in memory until the table is written.
+  model.table_answer_bytes = std::min<std::uint64_t>(
+      model.answer_bytes,
+      3 * kOfNumber + longest + served->layout.amounts * kOfNumber + served->layout.value_bytes());
   model.served = std::move(served);
   return model;
 }
 
-void check_answer_size(const TableModel& model, std::size_t rows) {
-  if (const std::uint64_t most = std::max<std::uint64_t>(1, kAnswerBytesMax / model.answer_bytes);
+void check_answer_size(std::uint64_t row_bytes, std::size_t rows) {
+  if (const std::uint64_t most = std::max<std::uint64_t>(1, kAnswerBytesMax / row_bytes);
       rows > most) {
     throw http::Refusal(413,
                         "the answer would be too large: ask for " + std::to_string(most) +
@@ -76,7 +80,7 @@ Predictions TableModels::predict(const TableModel& model,
                                  std::size_t rows,
                                  const Encode& encode,
                                  const Asker& asker) {
-  check_answer_size(model, rows);
+  check_answer_size(asker.answer_bytes, rows);
   const std::size_t row_bytes = model.served->features * sizeof(float);
   const std::size_t at_once = rows_of_part(*model.served);
   // The body, its rows as they were written, and its texts; cells, where rows start, and results.
@@ -99,7 +103,7 @@ Predictions TableModels::predict(const TableModel& model,
     all.classes += part.classes;
     all.values += part.values;
   }
-  asker.exchange.take_room(rows * model.answer_bytes);
+  asker.exchange.take_room(rows * asker.answer_bytes);
   return all;
 }
 

@@ -22,14 +22,15 @@ struct TableModel {
   std::vector<exchange::GraphInput> inputs;  ///< As the model's ONNX file has them.
   std::string name_in_json;
   std::vector<std::string> labels_in_json;
-  std::uint64_t answer_bytes = 0;  ///< At most, for a row.
+  std::uint64_t answer_bytes = 0;        ///< At most, for a row in JSON.
+  std::uint64_t table_answer_bytes = 0;  ///< For a row of a table, which shows one class alone.
 };
 
 /// Without signature and inputs: enough to write what it has said.
 [[nodiscard]] TableModel spelled(std::shared_ptr<const ServedModel> served);
 
 /// Throws http::Refusal(413) if the answer to so many rows may have more than kAnswerBytesMax.
-void check_answer_size(const TableModel& model, std::size_t rows);
+void check_answer_size(std::uint64_t row_bytes, std::size_t rows);
 
 /// Thread-safe. Throws as RemotePredictor::predict().
 class TableModels {
@@ -40,6 +41,7 @@ class TableModels {
     std::string caller;
     http::Exchange& exchange;
     std::size_t body_bytes = 0;
+    std::uint64_t answer_bytes = 0;  ///< For a row, as TableModel has them for the format.
   };
 
   /// Both must outlive it.

@@ -37,10 +37,14 @@ void Timeline::offered(const TaskId& task, const Address& node, TimePoint ready_
   constexpr std::size_t kOffersKept = 1000;
   const std::lock_guard lock(mutex_);
   if (jobs_.size() >= kJobsKept && !jobs_.contains(task.job)) {
-    jobs_.erase(
-        std::min_element(jobs_.begin(), jobs_.end(), [](const auto& one, const auto& other) {
-          return one.second.offers.back().span.start < other.second.offers.back().span.start;
-        }));
+    // A long task must not lose its bar to a stream of short jobs.
+    jobs_.erase(std::ranges::min_element(jobs_, {}, [](const auto& one) {
+      const std::deque<Offer>& offers = one.second.offers;
+      const bool is_running = std::ranges::any_of(offers, [](const Offer& offer) {
+        return offer.span.outcome == wire::OfferOutcome::RUNNING;
+      });
+      return std::pair(is_running, offers.back().span.start);
+    }));
   }
   OfJob& job = jobs_[task.job];
   if (job.offers.size() >= kOffersKept) {

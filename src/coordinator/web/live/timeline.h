@@ -12,7 +12,8 @@
 
 namespace gradmill::coordinator::web {
 
-/// The last 1000 offers of each of the 64 jobs that had one last. Thread-safe; its lock is a leaf.
+/// The last 1000 offers of each of 64 jobs: those with one that runs, and those that had one last.
+/// Thread-safe; its lock is a leaf.
 class Timeline final : public WorkListener {
  public:
   void offered(const TaskId& task, const Address& node, TimePoint ready_at) override;

@@ -207,8 +207,8 @@ http::Response infer(Call& call) {
   const table::CellRows rows =
       rows_in_tensors(std::move(request.inputs), binary, model->signature.encoder, model->inputs);
   request.outputs = std::vector<RequestedOutput>();  // Its memory is not counted from here on.
-  const Predictions said =
-      call.backend.models.predict(*model, rows, {call.caller(), call.exchange, body.size()});
+  const Predictions said = call.backend.models.predict(
+      *model, rows, {call.caller(), call.exchange, body.size(), model->answer_bytes});
   return inference_response(request.id,
                             call.backend.models.notes_on(reference_in(call), *model),
                             outputs,

@@ -87,11 +87,13 @@ http::Response predict_table(Call& call,
   const auto encode = [&](std::size_t first, std::size_t count) {
     return encoder.encode(table, engine::rows_from(first, count));
   };
+  const bool wants_table = call.request().header("accept") == kCsv;
+  const std::uint64_t answer_bytes = wants_table ? model.table_answer_bytes : model.answer_bytes;
   Predictions said = call.backend.models.predict(
-      model, table.rows(), encode, {call.caller(), call.exchange, body.size()});
+      model, table.rows(), encode, {call.caller(), call.exchange, body.size(), answer_bytes});
   engine::withhold(said, model.served->layout, engine::rows_from(0, table.rows()), incomplete);
   notes.insert(notes.end(), table.notes.begin(), table.notes.end());
-  if (call.request().header("accept") == kCsv) {
+  if (wants_table) {
     return {.type = "text/csv; charset=utf-8",
             .body = answered_table(written, model, said.view(model.served->layout)),
             .headers = as_headers(notes)};
@@ -117,7 +119,7 @@ http::Response predict_json(Call& call,
                             std::size_t body_bytes,
                             std::vector<std::string> notes) {
   const table::Encoder& encoder = model.signature.encoder;
-  check_answer_size(model, rows.size());
+  check_answer_size(model.answer_bytes, rows.size());
   table::CellRows cells;
   engine::Rows odd;
   try {
@@ -134,8 +136,8 @@ http::Response predict_json(Call& call,
     row.clear();  // The destructor would first move all cells to a stack of its own.
   }
   const std::size_t count = std::exchange(rows, nullptr).size();
-  Predictions said =
-      call.backend.models.predict(model, cells, {call.caller(), call.exchange, body_bytes});
+  Predictions said = call.backend.models.predict(
+      model, cells, {call.caller(), call.exchange, body_bytes, model.answer_bytes});
   if (!odd.empty()) {
     engine::withhold(said, model.served->layout, engine::rows_from(0, count), odd);
   }
