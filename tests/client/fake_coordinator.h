@@ -342,6 +342,7 @@ class FakeCoordinator final : public wire::CoordinatorServiceNull, public CallCh
   }
 
   void getBlob(wire::GetBlobResponse& response, const wire::GetBlobRequest& request) override {
+    before_fetch();
     const auto found = blobs.find(wire::blob_from(request.blob, "the blob").digest);
     if (found == blobs.end()) {
       throw Error(ErrorCode::kNotFound, "the blob is gone");
@@ -354,6 +355,7 @@ class FakeCoordinator final : public wire::CoordinatorServiceNull, public CallCh
   std::set<std::string> call_ids;  ///< Of those that are made until all is done.
   ServedModel served;
   std::deque<Digest> files = {Digest{}};  ///< Of the models that predictions are of.
+  std::function<void()> before_fetch = [] {};
   int submits = 0;
   std::string submitted_id;
   std::set<std::string> submission_calls;

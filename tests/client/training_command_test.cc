@@ -444,6 +444,16 @@ TEST_F(TrainingCommandTest, NoFailureAfterTheSubmissionLooksLikeARefusal) {
   EXPECT_NE(err_.str().find("has job j"), std::string::npos) << err_.str();
 }
 
+TEST_F(TrainingCommandTest, SaysWhereTheModelIsWhenInterruptedWhileFetchingIt) {
+  request_.output = path("model.safetensors");
+  link_.before_fetch = [&] {
+    interrupted_ = true;
+    throw Error(ErrorCode::kUnavailable, "interrupted");
+  };
+  EXPECT_THAT([&] { return run(); },
+              testing::ThrowsMessage<Error>(testing::HasSubstr("job output j --output FILE")));
+}
+
 TEST_F(TrainingCommandTest, LeavesAJobThatGoesOn) {
   interrupted_ = true;
   EXPECT_EQ(run(), 130);

@@ -168,7 +168,7 @@ bool tell_of_failure(const std::function<void()>& write,
     return true;
   } catch (const Error& error) {
     if (console.interrupted) {
-      throw;
+      throw Error(error.code(), std::string(error.what()) + "; " + advice);
     }
     const bool is_gone = error.code() == ErrorCode::kNotFound;
     console.err << program_name() << ": " << error.what() << (is_gone ? "" : "; " + advice) << '\n'

@@ -45,7 +45,8 @@ void show_submitted(const std::string& job, Format format, const Console& consol
 [[nodiscard]] int exit_code_of(wire::JobState::type state);
 
 /// Writes what a job that has ended left, by `write`. A failure takes nothing else from the user:
-/// it is told, with `advice` unless the job is gone, and the result is false.
+/// it is told, with `advice` unless the job is gone, and the result is false. Once the user has
+/// interrupted, it is thrown on with the advice.
 [[nodiscard]] bool tell_of_failure(const std::function<void()>& write,
                                    const std::string& advice,
                                    const Console& console);

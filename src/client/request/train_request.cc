@@ -25,9 +25,9 @@ std::optional<Request> parse_train(const std::vector<std::string>& words) {
   add_training_options(line);
   line.epilogue(
       "It needs no option. The model is written to a file that is called as the table, unless\n"
-      "--output says otherwise. Ctrl-C keeps the model that is there by then, or leaves the job "
-      "to\n"
-      "its coordinator.\n");
+      "--output says otherwise; to NAME.2.safetensors if another training has written that file\n"
+      "meanwhile. Ctrl-C keeps the model that is there by then, or leaves the job to its "
+      "coordinator.\n");
   std::vector<std::string> rest = words;
   const std::vector<std::string> further = take_further_words(rest, 1);
   const auto arguments = line.parse(rest);
