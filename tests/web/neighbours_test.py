@@ -405,6 +405,25 @@ class Submissions(Case):
         self.assertEqual(sum(self.ok("GET coordinator")["nodes"].values()), 1)
         self.assertEqual(self.ok("GET /metrics").count(b"\ngradmill_node_up{"), 1)
 
+    def test_a_node_that_worked_by_two_names_is_one_in_the_reports_of_a_job(self):
+        self.start()
+        (self.folder / "few.csv").write_bytes(fruit())
+        self.client("job", "submit", "train", "--data", "few.csv", "--hidden", "4", "--rounds", "100000", "--epochs", "100",
+                    "--eta", "0.00001", "--id", "j", "--no-wait")
+        eventually(lambda: self.ok("GET jobs/j")["round"] > 0)
+        self.client("node", "leave", self.node.address)
+        self.client("job", "pause", "j")
+        before = self.ok("GET jobs/j")["round"]
+        name = self.node.address.replace("127.0.0.1", "localhost")
+        self.client("node", "join", name)
+        self.client("job", "resume", "j")
+        eventually(lambda: self.ok("GET jobs/j")["round"] > before)
+        running = self.client("job", "show", "j", "--explain")
+        self.client("job", "cancel", "j")
+        for report in running, self.ok("GET jobs/j"), *(self.client("job", "show", "j", view) for view in ("--explain", "--profile")):
+            self.assertNotIn(self.node.address, json.dumps(report))
+            self.assertIn(name, json.dumps(report))
+
     def test_versions_that_were_asked_once_hide_none_that_is_in_use(self):
         self.start()
         self.train(data_id=self.upload(("weight,y\n" + "1,a\n2,b\n" * 9).encode()))

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "coordinator/core/kinds/prediction.h"
+#include "coordinator/service/status_report.h"
 #include "wire/scheduling_convert.h"
 #include "wire/status_convert.h"
 
@@ -295,14 +296,8 @@ class Look {
 
 /// What nodes did for a job that has ended, members or not.
 std::vector<wire::NodeExplanation> deeds(const Scheduler& scheduler, const Job& job) {
-  std::map<std::string, NodeTally> tallies = scheduler.tallies(job);
-  for (NodeId id = 0; id < scheduler.nodes().size(); ++id) {
-    if (scheduler.nodes().at(id).counts()) {
-      tallies.try_emplace(scheduler.nodes().at(id).address.text());
-    }
-  }
   std::vector<wire::NodeExplanation> nodes;
-  for (const auto& [address, tally] : tallies) {
+  for (const auto& [address, tally] : tallies_of_all(scheduler, job)) {
     wire::NodeExplanation& node = nodes.emplace_back();
     node.node = address;
     node.tasks = static_cast<std::int64_t>(tally.tasks);
@@ -329,11 +324,11 @@ wire::ExplainJobResponse explain(const Scheduler& scheduler, const Job& job, Tim
     explanation.nodes = deeds(scheduler, job);
     return explanation;
   }
-  const std::map<std::string, NodeTally> tallies = scheduler.tallies(job);
+  const std::map<std::string, NodeTally> tallies = tallies_of_all(scheduler, job);
   const std::vector<std::uint32_t> pending = examples_of_pending(job);
   for (NodeId id = 0; id < scheduler.nodes().size(); ++id) {
     const Node& known = scheduler.nodes().at(id);
-    if (!known.counts()) {
+    if (!known.counts() || !tallies.contains(known.address.text())) {  // As another name is not.
       continue;
     }
     const Look look(scheduler, job, pending, id, now);
@@ -341,8 +336,7 @@ wire::ExplainJobResponse explain(const Scheduler& scheduler, const Job& job, Tim
     node.node = known.address.text();
     node.offers = look.offers();
     node.queued = look.queued();
-    const auto tally = tallies.find(node.node);
-    node.tasks = tally == tallies.end() ? 0 : static_cast<std::int64_t>(tally->second.tasks);
+    node.tasks = static_cast<std::int64_t>(tallies.at(node.node).tasks);
     if (const std::optional<double> share = look.recent_share()) {
       node.__set_recent_share(*share);
     }

@@ -28,6 +28,7 @@ wire::JobStatus JobService::follow(const JobQuery& query, std::chrono::milliseco
   wire::AnswerRoom room;
   std::vector<RoundReport> rounds;
   std::uint32_t stored = 0;
+  std::map<std::string, std::string> counted_names;
   {
     std::unique_lock lock = scheduler_.lock();
     if (query.version > 0 && query.gather.count() > 0) {
@@ -40,6 +41,9 @@ wire::JobStatus JobService::follow(const JobQuery& query, std::chrono::milliseco
     scheduler_.check_running();
     const Job& job = scheduler_.job_at(query.job);
     status = status_of(job, room);
+    if (query.with_tasks) {
+      counted_names = scheduler_->nodes().counted_names();
+    }
     const std::uint32_t due = reports_due(job, query);
     const TrainingWork* const training = training_of(job);
     if (query.with_tasks || training == nullptr || training->finished().empty()) {
@@ -56,6 +60,11 @@ wire::JobStatus JobService::follow(const JobQuery& query, std::chrono::milliseco
   }
   for (RoundReport& round : rounds) {
     round.tasks.resize(query.with_tasks ? round.tasks.size() : 0);
+    for (TaskReport& task : round.tasks) {
+      if (const auto counted = counted_names.find(task.node); counted != counted_names.end()) {
+        task.node = counted->second;
+      }
+    }
   }
   add_rounds(status, rounds, room);
   return status;

@@ -68,19 +68,6 @@ Report report_job(const Job& job) {
   return report;
 }
 
-/// By the names of nodes, and also of members that have done nothing for the job, by one name each.
-std::vector<std::pair<std::string, NodeTally>> tallies_of_all(const Scheduler& scheduler,
-                                                              const Job& job) {
-  std::map<std::string, NodeTally> all = scheduler.tallies(job);
-  for (NodeId node = 0; node < scheduler.nodes().size(); ++node) {
-    const Node& one = scheduler.nodes().at(node);
-    if (one.counts() && !one.first_name) {
-      all.try_emplace(one.address.text());
-    }
-  }
-  return {all.begin(), all.end()};
-}
-
 wire::NodeReport report_tally(const std::pair<std::string, NodeTally>& node) {
   wire::NodeReport report;
   report.node = node.first;
@@ -169,8 +156,9 @@ wire::JobStatus report_status(const Scheduler& scheduler, const Job& job, wire::
     report.__set_parameters_sha256(wire::to_wire(weights.digest));
     report.parameters_bytes = static_cast<std::int64_t>(weights.bytes);
   }
-  static_cast<void>(
-      wire::fill(report.nodes, room, tallies_of_all(scheduler, job), 0, report_tally));
+  const std::map<std::string, NodeTally> by_name = tallies_of_all(scheduler, job);
+  const std::vector<std::pair<std::string, NodeTally>> tallies(by_name.begin(), by_name.end());
+  static_cast<void>(wire::fill(report.nodes, room, tallies, 0, report_tally));
   report.job_digest = wire::to_wire(job.digest);
   return report;
 }
@@ -207,6 +195,24 @@ wire::JobSummary summarize(const Scheduler& scheduler, const Job& job) {
     summary.tasks += static_cast<std::int64_t>(tally.tasks);
   }
   return summary;
+}
+
+std::map<std::string, NodeTally> tallies_of_all(const Scheduler& scheduler, const Job& job) {
+  const NodeRegistry& nodes = scheduler.nodes();
+  const std::map<std::string, std::string> counted = nodes.counted_names();
+  std::map<std::string, NodeTally> all;
+  for (const auto& [name, tally] : scheduler.tallies(job)) {
+    NodeTally& sum = all[counted.contains(name) ? counted.at(name) : name];
+    sum.tasks += tally.tasks;
+    sum.refused += tally.refused;
+    sum.failed += tally.failed;
+  }
+  for (NodeId node = 0; node < nodes.size(); ++node) {
+    if (const Node& one = nodes.at(node); one.counts() && !counted.contains(one.address.text())) {
+      all.try_emplace(one.address.text());
+    }
+  }
+  return all;
 }
 
 wire::JobEvent report_event(const JobEvent& event) {

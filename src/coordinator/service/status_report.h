@@ -31,6 +31,10 @@ void add_rounds(wire::JobStatus& to,
 /// What a list of jobs shows of one, without what the registry has of it, and a notice.
 [[nodiscard]] wire::JobSummary summarize(const Scheduler& scheduler, const Job& job);
 
+/// What each node has done for the job, members that have done nothing included, by one name each.
+[[nodiscard]] std::map<std::string, NodeTally> tallies_of_all(const Scheduler& scheduler,
+                                                              const Job& job);
+
 /// What happened to a job.
 [[nodiscard]] wire::JobEvent report_event(const JobEvent& event);
 

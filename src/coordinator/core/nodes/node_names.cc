@@ -30,12 +30,42 @@ std::set<NodeId> NodeRegistry::names_of(NodeId id) const {
   return names == processes_.end() ? std::set<NodeId>{id} : names->second;
 }
 
-bool NodeRegistry::is_counted_name(NodeId id) const {
-  const auto rank = [&](NodeId name) {
+NodeId NodeRegistry::counted_among(const std::set<NodeId>& names) const {
+  return std::ranges::min(names, {}, [&](NodeId name) {
     const Node& node = nodes_.at(name);
-    return std::tuple(!node.counts(), !node.reachable(), node.first_name.has_value());
-  };
-  return nodes_.at(id).counts() && id == std::ranges::min(names_of(id), {}, rank);
+    return std::tuple(!node.counts(),
+                      node.state != NodeState::kAlive,
+                      !node.reachable(),
+                      node.first_name.has_value());
+  });
+}
+
+bool NodeRegistry::is_counted_name(NodeId id) const {
+  return nodes_.at(id).counts() && id == counted_among(names_of(id));
+}
+
+std::map<std::string, std::string> NodeRegistry::counted_names() const {
+  std::map<NodeId, std::set<NodeId>> by_origin;
+  for (NodeId id = 0; id < nodes_.size(); ++id) {
+    if (const NodeId origin = nodes_[id].origin; origin != id) {
+      by_origin[origin].insert({origin, id});
+    }
+  }
+  std::map<std::string, std::string> counted;
+  for (const auto& [origin, names] : by_origin) {
+    const Node& first = nodes_[counted_among(names)];
+    for (const NodeId name : names) {
+      const Node& other = nodes_[name];
+      // An address may have come to be that of another process, or of a new member.
+      const bool is_another_node =
+          (other.reachable() && other.hello.incarnation != first.hello.incarnation) ||
+          find(other.address).value_or(name) != name;
+      if (other.address != first.address && !is_another_node) {
+        counted.emplace(other.address.text(), first.address.text());
+      }
+    }
+  }
+  return counted;
 }
 
 bool NodeRegistry::is_out_by_another_name(NodeId id) const {

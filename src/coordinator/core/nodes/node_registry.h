@@ -185,6 +185,9 @@ class NodeRegistry {
   [[nodiscard]] std::set<NodeId> names_of(NodeId id) const;
   /// Whether people are to count the node by this name: one of all, if possible one that works.
   [[nodiscard]] bool is_counted_name(NodeId id) const;
+  /// That one for each other name, as host:port. It may change with each start and each failure,
+  /// so whatever was noted by name is told by these.
+  [[nodiscard]] std::map<std::string, std::string> counted_names() const;
   /// Whether its process was taken out by another name, and nobody has asked for it by this since.
   [[nodiscard]] bool is_out_by_another_name(NodeId id) const;
   /// Whether an offer of a task of `job` has not been answered.
@@ -275,6 +278,7 @@ class NodeRegistry {
 
   static void count_missed(Node& node);
   [[nodiscard]] std::optional<NodeId> first_name_of(NodeId id) const;
+  [[nodiscard]] NodeId counted_among(const std::set<NodeId>& names) const;
   /// Says of a node why it does without tasks while it has another name.
   [[nodiscard]] std::string other_name_in_words(const Node& node) const;
   void set_incarnation(NodeId id, const std::string& incarnation);
