@@ -193,6 +193,7 @@ void Coordinator::change_models(const CallMade& call,
     std::unique_lock lock = scheduler_.lock();
     const std::optional<std::int64_t> made_ms = calls_.made(call.call);
     lock.unlock();
+    bool has_changed = false;
     model_keeper_.change([&](ModelRegistry& registry) -> std::vector<Record> {
       if (made_ms) {
         if (again) {
@@ -201,13 +202,17 @@ void Coordinator::change_models(const CallMade& call,
         return {};
       }
       std::vector<Record> records = edit(registry);
-      if (!call.call.empty() && !records.empty()) {
+      has_changed = !records.empty();
+      if (!call.call.empty() && has_changed) {
         records.emplace_back(call);
       }
       return records;
     });
     lock.lock();
-    calls_.add(call);
+    if (has_changed) {
+      calls_.add(call);
+    }
+    calls_.count_as_made(call.call);
   });
 }
 
@@ -220,6 +225,7 @@ void Coordinator::set_scheduling(SchedulingMode mode, const std::string& call) {
     calls_.ask(call, [&](TimePoint now) { return scheduler_->set_scheduling(mode, now); });
   }
   calls_.await_durable(lock, "");
+  calls_.count_as_made(call);
 }
 
 SchedulingMode Coordinator::scheduling() {

@@ -26,8 +26,9 @@ void DurableCalls::check_store() {
 }
 
 void DurableCalls::count_as_made(const std::string& call) {
-  if (!call.empty() && !made(call)) {
-    const CallMade record = {call, scheduler_->wall_ms(TimePoint::clock::now())};
+  const std::optional<std::int64_t> made_ms = made(call);
+  if (!call.empty() && (!made_ms || recent_calls_.take_unsaved(call))) {
+    const CallMade record = {call, made_ms.value_or(scheduler_->wall_ms(TimePoint::clock::now()))};
     recent_calls_.add(record);
     journal_.add(0, record);
   }
@@ -95,9 +96,22 @@ void DurableCalls::save(Save action) {
   const bool is_asked_for =
       asked_about_.empty() || (std::holds_alternative<StateChanged>(action.record) &&
                                job_of(action.record) == asked_about_);
-  journal_.add(action.ticket,
-               std::move(action.record),
-               is_asked_for ? std::exchange(asked_by_, {}) : CallMade{});
+  CallMade call = is_asked_for ? std::exchange(asked_by_, {}) : CallMade{};
+  if (call.call.empty() && std::holds_alternative<StateChanged>(action.record)) {
+    if (const auto put_off = put_off_.extract(job_of(action.record));
+        put_off && recent_calls_.take_unsaved(put_off.mapped().call)) {
+      call = put_off.mapped();
+    }
+  }
+  journal_.add(action.ticket, std::move(action.record), std::move(call));
+}
+
+void DurableCalls::note_unsaved(const CallMade& call) {
+  recent_calls_.set_unsaved(call.call);
+  if (const Job* const job = scheduler_->find(asked_about_);
+      !call.call.empty() && job != nullptr && job->next_command) {
+    put_off_[asked_about_] = call;
+  }
 }
 
 void DurableCalls::close() {

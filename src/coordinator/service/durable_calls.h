@@ -7,6 +7,7 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "coordinator/service/journal.h"
@@ -39,7 +40,8 @@ class DurableCalls {
   }
   /// A call was made and committed without the scheduler.
   void add(const CallMade& call) { recent_calls_.add(call); }
-  /// What the call asks for is durable, though perhaps by another one. From now on it is made.
+  /// What the call asks for is durable, though perhaps by another one. From now on it is made,
+  /// also after a restart and if it has changed nothing.
   void count_as_made(const std::string& call);
   /// As Journal::run(), for `work` that commits what `call` asks for, unless that is made. If its
   /// turn does not come, and an earlier try is being committed or has been, throws NotDurableYet:
@@ -53,7 +55,7 @@ class DurableCalls {
     asked_about_ = job;
     recent_calls_.add(asked_by_);
     scheduler_.decide(event);
-    asked_by_ = {};
+    note_unsaved(std::exchange(asked_by_, {}));
     scheduler_.tell_of_change();
   }
   /// As make(), for what await_durable() then waits for.
@@ -73,13 +75,18 @@ class DurableCalls {
   /// Hands the record to the journal, with the call that it is the change of.
   void save(Save action);
   /// The job has ended.
-  void forget(const std::string& job) { asked_.erase(job); }
+  void forget(const std::string& job) {
+    asked_.erase(job);
+    put_off_.erase(job);
+  }
   /// The journal has made its last commit.
   void close();
 
  private:
   [[nodiscard]] std::uint64_t ticket_of(const std::string& job) const;
   void set_in_journal(const std::string& call);
+  /// No record has taken the call along; empty: one has.
+  void note_unsaved(const CallMade& call);
 
   SharedScheduler& scheduler_;
   Journal& journal_;
@@ -87,6 +94,7 @@ class DurableCalls {
   bool asking_ = false;                         // ask() is under way
   CallMade asked_by_;                           // of make(), until its change has it
   std::string asked_about_;                     // the job, if any
+  std::map<std::string, CallMade> put_off_;     // by job: its command waits for a change under way
   std::string in_journal_;                      // the call whose work runs there
   RecentCalls recent_calls_;
   bool is_journal_closed_ = false;

@@ -89,6 +89,7 @@ void JobService::set_batch_rows(const std::string& id,
   if (calls_.made(call) || prediction_at(id).batch_rows == batch_rows) {
     // Of an earlier call, perhaps, since when the job may have ended.
     calls_.await_durable(lock, id);
+    calls_.count_as_made(call);
     return;
   }
   calls_.check_store();

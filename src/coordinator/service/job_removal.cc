@@ -51,6 +51,8 @@ void JobRemoval::remove(const std::string& id, const std::string& call) {
     if (!calls_.made(call)) {
       lock.unlock();
       remove_stored(forgettable({&chosen, 1}), made_now);
+      lock.lock();
+      calls_.count_as_made(call);  // Somebody else may have been quicker.
     }
   });
   try {

@@ -124,6 +124,9 @@ wire::ControlJobResponse JobService::control(const std::string& id,
     data_.check_data(id);
   }
   const Job& job = scheduler_.job_at(id);
+  if (!job.move) {
+    calls_.count_as_made(call);
+  }
   wire::ControlJobResponse response;
   response.job_id = id;
   response.state = wire::to_wire(job.state);

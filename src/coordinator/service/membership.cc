@@ -61,13 +61,12 @@ wire::NodeStatus Membership::add_node(const Address& address, const std::string&
     return scheduler_->nodes().find(address) && !is_taken_out(address);
   };
   std::unique_lock lock = scheduler_.lock_running();
-  const bool is_made = calls_.made(call).has_value();
-  if (!is_made && !is_member()) {
+  if (!calls_.made(call) && !is_member()) {
     lock.unlock();
     check_answers(address);
     lock = scheduler_.lock_running();
   }
-  if (!is_made) {
+  if (!calls_.made(call)) {  // A later try may have overtaken this one.
     // Another call may have added it, and waits to be durable: that stands, whatever became of it.
     if (!is_member()) {
       calls_.check_store();
@@ -78,6 +77,7 @@ wire::NodeStatus Membership::add_node(const Address& address, const std::string&
     });
   }
   calls_.await_durable(lock, "");
+  calls_.count_as_made(call);
   const NodeId node = node_at(address);
   // Its own heartbeats take over from here; what is shown should know of the first one.
   scheduler_.await(
@@ -109,6 +109,7 @@ wire::NodeStatus Membership::remove_node(const Address& address,
     sessions_.tell_of_changed_nodes();
   }
   calls_.await_durable(lock, "");
+  calls_.count_as_made(call);
   const auto running = [&] {  // By whichever of its names.
     const std::set<NodeId> names = scheduler_->nodes().names_of(node);
     return std::accumulate(names.begin(), names.end(), std::size_t{0}, [&](auto sum, NodeId name) {

@@ -156,6 +156,45 @@ TEST_F(RepeatedCalls, LeaveSettingsThatOthersHaveChangedSince) {
   EXPECT_NE(coordinator_->membership().nodes().at(0).state, wire::NodeState::LEFT);
 }
 
+TEST_F(RepeatedCalls, ThatChangedNothingChangeNothingAfterARestart) {
+  train("a", "m", 1);
+  train("b", "m", 2);
+  specification_.training().rounds = 100'000;
+  submit("job", specification_);
+  const Address node{"node", 1};
+  const auto ask_for_what_is = [&] {
+    coordinator_->models().promote("m@1", "champion", true, "promote");
+    coordinator_->set_scheduling(SchedulingMode::kGlobal, "global");
+    coordinator_->membership().add_node(node, "add");
+    coordinator_->jobs().control("job", JobCommand::kResume, seconds(5), "resume");
+  };
+  ask_for_what_is();
+  coordinator_->models().promote("m@2", "champion", true);
+  coordinator_->set_scheduling(SchedulingMode::kLocal);
+  coordinator_->jobs().control("job", JobCommand::kPause, seconds(30));
+  coordinator_->membership().remove_node(node, seconds(5));
+  restart();
+  ask_for_what_is();
+  EXPECT_EQ(champion(), 2U);
+  EXPECT_EQ(coordinator_->scheduling(), SchedulingMode::kLocal);
+  EXPECT_EQ(coordinator_->membership().nodes().at(0).state, wire::NodeState::LEFT);
+  EXPECT_EQ(coordinator_->jobs().details("job").status.state, wire::JobState::PAUSED);
+}
+
+TEST_F(RepeatedCalls, ThatWaitedForAnotherChangeAreKnownAfterARestart) {
+  specification_.training().rounds = 100'000;
+  submit("job", specification_);
+  store_->held = true;
+  coordinator_->jobs().control("job", JobCommand::kPause, milliseconds(0));
+  coordinator_->jobs().control("job", JobCommand::kResume, milliseconds(0), "resume");
+  store_->release();
+  coordinator_->jobs().control("job", JobCommand::kResume, seconds(30));
+  coordinator_->jobs().control("job", JobCommand::kPause, seconds(30));
+  restart();
+  EXPECT_EQ(coordinator_->jobs().control("job", JobCommand::kResume, seconds(5), "resume").state,
+            wire::JobState::PAUSED);
+}
+
 TEST_F(RepeatedCalls, LeaveAJobThatOthersHaveResumedSince) {
   specification_.training().rounds = 100'000;
   submit("job", specification_);
