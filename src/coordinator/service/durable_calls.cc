@@ -110,7 +110,7 @@ void DurableCalls::note_unsaved(const CallMade& call) {
   recent_calls_.set_unsaved(call.call);
   if (const Job* const job = scheduler_->find(asked_about_);
       !call.call.empty() && job != nullptr && job->next_command) {
-    put_off_[asked_about_] = call;
+    count_as_made(std::exchange(put_off_[asked_about_], call).call);  // This one overrides it.
   }
 }
 
