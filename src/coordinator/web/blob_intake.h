@@ -1,9 +1,11 @@
 // Blobs that a route puts for its caller, who does not try again by himself as a client does.
 #pragma once
 
+#include <algorithm>
 #include <chrono>
 #include <span>
 #include <thread>
+#include <utility>
 
 #include "base/error.h"
 #include "coordinator/service/job_data.h"
@@ -13,13 +15,18 @@ namespace gradmill::coordinator::web {
 /// Holds what it has put, as long as it lives. For one thread.
 class BlobIntake {
  public:
+  static constexpr std::chrono::milliseconds kPatience{10'000};
+
   /// `data` must outlive it.
-  explicit BlobIntake(JobData& data) : data_(data), held_(data.held_blobs()) {}
+  explicit BlobIntake(JobData& data, std::chrono::milliseconds patience = kPatience)
+      : data_(data), held_(data.held_blobs()), patience_(patience) {}
 
   /// False, after a pause, if there is no room: jobs that make some take a moment for it, and tell
-  /// nobody when they have. Throws Error(kUnavailable) once it has tried for ten seconds.
+  /// nobody when they have. Throws Error(kUnavailable) once its patience is over.
   bool try_to_put(std::span<const Blob> blobs) {
-    if (Clock::now() > deadline_) {
+    // From the first try on: what came before it was no wait for room.
+    deadline_ = std::min(deadline_, Clock::now() + patience_);
+    if (std::exchange(is_last_try_, Clock::now() > deadline_)) {
       throw Error(ErrorCode::kUnavailable,
                   "there is no room for the data (--cache-bytes); try again");
     }
@@ -44,7 +51,9 @@ class BlobIntake {
 
   JobData& data_;
   HeldBlobs held_;
-  const Clock::time_point deadline_ = Clock::now() + std::chrono::seconds(10);
+  const std::chrono::milliseconds patience_;
+  Clock::time_point deadline_ = Clock::time_point::max();
+  bool is_last_try_ = false;
 };
 
 }  // namespace gradmill::coordinator::web

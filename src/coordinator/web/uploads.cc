@@ -34,7 +34,7 @@ Uploads::Turn::Turn(Uploads& uploads,
                     const std::string& caller,
                     Purpose purpose,
                     std::uint64_t table_bytes)
-    : is_small_(purpose == Purpose::kAnswer || table_bytes < kLargeFrom) {
+    : uploads_(uploads), is_small_(purpose == Purpose::kAnswer || table_bytes < kLargeFrom) {
   const auto size = static_cast<std::size_t>(std::ranges::upper_bound(kLineFrom, table_bytes) -
                                              kLineFrom.begin());
   FairLine& line =
@@ -45,7 +45,23 @@ Uploads::Turn::Turn(Uploads& uploads,
   }
 }
 
-Uploads::Turn::~Turn() { give_back_freed_memory(); }
+Uploads::Turn::~Turn() {
+  give_back_freed_memory();
+  uploads_.kept_after_turns_ -= kept_;
+}
+
+bool Uploads::Turn::end_keeping(std::uint64_t bytes, std::uint64_t room) {
+  if (!is_small_) {
+    if ((uploads_.kept_after_turns_ += bytes) > room) {
+      uploads_.kept_after_turns_ -= bytes;
+      return false;
+    }
+    kept_ = bytes;
+    give_back_freed_memory();
+  }
+  turn_.reset();
+  return true;
+}
 
 wire::DataFile Uploads::add(const std::string& name,
                             const std::string& caller,

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <array>
+#include <atomic>
 #include <functional>
 #include <memory>
 #include <span>
@@ -37,8 +38,15 @@ class Uploads {
         turn_.reset();
       }
     }
+    /// What its holder keeps is counted elsewhere by now.
+    void end() { turn_.reset(); }
+    /// As end_if_small(), for a holder who keeps only so many bytes. That ends the turn of a large
+    /// table too, if all such holders keep no more than `room` together. Whether it has ended.
+    [[nodiscard]] bool end_keeping(std::uint64_t bytes, std::uint64_t room);
 
    private:
+    Uploads& uploads_;
+    std::uint64_t kept_ = 0;
     const bool is_small_;
     std::shared_ptr<void> turn_;
   };
@@ -69,6 +77,7 @@ class Uploads {
   // By Purpose and by size, so that nobody's gigabyte holds up a class. Large tables share the
   // lines of kJob, and those in all of them but the last have 336 MiB at most.
   std::array<std::array<FairLine, 8>, 3> lines_;
+  std::atomic<std::uint64_t> kept_after_turns_ = 0;  // bytes, of large tables
 };
 
 [[nodiscard]] wire::DataFile report_table(const StoredTable& table);

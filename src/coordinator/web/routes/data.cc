@@ -95,16 +95,33 @@ std::string model_of_table(const std::string& file) {
   return name.empty() ? "model" : name;
 }
 
-/// Returns the id of the job, once that is durable.
+/// Ends the turn in which the blobs were made, and returns how long they may wait for room. Who
+/// must keep his turn waits only for jobs that give way at once, since others wait for him.
+std::chrono::milliseconds leave_line(Uploads::Turn& turn,
+                                     std::span<const Blob> blobs,
+                                     const JobData& data) {
+  constexpr std::chrono::milliseconds kPatienceInTurn{500};
+  std::uint64_t bytes = 0;
+  for (const Blob& blob : blobs) {
+    bytes += blob.ref.bytes;
+  }
+  return turn.end_keeping(bytes, data.bytes_max()) ? BlobIntake::kPatience : kPatienceInTurn;
+}
+
+/// Returns the id of the job, once that is durable. Its table must be gone from the memory.
 template <class Request, class Job>
-std::string submit(Call& call, const Request& request, const Job& job, const std::string& model) {
+std::string submit(Call& call,
+                   const Request& request,
+                   const Job& job,
+                   const std::string& model,
+                   Uploads::Turn& turn) {
   Coordinator& coordinator = call.backend.coordinator;
   std::string id = call.subject = request.job_id.empty() ? "job-" + random_id(8) : request.job_id;
   check_job_id(id);
   const SubmitOptions options = {
       model, {request.priority, wire::unsigned_from<std::uint32_t>(request.weight, "'weight'")}};
   const std::string change = request.call_id.empty() ? random_id(32) : request.call_id;
-  for (BlobIntake intake(coordinator.data());;) {
+  for (BlobIntake intake(coordinator.data(), leave_line(turn, job.blobs, coordinator.data()));;) {
     try {
       if (coordinator.submissions().submit(id, job.specification, options, change).empty()) {
         return id;
@@ -115,6 +132,7 @@ std::string submit(Call& call, const Request& request, const Job& job, const std
       if (!request.job_id.empty()) {
         throw;
       }
+      turn.end();  // The cache has the blobs.
     }
   }
 }
@@ -143,9 +161,8 @@ wire::JobAccepted train_data(Call& call, const wire::TrainDataRequest& request) 
     });
   }
   const engine::TrainingJob job = engine::make_training_job(std::move(data), std::move(wishes));
-  turn.end_if_small();
   wire::JobAccepted accepted;
-  accepted.job_id = submit(call, request, job, model);
+  accepted.job_id = submit(call, request, job, model, turn);
   accepted.notes = job.schema.notes;
   accepted.warnings = job.schema.warnings;
   return accepted;
@@ -182,9 +199,9 @@ wire::JobAccepted predict_data(Call& call, const wire::PredictDataRequest& reque
   model->signature.adopt(table, name, &incomplete);
   const engine::PredictionJob job = engine::make_prediction_job(
       table, incomplete, model->signature, {.model = *model->served, .labelled = request.labelled});
-  turn.end_if_small();
+  table = {};
   wire::JobAccepted accepted;
-  accepted.job_id = submit(call, request, job, request.model);
+  accepted.job_id = submit(call, request, job, request.model, turn);
   accepted.notes = call.backend.models.notes_on(reference, *model);
   accepted.warnings = job.notes;
   return accepted;
