@@ -542,6 +542,20 @@ class Accounts(Case):
         self.ok("PUT session/password", {"old_password": PASSWORD, "password": PASSWORD + "s"})
         self.assertIn("changePassword", (self.folder / "state/users/audit.log").read_text())
 
+    def test_a_start_only_takes_permissions_away_and_only_from_its_logs(self):
+        folder = self.folder / "state/users"
+        own = (folder / "audit.log").read_text()
+        files = {"audit.1.log": (own, 0o444, 0o400), "audit.mine.log": ("{\n}\n", 0o644, 0o644), "audit.empty.log": ("", 0o444, 0o444)}
+        for name, (text, before, _) in files.items():
+            (folder / name).write_text(text)
+            (folder / name).chmod(before)
+        (folder / "audit.log").write_text(own[:5])  # As a crash may leave it.
+        self.crash_and_start()
+        self.assertEqual([(folder / name).stat().st_mode & 0o777 for name in files], [after for *_, after in files.values()])
+        for _ in range(2):
+            self.ok("PUT policy", {"policy": "random"})
+        self.assertEqual((folder / "audit.log").read_text().count("setPolicy"), 2)
+
     def test_no_flood_of_changes_buries_one(self):
         folder = self.folder / "state/users"
         for _ in range(3):

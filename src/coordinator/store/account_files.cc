@@ -2,11 +2,11 @@
 
 #include <fcntl.h>
 
+#include <algorithm>
 #include <array>
+#include <filesystem>
 #include <fstream>
 #include <mutex>
-
-#include <sys/stat.h>
 
 #include "base/descriptor.h"
 #include "base/error.h"
@@ -45,7 +45,9 @@ class AccountFile final : public AccountStore {
   void save(std::string_view text) override try {
     // On a full disk somebody must sign in to make room, and whoever filled it may have to go.
     const std::string reserve = folder_ + "/reserve";
-    RoomReserve(reserve).shrink(0);
+    if (is_real_folder(folder_)) {
+      RoomReserve(reserve).shrink(0);
+    }
     const std::optional<std::string> before = read_if_there(path_, kTextBytesMax);
     try {
       write(seal(FileKind::kAccounts, 0, {&text, 1}));
@@ -81,7 +83,12 @@ class AuditFiles final : public AuditStore {
     for (const std::string& name : names_below(folder_)) {
       if (const std::string path = folder_ + '/' + name;
           name.starts_with("audit.") && is_log(path)) {
-        ::chmod(path.c_str(), 0600);
+        using std::filesystem::perms;
+        std::error_code failure;  // The folder is private in any case.
+        std::filesystem::permissions(path,
+                                     perms::group_all | perms::others_all,
+                                     std::filesystem::perm_options::remove,
+                                     failure);
       }
     }
   }
@@ -103,11 +110,12 @@ class AuditFiles final : public AuditStore {
     }
     const Descriptor file = opened(
         ::open(newer_.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_NOFOLLOW | O_CLOEXEC, 0600));
-    const bool is_new = ::lseek(file.get(), 0, SEEK_END) == 0;
+    const auto bytes = static_cast<std::size_t>(::lseek(file.get(), 0, SEEK_END));
+    const std::string_view head = kFirstLine.substr(std::min(bytes, kFirstLine.size()));
     // The end of a line stands before the next, so that one that a crash cut short spoils no other.
-    write_all(file.get(), std::string(is_new ? kFirstLine : "").append("\n").append(line));
+    write_all(file.get(), std::string(head).append("\n").append(line));
     const std::array paths = {newer_, folder_, folder_ + "/.."};
-    files.sync(std::span(paths).first(is_new ? paths.size() : 1));
+    files.sync(std::span(paths).first(head.empty() ? 1 : paths.size()));
   } catch (const std::system_error& error) {
     throw Error(ErrorCode::kFailed, "the audit log cannot be written: " + error.code().message());
   }
@@ -122,15 +130,20 @@ class AuditFiles final : public AuditStore {
   static constexpr std::uint64_t kFileBytes = 8 << 20;
   static constexpr std::string_view kFirstLine = R"({"format":"gradmill audit 1"})";
 
-  static bool is_log(const std::string& path) {
-    std::string first;
-    if (is_real_file(path)) {
-      std::getline(std::ifstream(path), first);
+  /// Of a new one a crash may have left no more than a part of the first line.
+  [[nodiscard]] bool is_log(const std::string& path) const {
+    if (!is_real_file(path)) {
+      return false;
     }
-    return is_real_file(path) && kFirstLine.starts_with(first);
+    std::string first(kFirstLine.size(), '\0');
+    std::ifstream file(path);
+    file.read(first.data(), std::ssize(first));
+    first.resize(static_cast<std::size_t>(file.gcount()));
+    return file.is_open() && !file.bad() &&
+           (path == newer_ ? kFirstLine.starts_with(first) : kFirstLine == first);
   }
 
-  static void require_own(const std::string& path) {
+  void require_own(const std::string& path) const {
     if (is_there(path) && !is_log(path)) {
       throw Error(ErrorCode::kFailed,
                   "the audit log cannot be written: " + path + " is not gradmill's");
