@@ -503,6 +503,12 @@ void CoordinatorProcess::enact(const UnwatchNode& action) {
 void CoordinatorProcess::enact(const MakeVersion& action) {
   const Duration slow = site_.plan.closes_slowly ? 1500ms : 40ms;
   life_->after(site_.around.dice.between(Duration{1ms}, slow), [this, job = action.job] {
+    // The wish may come too late for whoever measures.
+    if (scheduler_.find(job)->is_version_unwanted() &&
+        site_.around.dice.between(Duration{}, Duration{4ms}) > 1ms) {
+      tell("version_dropped", [&](TimePoint now) { return scheduler_.version_dropped(job, now); });
+      return;
+    }
     tell("version_made", [&](TimePoint now) { return scheduler_.version_made(job, now); });
   });
 }

@@ -85,6 +85,7 @@ struct UnwatchNode {
 
 /// The job has succeeded, which is to become durable together with the version that its model
 /// makes: make that version, and answer with version_made(), also if there is none to be made.
+/// One that is no longer wanted may be given up, with version_dropped().
 struct MakeVersion {
   std::string job;
 };

@@ -97,6 +97,16 @@ ServerWork::Hooks Coordinator::hooks_of_work() {
       .version_made =
           [this](const std::string& job) {
             scheduler_.handle([&](TimePoint now) { return scheduler_->version_made(job, now); });
+          },
+      .drop_unwanted_version =
+          [this](const std::string& job) {
+            const std::unique_lock lock = scheduler_.lock();
+            const bool is_unwanted = scheduler_.job_at(job).is_version_unwanted();
+            if (is_unwanted && !scheduler_.is_stopping()) {
+              scheduler_.handle_locked(
+                  [&](TimePoint now) { return scheduler_->version_dropped(job, now); });
+            }
+            return is_unwanted;
           }};
 }
 

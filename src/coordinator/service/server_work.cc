@@ -237,6 +237,9 @@ void ServerWork::add(const Job& job, const ValidateRound& round) {
 void ServerWork::add_version(const Job& job) {
   const auto version = std::make_shared<VersionBuilder>(trained(job), rows_of(job));
   checks_.add(job.number, job.priority, [=, this, id = job.id] {
+    if (hooks_.drop_unwanted_version(id)) {
+      return false;
+    }
     try {
       if (version->advance()) {
         return true;

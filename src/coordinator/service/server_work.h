@@ -35,6 +35,8 @@ class ServerWork {
     std::function<void(const std::string& job, WorkNews answer)> answer;
     /// The answer to add_version(): `models` has the version, unless it could not be made.
     std::function<void(const std::string& job)> version_made;
+    /// Answers add_version() by giving it up, if the job no longer wants it; whether it has.
+    std::function<bool(const std::string& job)> drop_unwanted_version;
   };
 
   /// The rows that stay laid out take up to `row_bytes_max`. The job's blobs must be in `blobs`

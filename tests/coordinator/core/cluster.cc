@@ -307,6 +307,14 @@ void Cluster::make_version() {
   absorb(scheduler_.version_made(job, now_));
 }
 
+void Cluster::drop_version() {
+  ASSERT_FALSE(to_make_.empty());
+  const std::string id = std::move(to_make_.front());
+  to_make_.pop_front();
+  ASSERT_TRUE(job(id).is_version_unwanted());
+  absorb(scheduler_.version_dropped(id, now_));
+}
+
 double Cluster::error_of(std::uint32_t round) const {
   return round <= errors_.size() ? errors_[round - 1] : 1.0 / round;
 }

@@ -123,6 +123,8 @@ class Cluster {
 
   /// The oldest version that is to be made of a job's model is made, or could not be.
   void make_version();
+  /// That version is given up.
+  void drop_version();
   [[nodiscard]] bool has_version_to_make() const { return !to_make_.empty(); }
 
   /// Records are durable at once, unless hold_saves() was called, until save_all().

@@ -87,7 +87,7 @@ TEST_F(SchedulerDurability, ASuccessIsSavedOnceTheVersionOfItsModelIsMade) {
   ASSERT_TRUE(cluster_.has_version_to_make());
   EXPECT_THAT(training_of(job())->finished(), SizeIs(1));
   cluster_.cancel("job");
-  EXPECT_EQ(job().state, JobState::kRunning) << "what was decided first happens";
+  EXPECT_EQ(job().state, JobState::kRunning) << "until the version is made or given up";
   EXPECT_FALSE(std::holds_alternative<StateChanged>(cluster_.records().back()));
   cluster_.make_version();
   EXPECT_EQ(job().state, JobState::kSucceeded);

@@ -435,6 +435,38 @@ TEST(SchedulerRoom, IsNotGivenInVainWhileAJobThatHasItsVersionMeasuredHoldsTooMu
   EXPECT_FALSE(cluster.job("small").move);
 }
 
+TEST(SchedulerRoom, IsGivenToAMoreUrgentJobByOneThatHasItsVersionMeasured) {
+  Cluster cluster("load-balancing", FullCluster::options());
+  cluster.add_node(8);
+  cluster.set_model("model");
+  cluster.submit("measured", 3, 1);
+  share_step(cluster, 10ms);
+  ASSERT_TRUE(cluster.has_version_to_make());
+  const std::vector<BlobRef> blobs = {make_blob(shard_name("urgent", 0)).ref};
+  cluster.expect_newcomer(blobs, 0);
+  EXPECT_FALSE(cluster.job("measured").is_version_unwanted()) << "an equal waits for its end";
+  cluster.expect_newcomer(blobs, 1);
+  cluster.drop_version();
+  share_step(cluster, 10ms);
+  EXPECT_EQ(cluster.state("measured"), JobState::kPending);
+  cluster.pass(30s);  // The newcomer never comes.
+  cluster.make_version();
+  share_step(cluster, 10ms);
+  EXPECT_EQ(cluster.state("measured"), JobState::kSucceeded);
+}
+
+TEST(SchedulerRoom, IsFreedByACancelWhileTheVersionIsMeasured) {
+  Cluster cluster("load-balancing", FullCluster::options());
+  cluster.add_node(8);
+  cluster.set_model("model");
+  cluster.submit("measured", 1, 1);
+  share_step(cluster, 10ms);
+  cluster.cancel("measured");
+  cluster.drop_version();
+  share_step(cluster, 10ms);
+  EXPECT_EQ(cluster.state("measured"), JobState::kCancelled);
+}
+
 TEST(SchedulerRoom, IsGivenAtOnceByAsManyJobsAsItTakesAndNoMore) {
   FullCluster cluster;
   cluster.cancel("runs");

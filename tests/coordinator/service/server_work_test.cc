@@ -40,7 +40,8 @@ WorkNews answer_without_rows(bool is_dropped) {
                          EXPECT_EQ(id, "job");
                          answered.set_value(std::move(answer));
                        },
-                   .version_made = {}});
+                   .version_made = {},
+                   .drop_unwanted_version = {}});
   work.start();
   const Blob weights = make_blob(ml::initial_parameter_bytes(specification->training().rule));
   work.add(job, ValidateRound{"job", 1, specification, weights});

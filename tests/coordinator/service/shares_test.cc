@@ -105,6 +105,24 @@ TEST_F(SharesTest, ChangesAreDurableWhileTheVersionOfALargeModelIsMade) {
   EXPECT_EQ(coordinator_->models().details("large").confusion.counts.at(0).rows, 100'000);
 }
 
+TEST_F(SharesTest, AJobObeysWhileItsVersionIsMade) {
+  start("load-balancing", {{0, Fault::kNone}});
+  JobSpecification large = validating(100'000);
+  large.training().rounds = 1;
+  for (const Blob& blob : blobs_) {
+    coordinator_->data().put_blob(blob);
+  }
+  ASSERT_THAT(coordinator_->submissions().submit("large", large, {.model = "large"}), IsEmpty());
+  await("large", [](const wire::JobStatus& status) { return !status.finished.empty(); });
+  constexpr std::chrono::seconds kPatience{60};
+  ASSERT_EQ(coordinator_->jobs().control("large", JobCommand::kPause, kPatience).state,
+            wire::JobState::PAUSED);
+  EXPECT_THAT(coordinator_->models().champions(), IsEmpty());
+  coordinator_->jobs().control("large", JobCommand::kResume, std::chrono::seconds(0));
+  EXPECT_EQ(finish("large").registered, "large@1");
+  EXPECT_EQ(coordinator_->models().details("large").confusion.counts.at(0).rows, 100'000);
+}
+
 TEST_F(SharesTest, ChangesAreDurableWhileManyJobsAreDeleted) {
   start("load-balancing", {{0, Fault::kNone}});
   constexpr std::size_t kJobs = 40;

@@ -43,6 +43,7 @@ struct Transition {
   bool awaits_nodes = false;  ///< All offers of the job must be answered before.
   bool recorded = false;      ///< On the way to be durable.
   bool durable = false;
+  bool gives_room = false;    ///< While its version is measured, a more urgent job wants its room.
   std::int64_t ended_ms = 0;  ///< On the wall, if it ends the job.
   std::uint64_t place = 0;    ///< In line, if the job is to wait there.
 };
@@ -101,7 +102,7 @@ struct Job {
   std::uint64_t offers_before = 0;      ///< Numbers up to this one may be those of a dropped round.
   std::optional<Transition> move;
   /// What was asked for last while that move was under way: it comes next, unless the job has
-  /// ended.
+  /// ended, or in the move's place if a version is given up for it.
   std::optional<JobCommand> next_command;
   bool cancel_asked = false;  ///< Also if another move was decided first.
   NodeTallies tallies;
@@ -115,6 +116,10 @@ struct Job {
   /// For how long it has had no result.
   [[nodiscard]] Duration still_for(TimePoint now) const {
     return now - anticipation.last_result().value_or(started_at);
+  }
+  /// Whether the version that is being measured is to wait, or never to come.
+  [[nodiscard]] bool is_version_unwanted() const {
+    return move && (move->gives_room || (next_command && *next_command != JobCommand::kResume));
   }
   [[nodiscard]] bool registers_model() const { return !model.empty() && work->makes_model(); }
 };

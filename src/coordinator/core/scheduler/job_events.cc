@@ -239,6 +239,15 @@ bool Scheduler::result_taken(const std::string& id) {
   return is_news;
 }
 
+Actions Scheduler::version_dropped(const std::string& id, TimePoint now) {
+  Actions actions;
+  Job* const job = jobs_.find(id);
+  GRADMILL_CHECK(job != nullptr && job->move && !job->move->recorded && job->is_version_unwanted());
+  life_.take_back_success(*job, now, actions);
+  dispatch(now, actions);
+  return actions;
+}
+
 Actions Scheduler::version_made(const std::string& id, TimePoint now) {
   Actions actions;
   Job* const job = jobs_.find(id);

@@ -44,7 +44,25 @@ void JobLife::make_room_for(const std::vector<BlobRef>& blobs,
                             TimePoint now,
                             Actions& actions) {
   for (Job* const job : turns_.who_gives_room(blobs, priority, now)) {
-    yield(*job, now, actions);
+    if (job->move) {
+      job->move->gives_room = true;
+    } else {
+      yield(*job, now, actions);
+    }
+  }
+}
+
+void JobLife::take_back_success(Job& job, TimePoint now, Actions& actions) {
+  job.move.reset();
+  if (const std::optional<JobCommand> next = std::exchange(job.next_command, std::nullopt)) {
+    obey(job, *next, now, actions);
+  }
+  if (!job.move) {
+    actions.emplace_back(
+        job_note(job,
+                 "turn_over",
+                 "makes room in memory for what is more urgent; its version is measured later"));
+    begin_move(job, {JobState::kPending, {}, true}, now, actions);
   }
 }
 

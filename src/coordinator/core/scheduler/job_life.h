@@ -41,6 +41,7 @@ class JobLife final : public WorkHost {
   /// Sends those back in line whose turn is over, and starts those whose turn has come.
   void take_turns(TimePoint now, Actions& actions);
   /// Sends the jobs back in line that are to give their room to the blobs of this priority.
+  /// One whose version is measured goes once that is given up.
   void make_room_for(const std::vector<BlobRef>& blobs,
                      std::int32_t priority,
                      TimePoint now,
@@ -60,6 +61,9 @@ class JobLife final : public WorkHost {
   /// Records the move. begin_move() does so itself, unless a version of a model is to be made
   /// first.
   void save_move(Job& job, TimePoint now, Actions& actions);
+  /// The job's version was not measured to its end: the job obeys, or gives its room, instead. It
+  /// is measured anew when it runs again.
+  void take_back_success(Job& job, TimePoint now, Actions& actions);
   void finish_move_if_settled(Job& job, TimePoint now, Actions& actions);
 
   /// The records of these tickets are durable.

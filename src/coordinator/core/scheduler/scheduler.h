@@ -138,6 +138,8 @@ class Scheduler {
 
   /// The answer to MakeVersion.
   [[nodiscard]] Actions version_made(const std::string& job, TimePoint now);
+  /// The other answer, while Job::is_version_unwanted() holds.
+  [[nodiscard]] Actions version_dropped(const std::string& job, TimePoint now);
   /// The records of these tickets are durable: of each job some that follow the last ones.
   [[nodiscard]] Actions saved(std::span<const std::uint64_t> tickets, TimePoint now);
   /// Whether the job was cancelled, so that what it could not save may be dropped to let it end.

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <chrono>
 #include <set>
+#include <tuple>
 #include <utility>
 
 namespace gradmill::coordinator {
@@ -14,7 +15,7 @@ constexpr std::chrono::seconds kNewcomerSilence{20};
 constexpr std::size_t kShardsOfPasserMax = 256;
 
 /// Whether the job's room will be free in a moment. To measure a version may take minutes.
-bool is_leaving(const Job& job) { return job.move && job.move->recorded; }
+bool is_leaving(const Job& job) { return job.move && (job.move->recorded || job.move->gives_room); }
 
 /// Takes the room for those of the blobs, all different, that have none yet. False, and nothing is
 /// taken, if there is too little.
@@ -76,14 +77,17 @@ std::vector<Job*> Turns::who_gives_room(const std::vector<BlobRef>& blobs,
   std::vector<Job*> givers;
   bool is_one_going = false;
   for (const auto& [number, job] : jobs_.running()) {
-    if (job->has_data && !job->move &&
+    if (job->has_data && !is_leaving(*job) &&
         (gives_room_to(*job, priority, now) || has_overtaken(*job, blobs, priority, now))) {
       givers.push_back(job);
     }
-    is_one_going = is_one_going || (job->move && job->move->to == JobState::kPending);
+    is_one_going = is_one_going ||
+                   (job->move && (job->move->to == JobState::kPending || job->move->gives_room));
   }
-  std::ranges::stable_sort(
-      givers, {}, [](const Job* job) { return std::pair(job->priority.level, job->turn_from); });
+  std::ranges::stable_sort(givers, {}, [](const Job* job) {
+    // Who has his version measured would lose the most.
+    return std::tuple(job->priority.level, job->move.has_value(), job->turn_from);
+  });
   if (fit_beside(blobs, has_room)) {  // Memory holds more than these books tell.
     std::erase_if(givers, [&](const Job* job) { return !gives_room_to(*job, priority, now); });
     givers.resize(is_one_going || givers.empty() ? 0 : 1);
@@ -138,7 +142,7 @@ bool Turns::can_get_room(const Job& job, TimePoint now) const {
 }
 
 bool Turns::stays_for(const Job& job, std::int32_t priority, TimePoint now) const {
-  return counts_on_room(job) && (job.move ? !is_leaving(job) : !gives_room_to(job, priority, now));
+  return counts_on_room(job) && !is_leaving(job) && !gives_room_to(job, priority, now);
 }
 
 std::optional<SpareRoom> Turns::spare_room_beside(const Job& job, TimePoint now) const {
