@@ -122,7 +122,6 @@ std::vector<Digest> Submissions::submit(const std::string& id,
     calls_.journal().tidy_soon();  // What was written ahead may be what fills the disk.
     throw;
   }
-  turn.reset();
   own_try.reset();
   calls_.await_durable(lock, id);
   calls_.count_as_made(call);
