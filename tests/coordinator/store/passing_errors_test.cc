@@ -9,11 +9,13 @@
 #include <cstdint>
 #include <cstdio>
 #include <string>
+#include <system_error>
 #include <utility>
 
 #include <sys/stat.h>
 
 #include "coordinator/store/account_files.h"
+#include "coordinator/store/files/file_system.h"
 #include "coordinator/store/state_folder_store.h"
 #include "coordinator/store/support.h"
 #include "coordinator/store/table_files.h"
@@ -67,6 +69,21 @@ namespace gradmill::coordinator {
 namespace {
 
 using PassingError = StateFolder;
+
+TEST_F(PassingError, OfASyncIsMetWhileALargeFileStillComesInSmallParts) {
+  const Descriptor file = opened(::creat(beside("large").c_str(), 0600));
+  const std::string part(100'000, 'x');
+  int parts = 0;
+  syncs_left = 0;
+  try {
+    for (; parts < 200; ++parts) {
+      write_all(file.get(), part);
+    }
+  } catch (const std::system_error&) {
+  }
+  syncs_left = SIZE_MAX;
+  EXPECT_EQ(parts, 167) << "the next one goes beyond 16 MiB";
+}
 
 TEST_F(PassingError, AtAStartCostsNothing) {
   commit({added("a"), finished("a", 1), finished("a", 2), added("b", 2), finished("b", 1)});

@@ -121,7 +121,9 @@ void write_all(int fd, std::string_view data) {
       continue;
     }
     data.remove_prefix(static_cast<std::size_t>(written));
-    if (is_large) {
+    // By the place in the file too, since a large one may come in small parts.
+    const auto end = static_cast<std::size_t>(::lseek(fd, 0, SEEK_CUR));
+    if (is_large || end % kPiece < static_cast<std::size_t>(written)) {
       require(::fdatasync(fd) == 0);
     }
   }
