@@ -435,12 +435,18 @@ TEST(SchedulerRoom, IsNotGivenInVainWhileAJobThatHasItsVersionMeasuredHoldsTooMu
   EXPECT_FALSE(cluster.job("small").move);
 }
 
+/// The job "measured" fills the room, and has done its only round.
+struct MeasuringCluster : Cluster {
+  MeasuringCluster() : Cluster("load-balancing", FullCluster::options()) {
+    add_node(8);
+    set_model("model");
+    submit("measured", 3, 1);
+    share_step(*this, 10ms);
+  }
+};
+
 TEST(SchedulerRoom, IsGivenToAMoreUrgentJobByOneThatHasItsVersionMeasured) {
-  Cluster cluster("load-balancing", FullCluster::options());
-  cluster.add_node(8);
-  cluster.set_model("model");
-  cluster.submit("measured", 3, 1);
-  share_step(cluster, 10ms);
+  MeasuringCluster cluster;
   ASSERT_TRUE(cluster.has_version_to_make());
   const std::vector<BlobRef> blobs = {make_blob(shard_name("urgent", 0)).ref};
   cluster.expect_newcomer(blobs, 0);
@@ -456,11 +462,7 @@ TEST(SchedulerRoom, IsGivenToAMoreUrgentJobByOneThatHasItsVersionMeasured) {
 }
 
 TEST(SchedulerRoom, IsFreedByACancelWhileTheVersionIsMeasured) {
-  Cluster cluster("load-balancing", FullCluster::options());
-  cluster.add_node(8);
-  cluster.set_model("model");
-  cluster.submit("measured", 1, 1);
-  share_step(cluster, 10ms);
+  MeasuringCluster cluster;
   cluster.cancel("measured");
   cluster.drop_version();
   share_step(cluster, 10ms);

@@ -65,6 +65,17 @@ class SharesTest : public ServiceTest {
     static_cast<void>(coordinator_->jobs().control(id, JobCommand::kCancel, seconds(10)));
     EXPECT_EQ(finish(id).state, wire::JobState::CANCELLED);
   }
+  /// Returns when the job "large" has done its round, and is measured for its version.
+  void begin_version_of_large() {
+    start("load-balancing", {{0, Fault::kNone}});
+    JobSpecification large = validating(100'000);
+    large.training().rounds = 1;
+    for (const Blob& blob : blobs_) {
+      coordinator_->data().put_blob(blob);
+    }
+    ASSERT_THAT(coordinator_->submissions().submit("large", large, {.model = "large"}), IsEmpty());
+    await("large", [](const wire::JobStatus& status) { return !status.finished.empty(); });
+  }
 };
 
 TEST_F(SharesTest, ASmallJobFinishesWhileALargeOneValidatesItsFirstRound) {
@@ -88,16 +99,7 @@ TEST_F(SharesTest, ASmallJobFinishesWhileALargeOneValidatesItsFirstRound) {
 }
 
 TEST_F(SharesTest, ChangesAreDurableWhileTheVersionOfALargeModelIsMade) {
-  start("load-balancing", {{0, Fault::kNone}});
-  JobSpecification large = validating(100'000);
-  large.training().rounds = 1;
-  for (const Blob& blob : blobs_) {
-    coordinator_->data().put_blob(blob);
-  }
-  ASSERT_THAT(
-      coordinator_->submissions().submit("large", large, {.model = "large", .priority = {}}),
-      IsEmpty());
-  await("large", [](const wire::JobStatus& status) { return !status.finished.empty(); });
+  ASSERT_NO_FATAL_FAILURE(begin_version_of_large());
   coordinator_->set_scheduling(SchedulingMode::kLocal);
   EXPECT_EQ(now("large").state, wire::JobState::RUNNING);
   EXPECT_THAT(coordinator_->models().champions(), IsEmpty());
@@ -106,14 +108,7 @@ TEST_F(SharesTest, ChangesAreDurableWhileTheVersionOfALargeModelIsMade) {
 }
 
 TEST_F(SharesTest, AJobObeysWhileItsVersionIsMade) {
-  start("load-balancing", {{0, Fault::kNone}});
-  JobSpecification large = validating(100'000);
-  large.training().rounds = 1;
-  for (const Blob& blob : blobs_) {
-    coordinator_->data().put_blob(blob);
-  }
-  ASSERT_THAT(coordinator_->submissions().submit("large", large, {.model = "large"}), IsEmpty());
-  await("large", [](const wire::JobStatus& status) { return !status.finished.empty(); });
+  ASSERT_NO_FATAL_FAILURE(begin_version_of_large());
   constexpr std::chrono::seconds kPatience{60};
   ASSERT_EQ(coordinator_->jobs().control("large", JobCommand::kPause, kPatience).state,
             wire::JobState::PAUSED);
