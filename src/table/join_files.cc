@@ -87,6 +87,7 @@ void take_later_headers(std::span<FileTable> files, std::span<const std::string>
       known += names.count(field);
     }
     const bool has_words = !row.empty() && !repeats_one_word(row) &&
+                           (has_names || begins_with_names(file.table, row, wanted)) &&
                            std::none_of(row.begin(), row.end(), spells_number);
     const bool is_same = !row.empty() && (row == first.first_row || known == row.size());
     const HeaderEvidence needed =

@@ -116,6 +116,29 @@ HeaderEvidence evidence_of_series(const std::vector<double>& numbers,
              : HeaderEvidence::kNone;
 }
 
+/// Whether the first row, whose words read like names, is more likely one of data with marks for
+/// faults: a word comes twice, or it has numbers, and each lies among those below it.
+bool is_like_rows_below(const Table& table, const Fields& first_row) {
+  std::set<std::string_view> seen;
+  if (std::ranges::any_of(first_row, [&](const std::string& field) {
+        return !field.empty() && !seen.insert(field).second;
+      })) {
+    return true;
+  }
+  const auto lies_among_others = [](const Column& column) {
+    const Cell first = column.cells[0];
+    const auto has_other = [&](auto compare) {
+      return std::any_of(++column.cells.begin(), column.cells.end(), [&](Cell cell) {
+        return cell.is_number() && compare(cell.number(), first.number());
+      });
+    };
+    return !first.is_number() || (has_other(std::less_equal()) && has_other(std::greater_equal()));
+  };
+  const std::vector<double> numbers = numbers_of_row(table, 0);
+  return !numbers.empty() && numbers.size() < table.columns.size() && !ascends(numbers) &&
+         std::ranges::all_of(table.columns, lies_among_others);
+}
+
 /// Whether `row` is two or more of `names` and else only gaps, as where the label is left out.
 /// Numbers may be values, so they count from three on, in their order, and not as 0, 1, 2 and so
 /// on.
@@ -232,6 +255,10 @@ bool begins_with_names(const Table& table,
     return false;
   }
   const HeaderEvidence evidence = header_evidence(table);
+  if (evidence == HeaderEvidence::kStrong && !wanted.empty() && !wants_words &&
+      is_like_rows_below(table, first_row)) {
+    return false;  // The model knows no names.
+  }
   if (evidence != HeaderEvidence::kWeak || wanted.empty()) {
     return evidence != HeaderEvidence::kNone;
   }

@@ -188,6 +188,21 @@ TEST(ReadTable, AFirstRowOfOneWordInAllCellsIsARow) {
   EXPECT_EQ(table_of_text("-,,-\n1,2,3\n4,5,6\n", "t", wanted).rows(), 3U);
 }
 
+TEST(ReadTable, AnOddFirstRowIsARowToAModelThatKnowsNoNames) {
+  const auto rows = [](const std::string& first) {
+    return table_of_text(first + "\n1,2,3\n4,5,6\n", "t", std::vector<std::string>{"1", "2", "3"})
+        .rows();
+  };
+  EXPECT_EQ(rows("err,err,1.5"), 3U);
+  EXPECT_EQ(rows("<0.1,<0.5,3.5"), 3U);
+  EXPECT_EQ(rows("a,b,c"), 2U);
+  EXPECT_EQ(rows("a,b,2019"), 2U);
+  const TableFile first("1,2,3\n");
+  const TableFile second("err,err,n.a.\n1,2,3\n4,5,6\n");
+  const std::vector<std::string> wanted = {"1", "2", "3"};
+  EXPECT_EQ(read_table(std::vector{first.path(), second.path()}, wanted).rows(), 4U);
+}
+
 TEST(ReadTable, TakesForANumberWhateverSpellsIt) {
   const Table table =
       table_of("\"2,388.5\",1e3,+7,01,-0,1.0\n\"1\",.5,-.25,2,12345678901234567890,3\n");
