@@ -16,6 +16,7 @@
 #include <utility>
 #include <vector>
 
+#include "coordinator/service/prediction/node_choice.h"
 #include "protocol/prediction.h"
 
 namespace gradmill::coordinator {
@@ -217,12 +218,11 @@ class BatchQueue {
            (line.rows + request.rows.rows) / 2 <= rows_max_;
   }
 
-  /// A caller, and whether for models that are sent to a node in about the time of a call.
+  /// A caller, and whether for small models.
   using Party = std::pair<std::string, bool>;
 
   [[nodiscard]] static Party party_of(const Request& request) {
-    constexpr std::uint64_t kSmallModel = 1U << 20U;
-    return {request.caller, request.model->file.bytes < kSmallModel};
+    return {request.caller, is_small_model(request.model->file)};
   }
 
   /// Of its party; 0 if that has had none.

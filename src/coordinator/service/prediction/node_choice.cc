@@ -11,6 +11,8 @@ namespace {
 constexpr std::chrono::milliseconds kShunnedFirst{100};
 constexpr std::chrono::seconds kShunnedMax{5};
 
+std::size_t size_class(const BlobRef& model) { return is_small_model(model) ? 0 : 1; }
+
 /// Adds `model`; false if it is there.
 bool note(std::set<Digest>& models, const Digest& model) {
   // A node drops models as it likes; to remember more of them helps nobody.
@@ -54,11 +56,12 @@ void NodeChoice::remove(NodeId id) {
   }
 }
 
-std::optional<NodeId> NodeChoice::choose(const Digest& model,
+std::optional<NodeId> NodeChoice::choose(const BlobRef& model,
                                          TimePoint now,
                                          std::span<const NodeId> left_out) const {
   const auto is_full = [&](const Node& node) {
-    return node.calls >= calls_max_ || (node.is_sent_model && !node.models.contains(model));
+    return node.calls >= calls_max_ ||
+           (node.is_sent.at(size_class(model)) && !node.models.contains(model.digest));
   };
   std::optional<NodeId> best;
   // A full node is worth waiting for if all with room have failed.
@@ -68,9 +71,9 @@ std::optional<NodeId> NodeChoice::choose(const Digest& model,
       continue;
     }
     const std::tuple cost(std::find(left_out.begin(), left_out.end(), id) != left_out.end(),
-                          node.aside_until > now || node.refused.contains(model),
+                          node.aside_until > now || node.refused.contains(model.digest),
                           is_full(node),
-                          !node.models.contains(model),
+                          !node.models.contains(model.digest),
                           node.rows,
                           node.given);
     if (!best || cost < least) {
@@ -111,21 +114,25 @@ void NodeChoice::end(NodeId id, std::uint64_t rows) {
   }
 }
 
-void NodeChoice::holds(NodeId id, const Digest& model) { note(nodes_.at(id).models, model); }
-
-bool NodeChoice::begin_sending(NodeId id, const Digest& model) {
-  Node& node = nodes_.at(id);
-  node.models.erase(model);
-  return !std::exchange(node.is_sent_model, true);
+void NodeChoice::holds(NodeId id, const BlobRef& model) {
+  note(nodes_.at(id).models, model.digest);
 }
 
-void NodeChoice::end_sending(NodeId id) { nodes_.at(id).is_sent_model = false; }
+bool NodeChoice::begin_sending(NodeId id, const BlobRef& model) {
+  Node& node = nodes_.at(id);
+  node.models.erase(model.digest);
+  return !std::exchange(node.is_sent.at(size_class(model)), true);
+}
+
+void NodeChoice::end_sending(NodeId id, const BlobRef& model) {
+  nodes_.at(id).is_sent.at(size_class(model)) = false;
+}
 
 void NodeChoice::works(NodeId id) { nodes_.at(id).failures = 0; }
 
-bool NodeChoice::fails(NodeId id, const Digest& model, Duration took, TimePoint now) {
+bool NodeChoice::fails(NodeId id, const BlobRef& model, Duration took, TimePoint now) {
   Node& node = nodes_.at(id);
-  node.models.erase(model);
+  node.models.erase(model.digest);
   if (node.aside_until > now) {
     return false;
   }
@@ -136,10 +143,10 @@ bool NodeChoice::fails(NodeId id, const Digest& model, Duration took, TimePoint 
   return true;
 }
 
-bool NodeChoice::refuses(NodeId id, const Digest& model) {
+bool NodeChoice::refuses(NodeId id, const BlobRef& model) {
   Node& node = nodes_.at(id);
-  node.models.erase(model);
-  return note(node.refused, model);
+  node.models.erase(model.digest);
+  return note(node.refused, model.digest);
 }
 
 }  // namespace gradmill::coordinator

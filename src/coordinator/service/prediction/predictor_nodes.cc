@@ -39,7 +39,7 @@ RemotePredictor::Trip RemotePredictor::start(Batch batch, NodeId id) {
     listener_->batched(*batch.front()->model, trip.rows);
   }
   choice_.begin(id, trip.rows);
-  choice_.holds(id, batch.front()->model->file.digest);
+  choice_.holds(id, batch.front()->model->file);
   trip.batch = std::move(batch);
   return trip;
 }
@@ -51,7 +51,7 @@ void RemotePredictor::end(const Trip& trip) {
     const std::lock_guard lock(mutex_);
     const bool sent_model = std::exchange(trip.link->sends_model, false);
     if (sent_model) {
-      choice_.end_sending(trip.link->node);
+      choice_.end_sending(trip.link->node, trip.batch.front()->model->file);
     }
     choice_.end(trip.link->node, trip.rows);
     const auto node = nodes_.find(trip.link->node);
@@ -63,7 +63,7 @@ void RemotePredictor::end(const Trip& trip) {
         choice_.works(trip.link->node);
       }
       if (sent_model && trip.link->model_kept) {
-        choice_.holds(trip.link->node, trip.batch.front()->model->file.digest);
+        choice_.holds(trip.link->node, trip.batch.front()->model->file);
       }
       node->second.idle.push_back(trip.link);
     }
@@ -94,7 +94,7 @@ RemotePredictor::Batch RemotePredictor::serve_waiting() {
   while (!queue_.empty()) {
     std::optional<NodeId> node;
     const bool has_room = queue_.bring_forward([&](const Request& next) {
-      const auto found = choice_.choose(next.model->file.digest, Clock::now(), next.failed_by);
+      const auto found = choice_.choose(next.model->file, Clock::now(), next.failed_by);
       node = found ? found : node;
       return found.has_value();
     });

@@ -129,7 +129,7 @@ bool RemotePredictor::may_send_model(const Trip& trip) {
   Link& link = *trip.link;
   if (!link.sends_model) {
     const std::lock_guard lock(mutex_);
-    link.sends_model = choice_.begin_sending(link.node, trip.batch.front()->model->file.digest);
+    link.sends_model = choice_.begin_sending(link.node, trip.batch.front()->model->file);
   }
   return link.sends_model;
 }
@@ -260,7 +260,7 @@ bool RemotePredictor::note_fault(const Trip& trip, const Error& error, Duration 
   {
     const std::lock_guard lock(mutex_);
     const auto now = Clock::now();
-    const Digest& model = trip.batch.front()->model->file.digest;
+    const BlobRef& model = trip.batch.front()->model->file;
     const bool is_news = dynamic_cast<const ModelRefused*>(&error) != nullptr
                              ? choice_.refuses(id, model)
                              : choice_.fails(id, model, took, now);

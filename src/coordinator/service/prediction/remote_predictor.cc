@@ -80,7 +80,7 @@ void RemotePredictor::await_answer(const std::shared_ptr<Request>& self) {
     if (stopping_) {
       throw stopping();
     }
-    const std::optional<NodeId> node = choice_.choose(model.file.digest, self->arrived);
+    const std::optional<NodeId> node = choice_.choose(model.file, self->arrived);
     if (node && queue_.empty() &&
         (options_.batch_delay.count() == 0 || choice_.has_idle_node(self->arrived))) {
       self->trip = start({self}, *node);

@@ -8,8 +8,8 @@
 namespace gradmill::coordinator {
 namespace {
 
-const Digest kModel = sha256("model");
-const Digest kOther = sha256("other");
+const BlobRef kModel = {sha256("model"), 50 << 20};
+const BlobRef kOther = {sha256("other"), 60 << 20};
 constexpr TimePoint kStart{std::chrono::hours(1)};
 
 TEST(NodeChoice, TakesNobodyWhoDoesNotServe) {
@@ -152,8 +152,22 @@ TEST(NodeChoice, ANodeIsSentOneModelAtATime) {
   EXPECT_EQ(choice.choose(kOther, kStart), 0U);
   EXPECT_FALSE(choice.begin_sending(0, kOther)) << "it was dropped for the other one";
   EXPECT_FALSE(choice.choose(kOther, kStart));
-  choice.end_sending(0);
+  choice.end_sending(0, kModel);
   EXPECT_EQ(choice.choose(kModel, kStart), 0U);
+}
+
+TEST(NodeChoice, ASmallModelDoesNotWaitForTheTransferOfALargeOne) {
+  const BlobRef small = {sha256("small"), 5000};
+  NodeChoice choice(3);
+  choice.serves(0, "a");
+  choice.begin(0, 1);
+  EXPECT_TRUE(choice.begin_sending(0, kModel));
+  EXPECT_EQ(choice.choose(small, kStart), 0U);
+  choice.begin(0, 1);
+  EXPECT_TRUE(choice.begin_sending(0, small));
+  EXPECT_FALSE(choice.choose({sha256("tiny"), 100}, kStart));
+  choice.end_sending(0, small);
+  EXPECT_FALSE(choice.choose(kOther, kStart));
 }
 
 TEST(NodeChoice, LeavesOutWhoFailedARequestWhileOthersServe) {
