@@ -379,7 +379,8 @@ struct DeleteJobResponse {
 struct CollectGarbageRequest {
   1: bool dry_run,      // tell, and remove nothing
   2: i32 keep_jobs = -1,   // ended jobs to keep; -1: as the coordinator was told
-  3: i64 keep_for_ms = -1  // ended jobs younger than this stay; -1: as the coordinator was told
+  3: i64 keep_for_ms = -1,  // ended jobs younger than this stay; -1: as the coordinator was told
+  4: common.CallId call_id  // once a try has removed jobs, later ones remove only files
 }
 
 struct CollectGarbageResponse {
@@ -682,7 +683,8 @@ struct SetFaultsRequest {
   1: FaultScope scope,
   2: string host,                  // NODE
   3: i32 port,                     // NODE
-  4: common.FaultSettings faults   // COORDINATOR: neither corrupt nor slow
+  4: common.FaultSettings faults,  // COORDINATOR: neither corrupt nor slow
+  5: common.CallId call_id         // known until the coordinator ends, as its own faults are
 }
 
 struct SetFaultsResponse {
@@ -743,18 +745,21 @@ struct User {
 struct AddUserRequest {
   1: string name,      // 1 to 64 letters, digits and - _ . @
   2: string password,  // 8 to 1024 bytes
-  3: UserRole role     // if none is given, admin for the first user and viewer for others
+  3: UserRole role,    // if none is given, admin for the first user and viewer for others
+  4: common.CallId call_id
 }
 
 struct ChangeUserRequest {
   1: string name,
   2: UserRole role,             // stays if none is given
-  3: optional string password   // a new one ends his sessions
+  3: optional string password,  // a new one ends his sessions
+  4: common.CallId call_id
 }
 
 /** His sessions and tokens end with him. */
 struct DeleteUserRequest {
-  1: string name
+  1: string name,
+  2: common.CallId call_id
 }
 
 struct ListUsersRequest {

@@ -371,8 +371,17 @@ struct StoredUser {
   4: list<Token> sessions
 }
 
+/** A user was added, changed or deleted by a call that may come again. Never part of an answer. */
+struct StoredUserChange {
+  1: string call_id,
+  2: i64 made_ms,           // since 1970
+  3: string password_hash,  // if the call had a password
+  4: coordinator.User answer
+}
+
 /** Never part of an answer. */
 struct StoredAccounts {
   1: string signing_key,  // PEM
-  2: map<string, StoredUser> users
+  2: map<string, StoredUser> users,
+  3: list<StoredUserChange> changes  // oldest first
 }

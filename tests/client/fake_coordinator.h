@@ -228,14 +228,6 @@ class FakeCoordinator final : public wire::CoordinatorServiceNull, public CallCh
     response.model = model_details;
   }
 
-  void listUsers(wire::ListUsersResponse& response,
-                 const wire::ListUsersRequest& /*request*/) override {
-    response.users = users;
-  }
-  /// As if an earlier try had done it.
-  void deleteUser(wire::User& /*response*/, const wire::DeleteUserRequest& /*request*/) override {
-    throw Error(ErrorCode::kNotFound, "there is no such user");
-  }
   void importModel(wire::ImportModelResponse& response,
                    const wire::ImportModelRequest& request) override {
     const BlobRef file = wire::blob_from(request.file, "the file");
@@ -371,7 +363,6 @@ class FakeCoordinator final : public wire::CoordinatorServiceNull, public CallCh
   bool is_lost = false;  ///< The coordinator, once it has a job.
   bool is_reached = true;
   bool loses_submission = false;  ///< No submission is answered.
-  std::vector<wire::User> users;
   std::vector<wire::FollowJobRequest> queries;
   std::function<void()> before_end = [] {};  ///< Of a job that is followed.
   std::deque<wire::JobStatus> answers;

@@ -1,9 +1,11 @@
 """Who may what. The roles of all operations are in api_test.py."""
 
+import base64
 import hashlib
 import hmac
 import json
 import re
+import select
 import ssl
 import subprocess
 import time
@@ -25,6 +27,33 @@ class Users(Case):
 
     def token(self, session, **fields):
         return self.ok("POST tokens", {"name": "a script", **fields}, session)
+
+    def test_guesses_at_names_that_nobody_has_hide_none_at_a_user_from_the_audit_log(self):
+        for n in range(201):
+            self.ask("POST session", {"name": f"nobody{n}", "password": "a wrong one"}, source=f"127.0.1.{1 + n // 15}")
+        self.ask("POST session", {"name": "admin", "password": "a wrong one"})
+        self.ask("POST tokens", {"name": "a script"}, {"Authorization": "Basic " + base64.b64encode(b"admin:a wrong one").decode()})
+        last = self.ok("GET audit", None, self.admin)["entries"][:3]
+        self.assertEqual([entry["subject"] for entry in last], ["admin", "admin", "nobody199"])
+
+    def test_sign_ins_of_some_users_hold_up_no_other_one_at_their_address(self):
+        eager = [{"name": name, "password": PASSWORD} for name in ("ann", "ben")]
+        for user in eager:
+            self.ok("POST users", user, self.admin)
+        bodies = [json.dumps(user).encode() for user in eager] * 12
+        head = b"POST /api/v1/session HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\nContent-Length: %d\r\n\r\n"
+        peers = [self.connect(head % len(body) + body) for body in bodies]
+        select.select(peers, [], [])
+        self.sign_in("admin")
+        self.assertLess(len(select.select(peers, [], [], 0)[0]), 16)
+
+    def test_a_change_that_comes_again_leaves_what_others_did(self):
+        request = {"name": "eve", "password": PASSWORD, "call_id": "1"}
+        added = self.ok("POST users", request, self.admin)
+        self.client("user", "delete", "eve")
+        self.crash_and_start()
+        self.assertEqual(self.ok("POST users", request, self.admin), added)
+        self.assertNotIn("eve", self.client("user", "list"))
 
     def test_others_verify_tokens_and_nobody_forges_one(self):
         secret = self.token(self.admin)["secret"]

@@ -1,10 +1,8 @@
 #include "client/commands/user_commands.h"
 
-#include <algorithm>
 #include <array>
 #include <vector>
 
-#include "base/error.h"
 #include "client/link/coordinator_client.h"
 #include "client/report/console.h"
 #include "client/report/figures.h"
@@ -104,28 +102,14 @@ std::optional<Request> parse_user_password(const std::vector<std::string>& words
       });
 }
 
-/// A try whose answer was lost may have deleted the user, so that the next one finds none. Who was
-/// there before and is not any more counts as deleted.
-wire::User delete_user(const program::Arguments& given,
-                       CoordinatorClient& link,
-                       const Console& /*console*/) {
-  const std::vector<wire::User> before = link.call(&Service::listUsers).users;
-  const auto user = std::ranges::find(before, given.text(kUser), &wire::User::name);
-  try {
-    return link.call(&Service::deleteUser, [&](auto& ask) { ask.name = given.text(kUser); });
-  } catch (const Error& error) {
-    if (error.code() != ErrorCode::kNotFound || user == before.end()) {
-      throw;
-    }
-    return *user;
-  }
-}
-
 std::optional<Request> parse_user_delete(const std::vector<std::string>& words) {
   return parse_user_change(user_line("delete", "Deletes a user, with his sessions and tokens."),
                            words,
                            "deleted",
-                           delete_user);
+                           [](auto& given, auto& link, auto& /*console*/) {
+                             return link.call(&Service::deleteUser,
+                                              [&](auto& ask) { ask.name = given.text(kUser); });
+                           });
 }
 
 void list_users(CoordinatorClient& link, const Console& console, Format format) {

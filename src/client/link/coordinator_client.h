@@ -63,16 +63,6 @@ template <class Request>
 inline constexpr bool kChanges = requires(Request request) {
   request.call_id;
 };
-template <>
-inline constexpr bool kChanges<wire::CollectGarbageRequest> = true;
-template <>
-inline constexpr bool kChanges<wire::SetFaultsRequest> = true;
-template <>
-inline constexpr bool kChanges<wire::AddUserRequest> = true;
-template <>
-inline constexpr bool kChanges<wire::ChangeUserRequest> = true;
-template <>
-inline constexpr bool kChanges<wire::DeleteUserRequest> = true;
 
 /// How long to try, and whom to tell.
 struct ReconnectOptions {

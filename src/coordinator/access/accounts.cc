@@ -9,12 +9,15 @@
 #include "base/random_id.h"
 #include "base/utc_time.h"
 #include "coordinator/access/password.h"
+#include "coordinator/ports/job_store.h"
 #include "wire/json.h"
+#include "wire/wire_convert.h"
 
 namespace gradmill::coordinator {
 namespace {
 
 constexpr std::size_t kUsersMax = 1000;
+constexpr std::size_t kUserChangesMax = 1000;  // Each sign-in writes them all.
 constexpr std::size_t kTokensOfUserMax = 50;
 constexpr std::size_t kNameOfUserBytesMax = 64;
 constexpr std::int64_t kDaySeconds = 86'400;
@@ -123,6 +126,9 @@ void Accounts::commit(const Principal& by, const std::function<void(wire::Stored
     std::erase_if(user.tokens, has_expired);
     std::erase_if(user.sessions, has_expired);
   }
+  std::erase_if(accounts.changes, [now = wall_now_ms()](const wire::StoredUserChange& change) {
+    return std::chrono::milliseconds(now - change.made_ms) > kCallsKept;
+  });
   edit(accounts);
   if (has_admin(*state()) && !has_admin(accounts) && !accounts.users.empty()) {
     throw invalid_input("that is the last admin; make another user one first");
@@ -130,8 +136,39 @@ void Accounts::commit(const Principal& by, const std::function<void(wire::Stored
   if (accounts.signing_key.empty()) {
     accounts.signing_key = SigningKey::generate();
   }
-  store_.save(wire::to_json(accounts).dump());
-  publish(std::move(accounts));
+  if (accounts != *state()) {
+    store_.save(wire::to_json(accounts).dump());
+    publish(std::move(accounts));
+  }
+}
+
+wire::User Accounts::commit_once(const Asked& asked,
+                                 const Principal& by,
+                                 const std::function<wire::User(wire::StoredAccounts&)>& edit) {
+  wire::StoredUserChange change;
+  change.call_id = wire::call_from(asked.call_id);
+  change.made_ms = wall_now_ms();
+  change.password_hash = asked.hash;
+  commit(by, [&](wire::StoredAccounts& accounts) {
+    auto& changes = accounts.changes;
+    const auto earlier = std::ranges::find_if(changes, [&](const wire::StoredUserChange& one) {
+      return one.call_id == asked.call_id &&
+             (asked.hash.empty() ? one.password_hash.empty()
+                                 : matches_hash(asked.password, one.password_hash));
+    });
+    if (earlier != changes.end()) {
+      change = *earlier;
+      return;
+    }
+    change.answer = edit(accounts);
+    if (!change.call_id.empty()) {
+      changes.push_back(change);
+    }
+    if (changes.size() > kUserChangesMax) {
+      changes.erase(changes.begin());
+    }
+  });
+  return change.answer;
 }
 
 std::vector<wire::User> Accounts::users() const {
@@ -149,7 +186,8 @@ wire::User Accounts::add(const wire::AddUserRequest& request, const Principal& b
   added.password_hash = hash_password(request.password);
   added.user.name = request.name;
   added.user.created = wall_now_ms();
-  commit(by, [&](wire::StoredAccounts& accounts) {
+  const Asked asked = {request.call_id, request.password, added.password_hash};
+  return commit_once(asked, by, [&](wire::StoredAccounts& accounts) {
     added.user.role = role_or(request.role, accounts.users.empty() ? Role::ADMIN : Role::VIEWER);
     const auto [place, is_new] = accounts.users.emplace(request.name, added);
     added = place->second;
@@ -160,22 +198,21 @@ wire::User Accounts::add(const wire::AddUserRequest& request, const Principal& b
     if (accounts.users.size() > kUsersMax) {
       throw invalid_input("a coordinator has at most " + std::to_string(kUsersMax) + " users");
     }
+    return added.user;
   });
-  return added.user;
 }
 
 wire::User Accounts::change(const wire::ChangeUserRequest& request, const Principal& by) {
   const std::string hash = request.__isset.password ? hash_password(request.password) : "";
-  wire::User changed;
-  commit(by, [&](wire::StoredAccounts& accounts) {
-    wire::StoredUser& one = user_in(accounts, request.name);
-    one.user.role = role_or(request.role, one.user.role);
-    if (!hash.empty()) {
-      set_password(one, hash);
-    }
-    changed = one.user;
-  });
-  return changed;
+  return commit_once(
+      {request.call_id, request.password, hash}, by, [&](wire::StoredAccounts& accounts) {
+        wire::StoredUser& one = user_in(accounts, request.name);
+        one.user.role = role_or(request.role, one.user.role);
+        if (!hash.empty()) {
+          set_password(one, hash);
+        }
+        return one.user;
+      });
 }
 
 Principal Accounts::change_password(const Principal& owner, const std::string& password) {
@@ -186,13 +223,12 @@ Principal Accounts::change_password(const Principal& owner, const std::string& p
   return {.user = owner.user, .role = owner.role, .password_hash = hash};
 }
 
-wire::User Accounts::remove(const std::string& name, const Principal& by) {
-  wire::User removed;
-  commit(by, [&](wire::StoredAccounts& accounts) {
-    removed = user_in(accounts, name).user;
-    accounts.users.erase(name);
+wire::User Accounts::remove(const wire::DeleteUserRequest& request, const Principal& by) {
+  return commit_once({request.call_id}, by, [&](wire::StoredAccounts& accounts) {
+    wire::User removed = user_in(accounts, request.name).user;
+    accounts.users.erase(request.name);
+    return removed;
   });
-  return removed;
 }
 
 std::optional<Principal> Accounts::by_password(const std::string& name,

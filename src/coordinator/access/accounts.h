@@ -33,19 +33,24 @@ struct Principal {
 /// A change that a Principal asks for counts only if his password, session or token and his role
 /// still hold at its commit, and else throws Error(kNotAllowed). So no request under way undoes a
 /// new password or role, and two admins cannot delete each other and leave the port open to all.
+/// Requests with the same `call_id` and password are one change, which is made once and gives all
+/// the same answer, for kCallsKept or a thousand changes.
 class Accounts {
  public:
   /// `store` must outlive it. Throws as AccountStore::load().
   explicit Accounts(AccountStore& store);
 
   [[nodiscard]] bool has_users() const { return !state()->users.empty(); }
+  [[nodiscard]] bool has_user(const std::string& name) const {
+    return state()->users.contains(name);
+  }
   /// By name.
   [[nodiscard]] std::vector<wire::User> users() const;
   wire::User add(const wire::AddUserRequest& request, const Principal& by = {});
   wire::User change(const wire::ChangeUserRequest& request, const Principal& by = {});
   /// Ends the sessions of `owner`, and returns him as his new password proves him.
   [[nodiscard]] Principal change_password(const Principal& owner, const std::string& password);
-  wire::User remove(const std::string& name, const Principal& by = {});
+  wire::User remove(const wire::DeleteUserRequest& request, const Principal& by = {});
 
   /// Nothing for an unknown user and for a wrong password alike.
   [[nodiscard]] std::optional<Principal> by_password(const std::string& name,
@@ -69,6 +74,16 @@ class Accounts {
   [[nodiscard]] std::shared_ptr<const wire::StoredAccounts> state() const;
   /// Lets `edit` change a copy, which counts once it is durable.
   void commit(const Principal& by, const std::function<void(wire::StoredAccounts&)>& edit);
+  /// What tells a request about a user from others. `password` and its `hash` may be empty.
+  struct Asked {
+    std::string call_id;
+    std::string password{};
+    std::string hash{};
+  };
+  /// As commit(), unless that was done for the same request; returns what `edit` did then.
+  wire::User commit_once(const Asked& asked,
+                         const Principal& by,
+                         const std::function<wire::User(wire::StoredAccounts&)>& edit);
   void publish(wire::StoredAccounts accounts);
   [[nodiscard]] std::optional<Claims> claims_in(std::string_view secret);
   [[nodiscard]] wire::NewToken with_secret(const wire::Token& token) const;

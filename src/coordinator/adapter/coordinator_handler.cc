@@ -235,7 +235,8 @@ class CoordinatorHandler final : public CheckedHandler {
   void collectGarbage(wire::CollectGarbageResponse& response,
                       const wire::CollectGarbageRequest& request) override {
     response = wire::translate([&] {
-      return coordinator_.removal().collect_garbage(request.dry_run, wire::retention_from(request));
+      return coordinator_.removal().collect_garbage(
+          request.dry_run, wire::retention_from(request), wire::call_from(request.call_id));
     });
     wire::AnswerRoom room;
     response.more_jobs = wire::shorten(response.jobs, room);
@@ -393,7 +394,7 @@ class CoordinatorHandler final : public CheckedHandler {
   }
 
   void deleteUser(wire::User& response, const wire::DeleteUserRequest& request) override {
-    response = wire::translate([&] { return accounts_.remove(request.name); });
+    response = wire::translate([&] { return accounts_.remove(request); });
     audit("deleteUser", request);
   }
 
@@ -405,7 +406,9 @@ class CoordinatorHandler final : public CheckedHandler {
   void setFaults(wire::SetFaultsResponse& response,
                  const wire::SetFaultsRequest& request) override {
     response.reports = wire::translate([&] {
-      return faults_.set(wire::fault_target_from(request), wire::faults_from(request.faults));
+      return faults_.set(wire::fault_target_from(request),
+                         wire::faults_from(request.faults),
+                         wire::call_from(request.call_id));
     });
     audit("setFaults", request);
   }

@@ -10,6 +10,7 @@
 
 #include "base/error.h"
 #include "base/event_log.h"
+#include "base/utc_time.h"
 
 namespace gradmill::coordinator {
 namespace {
@@ -89,11 +90,13 @@ FaultRelay::FaultRelay(std::function<std::vector<NodeMember>()> members,
     : members_(std::move(members)), make_link_(std::move(make_link)), own_(own) {}
 
 std::vector<wire::FaultReport> FaultRelay::set(const FaultTarget& target,
-                                               const FaultSettings& faults) const {
+                                               const FaultSettings& faults,
+                                               const std::string& call) const {
   if (target.scope == FaultScope::kCoordinator) {
     check_coordinator_faults(faults);
-    if (own_ != nullptr) {
+    if (own_ != nullptr && !is_made(call, "coordinator")) {
       static_cast<void>(own_->set(faults));
+      count_as_made(call, "coordinator");
     }
     return {own_report()};
   }
@@ -112,7 +115,26 @@ std::vector<wire::FaultReport> FaultRelay::set(const FaultTarget& target,
   if (nodes.empty()) {
     throw Error(ErrorCode::kNotFound, "there are no nodes; see client node list");
   }
-  return ask(nodes, [&](NodeLink& link) { return link.set_faults(faults); });
+  return ask(nodes, [&](NodeLink& link, const Address& node) {
+    if (is_made(call, node.text())) {
+      return link.faults();
+    }
+    std::optional<wire::FaultState> state = link.set_faults(faults);
+    count_as_made(call, node.text());
+    return state;
+  });
+}
+
+bool FaultRelay::is_made(const std::string& call, const std::string& server) const {
+  const std::lock_guard lock(calls_mutex_);
+  return calls_.find(call + ' ' + server).has_value();
+}
+
+void FaultRelay::count_as_made(const std::string& call, const std::string& server) const {
+  if (!call.empty()) {
+    const std::lock_guard lock(calls_mutex_);
+    calls_.add({call + ' ' + server, wall_now_ms()});
+  }
 }
 
 std::vector<wire::FaultReport> FaultRelay::list() const {
@@ -122,7 +144,7 @@ std::vector<wire::FaultReport> FaultRelay::list() const {
   if (last_listing_ <= begun_before) {
     const std::uint64_t listing = ++listings_begun_;
     listed_ = std::make_shared<const std::vector<wire::FaultReport>>(
-        ask(nodes, [](NodeLink& link) { return link.faults(); }));
+        ask(nodes, [](NodeLink& link, const Address& /*node*/) { return link.faults(); }));
     last_listing_ = listing;
   }
   std::vector<wire::FaultReport> reports = *listed_;
@@ -152,7 +174,7 @@ wire::FaultReport FaultRelay::ask(const Address& node, const Ask& question) cons
   wire::FaultReport report;
   report.server = node.text();
   try {
-    const std::optional<wire::FaultState> state = question(*make_link_(node));
+    const std::optional<wire::FaultState> state = question(*make_link_(node), node);
     if (state) {
       tell(*state, report);
     } else {

@@ -103,15 +103,19 @@ void JobRemoval::remove_stored(std::span<const std::string> removed, const CallM
 }
 
 wire::CollectGarbageResponse JobRemoval::collect_garbage(bool dry_run,
-                                                         const std::optional<Retention>& rule) {
+                                                         const std::optional<Retention>& rule,
+                                                         const std::string& call) {
   std::vector<std::string> old;
   std::vector<Chosen> chosen;
+  CallMade made_now{call};
   {
     const std::unique_lock lock = scheduler_.lock_running();
     old = expired_jobs(*scheduler_, rule.value_or(retention_), Clock::now());
-    chosen.reserve(old.size());
-    for (const std::string& id : old) {
-      chosen.push_back({id, scheduler_.job_at(id).number});
+    made_now.made_ms = scheduler_->wall_ms(Clock::now());
+    if (!calls_.made(call)) {
+      for (const std::string& id : old) {
+        chosen.push_back({id, scheduler_.job_at(id).number});
+      }
     }
   }
   store_.identify_garbage();
@@ -124,7 +128,8 @@ wire::CollectGarbageResponse JobRemoval::collect_garbage(bool dry_run,
     return garbage;
   }
   try {
-    collect(chosen, garbage);
+    collect(chosen, made_now, garbage);
+    garbage.unfinished = garbage.unfinished || chosen.size() < old.size();
   } catch (const Error& error) {
     if (garbage.jobs.empty() && garbage.files.empty()) {
       throw;
@@ -140,7 +145,9 @@ wire::CollectGarbageResponse JobRemoval::collect_garbage(bool dry_run,
   return garbage;
 }
 
-void JobRemoval::collect(std::span<const Chosen> old, wire::CollectGarbageResponse& garbage) {
+void JobRemoval::collect(std::span<const Chosen> old,
+                         CallMade call,
+                         wire::CollectGarbageResponse& garbage) {
   const std::shared_ptr<void> untidy = calls_.journal().leave_untidy();
   const Clock::time_point end = Clock::now() + kCollectionMax;
   const auto remove_files = [&] {
@@ -156,7 +163,7 @@ void JobRemoval::collect(std::span<const Chosen> old, wire::CollectGarbageRespon
         const std::size_t count = std::min(old.size(), kRemovedAtOnce);
         std::vector<std::string> removed = forgettable(old.first(count));
         Garbage files = store_.files_of(removed);
-        remove_stored(removed, {});
+        remove_stored(removed, removed.empty() ? CallMade{} : std::exchange(call, {}));
         add(std::move(files), garbage);
         std::move(removed.begin(), removed.end(), std::back_inserter(garbage.jobs));
         old = old.subspan(count);

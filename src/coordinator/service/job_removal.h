@@ -36,8 +36,10 @@ class JobRemoval {
   void remove(const std::string& job, const std::string& call = {});
   /// Applies a retention rule, the coordinator's own unless another is given, for some 20 s at
   /// most. Returns what is gone, also if the rest could not be removed; throws only if nothing was.
+  /// Once `call` has removed jobs it removes no more of them: others may have ended since.
   [[nodiscard]] wire::CollectGarbageResponse collect_garbage(bool dry_run,
-                                                             const std::optional<Retention>& rule);
+                                                             const std::optional<Retention>& rule,
+                                                             const std::string& call = {});
 
  private:
   /// By the time that it goes, its id may be that of another job.
@@ -51,7 +53,7 @@ class JobRemoval {
   /// Makes the removal of such jobs durable and then forgets them.
   void remove_stored(std::span<const std::string> removed, const CallMade& call);
   /// Removes jobs and files by turns, for some time, and adds them to `garbage` as they go.
-  void collect(std::span<const Chosen> old, wire::CollectGarbageResponse& garbage);
+  void collect(std::span<const Chosen> old, CallMade call, wire::CollectGarbageResponse& garbage);
 
   SharedScheduler& scheduler_;
   DurableCalls& calls_;

@@ -14,6 +14,7 @@ namespace gradmill::coordinator::web {
 Gate::Gate(SiteOptions options, std::shared_ptr<const rpc::TlsContext> tls, Accounts& accounts)
     : options_(std::move(options)), tls_(std::move(tls)), accounts_(accounts) {
   std::generate(attempts_.begin(), attempts_.end(), [] { return std::make_shared<ByteBudget>(2); });
+  std::generate(names_.begin(), names_.end(), [] { return std::make_shared<ByteBudget>(1); });
 }
 
 bool Gate::is_own_name(const std::string& host) const {
@@ -79,8 +80,10 @@ void Gate::check_right(const Principal& principal, Right right) const {
 Principal Gate::sign_in(const http::Request& request,
                         const std::string& name,
                         const std::string& password) {
+  ByteShare place(names_[std::hash<std::string>()(request.peer + ' ' + name) % names_.size()]);
   ByteShare turn(attempts_[std::hash<std::string>()(request.peer) % attempts_.size()]);
-  if (!turn.take(1, ByteBudget::Clock::now() + std::chrono::seconds(30))) {
+  const auto deadline = ByteBudget::Clock::now() + std::chrono::seconds(30);
+  if (!place.take(1, deadline) || !turn.take(1, deadline)) {
     throw http::Refusal(503, "too many sign in at a time; try again");
   }
   std::unique_lock lock(mutex_);
@@ -110,7 +113,7 @@ Principal Gate::sign_in(const http::Request& request,
   return *principal;
 }
 
-Principal Gate::sign_in_basic(const http::Request& request) {
+wire::LoginRequest basic_credentials(const http::Request& request) {
   std::string_view coded = request.header("authorization");
   coded.remove_prefix(coded.find(' ') + 1);
   std::string both(coded.size(), '\0');
@@ -128,7 +131,10 @@ Principal Gate::sign_in_basic(const http::Request& request) {
   if (!is_read || colon == std::string::npos) {
     throw http::Refusal(400, "Authorization is not Basic with NAME:PASSWORD in base64");
   }
-  return sign_in(request, both.substr(0, colon), both.substr(colon + 1));
+  wire::LoginRequest given;
+  given.name = both.substr(0, colon);
+  given.password = both.substr(colon + 1);
+  return given;
 }
 
 http::Fields::value_type Gate::cookie_of(const wire::NewToken& session) const {

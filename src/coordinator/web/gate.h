@@ -35,8 +35,6 @@ class Gate {
   [[nodiscard]] Principal sign_in(const http::Request& request,
                                   const std::string& name,
                                   const std::string& password);
-  /// As sign_in(), by the header Authorization of RFC 7617.
-  [[nodiscard]] Principal sign_in_basic(const http::Request& request);
   /// The header that gives a browser its session; an empty session takes it away.
   [[nodiscard]] http::Fields::value_type cookie_of(const wire::NewToken& session) const;
 
@@ -52,8 +50,13 @@ class Gate {
   // limits allow.
   // Addresses have lines of their own, by their hash, so that a flood holds up hardly anybody else.
   std::array<std::shared_ptr<ByteBudget>, 256> attempts_;
+  // Behind a proxy all have one address. So only one attempt of each name stands in its line.
+  std::array<std::shared_ptr<ByteBudget>, 1024> names_;
   std::mutex mutex_;
   LoginLimit limit_;  // guarded by mutex_
 };
+
+/// Of the header Authorization of RFC 7617. Throws http::Refusal if it is no such.
+[[nodiscard]] wire::LoginRequest basic_credentials(const http::Request& request);
 
 }  // namespace gradmill::coordinator::web

@@ -55,8 +55,11 @@ std::shared_ptr<void> Call::await_turn() const {
 void Call::check_right() const {
   const bool is_by_password = !principal.user.empty() && principal.token_id.empty();
   Gate& gate = backend.gate;
-  gate.check_right(is_by_password ? gate.sign_in_basic(request()) : gate.identify(request()),
-                   route->right);
+  gate.check_right(
+      is_by_password
+          ? gate.sign_in(request(), principal.user, basic_credentials(request()).password)
+          : gate.identify(request()),
+      route->right);
 }
 
 void Call::check_needs(const nlohmann::ordered_json& fields) const {
@@ -161,7 +164,9 @@ nlohmann::ordered_json with_own_call_id(const Call& call, nlohmann::ordered_json
   const auto id = fields.find("call_id");
   if (id != fields.end() && id->is_string() &&
       !wire::call_from(id->get_ref<const std::string&>()).empty()) {
-    *id = sha256(json_line({call.principal.user, call.route->name, fields})).hex();
+    nlohmann::ordered_json told = fields;
+    told.erase("password");  // The digest is kept, and would let it be guessed quickly.
+    *id = sha256(json_line({call.principal.user, call.route->name, told})).hex();
   }
   return fields;
 }

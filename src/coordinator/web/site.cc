@@ -120,7 +120,10 @@ class Site final : public http::Handler {
       std::shared_ptr<void> place = place_for(call);
       if (route.takes_password &&
           http::lower_case(request.header("authorization")).starts_with("basic ")) {
-        call.principal = backend_.gate.sign_in_basic(request);
+        const wire::LoginRequest given = basic_credentials(request);
+        call.subject = given.name;  // Of a wrong password.
+        call.principal = backend_.gate.sign_in(request, given.name, given.password);
+        call.subject.clear();
       }
       backend_.gate.check_right(call.principal, route.right);
       call.route = &route;
@@ -202,12 +205,18 @@ class Site final : public http::Handler {
   /// last such entry of a user's hour says so.
   bool admit(wire::AuditEntry& entry) {
     constexpr int kInAnHour = 200;
+    // Guesses at names that nobody has must not hide those at a user's password.
+    const std::string& meant = entry.subject.empty() ? entry.user : entry.subject;
+    const bool is_guess = entry.failure == kWrongPassword && backend_.accounts.has_user(meant);
+    const std::pair<std::string, std::string> kind =
+        is_guess ? std::pair(meant, entry.failure)
+                 : std::pair(entry.user, entry.failure.empty() ? entry.action : "");
     const std::lock_guard lock(mutex_);
     if (const TimePoint now = TimePoint::clock::now(); now >= hour_ends_) {
       hour_ends_ = now + std::chrono::hours(1);
       cheap_entries_.clear();
     }
-    const int count = ++cheap_entries_[{entry.user, entry.failure.empty() ? entry.action : ""}];
+    const int count = ++cheap_entries_[kind];
     if (count == kInAnHour) {
       entry.action += " (further ones of this hour are left out)";
     }
@@ -218,7 +227,7 @@ class Site final : public http::Handler {
   FairPlaces requests_;
   std::mutex mutex_;  // guards the two below
   TimePoint hour_ends_{};
-  // by user and action; all refusals count as one action
+  // by user and action; wrong passwords for him count as one action, all other refusals as another
   std::map<std::pair<std::string, std::string>, int> cheap_entries_;
 };
 

@@ -42,6 +42,41 @@ TEST(LoginLimit, DoesNotCountAClassThatSignsInFromOneAddress) {
   }
 }
 
+wire::DeleteUserRequest deletion_of(const std::string& name, const std::string& call = "") {
+  wire::DeleteUserRequest request;
+  request.name = name;
+  request.call_id = call;
+  return request;
+}
+
+TEST(Accounts, MakeAChangeOnceWhateverOthersHaveDoneSince) {
+  MemoryAccounts users;
+  wire::AddUserRequest added;
+  added.name = "bob";
+  added.password = "long enough";
+  added.role = Role::OPERATOR;
+  added.call_id = "add";
+  const wire::User bob = users.accounts.add(added);
+  wire::ChangeUserRequest changed;
+  changed.name = "bob";
+  changed.__set_password("the first choice");
+  changed.call_id = "change";
+  users.accounts.change(changed);
+  EXPECT_EQ(users.accounts.remove(deletion_of("bob", "delete")), bob);
+
+  Accounts restarted(users);
+  EXPECT_EQ(restarted.add(added), bob);
+  EXPECT_FALSE(restarted.has_users());
+  added.call_id = "";
+  restarted.add(added);
+  EXPECT_EQ(restarted.remove(deletion_of("bob", "delete")), bob);
+  EXPECT_EQ(restarted.change(changed), bob);
+  EXPECT_TRUE(restarted.by_password("bob", added.password));
+  changed.password = "no repetition";
+  restarted.change(changed);
+  EXPECT_TRUE(restarted.by_password("bob", changed.password));
+}
+
 TEST(Accounts, LetNoTwoAdminsDeleteEachOther) {
   MemoryAccounts users;
   wire::AddUserRequest admin;
@@ -52,8 +87,9 @@ TEST(Accounts, LetNoTwoAdminsDeleteEachOther) {
     users.accounts.add(admin);
   }
   const Principal bob = users.accounts.by_password("bob", admin.password).value();
-  users.accounts.remove("bob", users.accounts.by_password("ada", admin.password).value());
-  EXPECT_THROW(users.accounts.remove("ada", bob), Error);
+  users.accounts.remove(deletion_of("bob"),
+                        users.accounts.by_password("ada", admin.password).value());
+  EXPECT_THROW(users.accounts.remove(deletion_of("ada"), bob), Error);
   EXPECT_TRUE(users.accounts.has_users());
 }
 
@@ -106,7 +142,7 @@ TEST(Accounts, MakeNoChangeThatIsNotDurable) {
   const std::string session =
       users.accounts.open_session(users.accounts.by_password("ada", ada.password).value()).secret;
   users.is_full = true;
-  EXPECT_THROW(users.accounts.remove("ada"), Error);
+  EXPECT_THROW(users.accounts.remove(deletion_of("ada")), Error);
   EXPECT_TRUE(users.accounts.by_token(session));
   EXPECT_TRUE(Accounts(users).by_token(session));
 }

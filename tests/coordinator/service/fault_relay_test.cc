@@ -166,6 +166,23 @@ TEST_F(FaultRelayTest, SetsOneNodeOrAll) {
   }
 }
 
+TEST_F(FaultRelayTest, ACallThatComesAgainLeavesWhatOthersHaveSetSince) {
+  nodes_[1].answers = false;
+  nodes_[2].answers = false;
+  const FaultRelay same = relay(&own_);
+  static_cast<void>(same.set({FaultScope::kAllNodes}, drops(0.5), "0"));
+  nodes_[1].answers = true;
+  for (const FaultScope scope : {FaultScope::kAllNodes, FaultScope::kCoordinator}) {
+    const auto set = [&](double share, const std::string& call) {
+      return same.set({scope}, drops(share), call).at(0).faults.drop_requests;
+    };
+    const std::string call = scope == FaultScope::kAllNodes ? "0" : "1";
+    EXPECT_EQ(set(0.5, call), 0.5) << "a try that reached nobody does not count";
+    EXPECT_EQ(set(0.25, ""), 0.25);
+    EXPECT_EQ(set(0.5, call), 0.25);
+  }
+}
+
 TEST_F(FaultRelayTest, AProcessWithTwoNamesIsOneNodeThatAnswersToBoth) {
   nodes_ = {{1, {.incarnation = "a", .state_of_name = NodeState::kLeft}},
             {2, {.incarnation = "b"}},

@@ -61,6 +61,20 @@ TEST_F(RepeatedCalls, DeleteNoJobThatHasTheIdByNow) {
   EXPECT_THROW(static_cast<void>(coordinator_->jobs().details("nightly")), Error);
 }
 
+TEST_F(RepeatedCalls, CollectNoJobThatHasEndedSince) {
+  const auto collect = [&](const std::string& call) {
+    return coordinator_->removal().collect_garbage(false, Retention{.jobs = 0}, call);
+  };
+  train("old", "");
+  EXPECT_EQ(collect("call").jobs.size(), 1U);
+  EXPECT_FALSE(collect("call").unfinished);
+  train("new", "");
+  EXPECT_TRUE(collect("call").jobs.empty());
+  restart();
+  EXPECT_TRUE(collect("call").unfinished);
+  EXPECT_EQ(collect("another").jobs.size(), 1U);
+}
+
 TEST_F(RepeatedCalls, SubmitTheSameJobOnlyIfAllThatIsAskedForIsTheSame) {
   train("nightly", "m");
   EXPECT_NO_THROW(static_cast<void>(

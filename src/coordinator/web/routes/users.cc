@@ -68,7 +68,7 @@ wire::User delete_user(Call& call, const wire::DeleteUserRequest& request) {
     throw invalid_input(
         "you cannot delete your own user here; another admin can, or gradmill user delete");
   }
-  return call.backend.accounts.remove(request.name, call.principal);
+  return call.backend.accounts.remove(request, call.principal);
 }
 
 wire::TokenPage list_tokens(Call& call, const wire::PageRequest& request) {
