@@ -145,11 +145,6 @@ std::string surprise_in(const table::Column& column,
   return line.empty() ? news_in(column, known) : line;
 }
 
-/// Whether there are odd cells, and not so many that the column is rather another one.
-bool are_a_few(std::size_t odd, const table::Column& column) {
-  return odd > 0 && 4 * odd <= column.cells.size();
-}
-
 /// Puts zeros for a few cells that the model cannot take, and adds their rows to `rows`: numbers
 /// that are too large, and others if it has nothing to put in a gap. Returns a line about them, if
 /// any.
@@ -165,7 +160,7 @@ std::string fill_unfit_cells(table::Column& column,
   };
   const auto first = std::find_if(column.cells.begin(), column.cells.end(), is_unfit);
   const auto count = static_cast<std::size_t>(std::count_if(first, column.cells.end(), is_unfit));
-  if (!are_a_few(count, column)) {
+  if (!are_a_few(count, column.cells.size())) {
     return "";
   }
   std::string line = "column " + formats::in_quotes(column.name) + ": " + std::to_string(count) +
@@ -201,7 +196,7 @@ std::string blank_odd_cells(table::Column& column, const table::EncodedColumn& k
   };
   const auto first = std::find_if(column.cells.begin(), column.cells.end(), is_odd);
   const auto count = static_cast<std::size_t>(std::count_if(first, column.cells.end(), is_odd));
-  if (!are_a_few(count, column)) {
+  if (!are_a_few(count, column.cells.size())) {
     return "";
   }
   std::string line = "column " + formats::in_quotes(column.name) + ": " + std::to_string(count) +
