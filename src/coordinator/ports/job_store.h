@@ -100,7 +100,8 @@ class JobStore {
   [[nodiscard]] virtual std::uint64_t before_last_events(const std::string& job,
                                                          std::uint32_t count) = 0;
   /// Reads those files whose first bytes do not tell whether the store wrote them, so that
-  /// collect() knows them. Takes as long as that takes, while others commit.
+  /// collect() knows them, and notes the jobs that have no garbage, so that it passes them over
+  /// while they stay. Takes as long as that takes, while others commit.
   virtual void identify_garbage() = 0;
   /// Removes some of the files that no stored job needs, which takes no longer than a commit:
   /// nothing is left once it names none.

@@ -98,12 +98,12 @@ std::string StatePaths::job_folder(const Definition& definition) const {
   return jobs() + "/" + name_of_folder(definition);
 }
 
-std::vector<FoundJob> find_jobs(const StatePaths& paths) {
+std::vector<FoundJob> find_jobs(const StatePaths& paths, const std::set<std::string>& left_out) {
   std::vector<FoundJob> found;
   for (const std::string& name : names_below(paths.jobs())) {
     const std::string path = paths.jobs() + "/" + name;
     const std::optional<std::uint64_t> number = number_of_folder(name);
-    if (number && is_real_folder(path) && has_own_file(path)) {
+    if (number && !left_out.contains(name) && is_real_folder(path) && has_own_file(path)) {
       find_files(found.emplace_back(FoundJob{*number, name, path, {}, {}}));
     }
   }

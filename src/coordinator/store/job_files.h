@@ -66,7 +66,8 @@ struct FoundJob {
 };
 
 /// The folders of jobs, ascending: those of their names in which the store wrote something.
-[[nodiscard]] std::vector<FoundJob> find_jobs(const StatePaths& paths);
+[[nodiscard]] std::vector<FoundJob> find_jobs(const StatePaths& paths,
+                                              const std::set<std::string>& left_out = {});
 
 /// Paths of the folders that were being made or removed when the process ended.
 [[nodiscard]] std::vector<std::string> find_unfinished_jobs(const StatePaths& paths);

@@ -291,8 +291,11 @@ class StateFolderStore final : public JobStore {
 
   void identify_garbage() override {
     errors_.translated([&] {
-      auto found = identify_shards(paths_, needed_between_commits({}));
+      const Needed needed = needed_between_commits({});
+      auto found = identify_shards(paths_, needed);
+      std::set<std::string> clean = find_clean_jobs(paths_, needed);
       const std::lock_guard writing(writing_);
+      clean_jobs_ = std::move(clean);
       identified_.merge(found);
     });
   }
@@ -300,7 +303,10 @@ class StateFolderStore final : public JobStore {
   [[nodiscard]] Garbage collect() override {
     const std::lock_guard writing(writing_);
     return errors_.translated([&] {
-      std::vector<UnneededFile> unneeded = find_unneeded(paths_, needed_now({}), true);
+      Needed needed = needed_now({});
+      std::ranges::set_intersection(
+          clean_jobs_, needed.jobs, std::inserter(needed.clean, needed.clean.end()));
+      std::vector<UnneededFile> unneeded = find_unneeded(paths_, needed, true);
       spare_ahead(unneeded);
       forget_ahead(unneeded);  // First: some may be gone though the removal fails.
       remove_unneeded(paths_, files_, unneeded);
@@ -591,6 +597,7 @@ class StateFolderStore final : public JobStore {
   bool names_removed_models_ = false;    // The table meta does.
   std::set<std::string> before_;         // Databases that an earlier start moved aside.
   std::map<std::string, std::uint64_t> identified_;  // As Needed::known_shards has them.
+  std::set<std::string> clean_jobs_;                 // As the last identify_garbage() found them.
 
   std::mutex reading_;
   // Changed under both locks; its generations and what jobs left are `writing_`'s alone.

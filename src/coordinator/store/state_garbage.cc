@@ -119,7 +119,7 @@ void find_in_jobs(const StatePaths& paths,
                   bool some,
                   std::vector<UnneededFile>& files) {
   add_from(files, paths, paths.jobs(), temporary_files_in(paths.jobs()));
-  for (const FoundJob& job : find_jobs(paths)) {
+  for (const FoundJob& job : find_jobs(paths, needed.clean)) {
     if (some && is_enough(files)) {
       return;
     }
@@ -241,6 +241,15 @@ std::map<std::string, std::uint64_t> identify_shards(const StatePaths& paths,
     }
   }
   return found;
+}
+
+std::set<std::string> find_clean_jobs(const StatePaths& paths, const Needed& needed) {
+  std::set<std::string> clean = needed.jobs;
+  std::erase_if(clean, [&](const std::string& name) {
+    const std::string folder = paths.jobs() + "/" + name;
+    return !is_real_folder(folder) || !temporary_files_in(folder).empty();
+  });
+  return clean;
 }
 
 void remove_unneeded(const StatePaths& paths,

@@ -27,6 +27,7 @@ struct Needed {
   std::set<std::string> jobs;     ///< Names of folders.
   std::set<std::string> removed;  ///< Names of folders of jobs, and files in models/, that go.
   std::set<std::string> foreign;  ///< Names of folders of jobs that may be wanted.
+  std::set<std::string> clean;    ///< Those of `jobs` that need not be looked into.
   std::set<Digest> shards;
   std::set<Digest> submitted;  ///< Shards of jobs to come, also while they are being written.
   /// Others that the store is known to have written: their bytes, by names of files.
@@ -64,6 +65,9 @@ void spare_committed(const StatePaths& paths,
 /// are, but are called by their content: the store's. Reads all of them. Throws std::system_error.
 [[nodiscard]] std::map<std::string, std::uint64_t> identify_shards(const StatePaths& paths,
                                                                    const Needed& needed);
+
+/// Those of `needed.jobs` that have nothing to remove. Throws std::system_error.
+[[nodiscard]] std::set<std::string> find_clean_jobs(const StatePaths& paths, const Needed& needed);
 
 /// Removes `unneeded`, which is ordered by name, and the folders of jobs that it leaves empty.
 /// Throws std::system_error.

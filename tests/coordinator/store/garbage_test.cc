@@ -52,6 +52,25 @@ TEST_F(StoreGarbage, NothingOfStoredJobsIsGarbage) {
   EXPECT_EQ(garbage.bytes, 0U);
 }
 
+TEST_F(StoreGarbage, JobsThatStayAreLookedIntoWhileOthersCommit) {
+  const auto store = open_state_folder(path());
+  static_cast<void>(store->load());
+  std::vector<Record> jobs;
+  for (int n = 0; n < 30; ++n) {
+    jobs.push_back(added("job" + std::to_string(n)));
+  }
+  store->commit(jobs);
+  const auto read_by_collection = [&](std::size_t files) {
+    const std::uint64_t before = bytes_read();
+    EXPECT_EQ(store->collect().files.size(), files);
+    return bytes_read() - before;
+  };
+  const std::uint64_t of_all = read_by_collection(0);
+  std::ofstream(at("jobs/" + names_in(at("jobs")).front() + "/state.gradmill.new")).flush();
+  store->identify_garbage();
+  EXPECT_LT(4 * read_by_collection(1), of_all);
+}
+
 TEST_F(StoreGarbage, TheFolderIsAsLargeAsAllFilesInIt) {
   commit({added("a"), finished("a", 1), ended("a")});
   const auto store = open_state_folder(path());
