@@ -611,7 +611,8 @@ struct JoinRequest {
 struct JoinResponse {
   1: bool accepted,
   2: string message,         // why not, for people
-  3: string coordinator_id   // whose heartbeats will come
+  3: string coordinator_id,  // whose heartbeats will come
+  4: i64 heartbeat_interval_ms = 1000
 }
 
 struct AddNodeRequest {

@@ -1,6 +1,7 @@
 // What the coordinator knows nodes by.
 #pragma once
 
+#include <chrono>
 #include <string>
 #include <string_view>
 
@@ -29,6 +30,7 @@ struct JoinAnswer {
   bool accepted = false;
   std::string message;      ///< Why not, for people.
   std::string coordinator;  ///< Whose heartbeats will come.
+  std::chrono::milliseconds heartbeat_interval{1000};
 };
 
 }  // namespace gradmill

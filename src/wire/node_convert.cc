@@ -1,5 +1,7 @@
 #include "wire/node_convert.h"
 
+#include <algorithm>
+
 #include "wire/wire_convert.h"
 
 namespace gradmill::wire {
@@ -30,6 +32,7 @@ JoinResponse to_wire(const gradmill::JoinAnswer& answer) {
   to.accepted = answer.accepted;
   to.message = answer.message;
   to.coordinator_id = answer.coordinator;
+  to.heartbeat_interval_ms = answer.heartbeat_interval.count();
   return to;
 }
 
@@ -38,9 +41,12 @@ gradmill::JoinAnswer join_answer_from(const JoinResponse& response) {
       (response.accepted && response.coordinator_id.empty())) {
     throw invalid_input("the coordinator's id is missing or too long");
   }
+  constexpr std::int64_t kYearMs = 365LL * 86'400'000;  // So that sums of times do not overflow.
   return {.accepted = response.accepted,
           .message = response.message,
-          .coordinator = response.coordinator_id};
+          .coordinator = response.coordinator_id,
+          .heartbeat_interval = std::chrono::milliseconds(
+              std::clamp<std::int64_t>(response.heartbeat_interval_ms, 0, kYearMs))};
 }
 
 std::string incarnation_from(const std::string& incarnation) {

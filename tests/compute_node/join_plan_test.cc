@@ -61,6 +61,17 @@ class PlanOfTwoTest : public PlanTest {
   PlanOfTwoTest() : PlanTest({kA, kB}) {}
 };
 
+TEST_F(PlanOfTwoTest, StaysWithOneWhoseHeartbeatsAreRare) {
+  ASSERT_EQ(announced(), 0U);
+  note(plan_.answered({true, "", "a", seconds(5)}, now_));
+  for (int n = 0; n < 5; ++n) {
+    beat();
+    ASSERT_FALSE(announced(seconds(5)));
+  }
+  EXPECT_EQ(told_, std::vector<std::string>{"joined a:1"});
+  EXPECT_EQ(announced(seconds(11)), 1U);
+}
+
 TEST_F(PlanTest, PausesGrowFrom250MillisecondsToTwoSecondsWithOneLine) {
   ASSERT_EQ(announced(), 0U);
   std::vector<milliseconds> pauses;

@@ -11,8 +11,9 @@ using std::chrono::milliseconds;
 constexpr milliseconds kPauseMin{250};
 constexpr milliseconds kPauseMax{2000};
 constexpr milliseconds kRefusedPause{30'000};
-// Heartbeats come about once a second.
-constexpr milliseconds kQuiet{3000};
+// A coordinator is quiet after so many of its heartbeats' intervals, and so long at least.
+constexpr int kQuietBeats = 3;
+constexpr milliseconds kQuietMin{3000};
 // How often to look for the first heartbeat after an acknowledgement.
 constexpr milliseconds kLook{250};
 
@@ -34,7 +35,7 @@ JoinPlan::Step JoinPlan::next(TimePoint now, TimePoint heard) {
     return now < next_attempt_ ? Step{.until = next_attempt_} : Step{.announce = turn_};
   }
   const Coordinator& coordinator = coordinators_[turn_];
-  const TimePoint quiet_at = std::max(acknowledged_, heard) + kQuiet;
+  const TimePoint quiet_at = std::max(acknowledged_, heard) + quiet_after_;
   Step step;
   if (heard > acknowledged_) {
     step.news =
@@ -46,16 +47,18 @@ JoinPlan::Step JoinPlan::next(TimePoint now, TimePoint heard) {
     return step;
   }
   if (!step.news) {
-    step.news = coordinator.told == Told::kJoined
-                    ? tell(Told::kQuiet,
-                           {.level = LogLevel::kWarning,
-                            .event = "coordinator_quiet",
-                            .message = "no heartbeat for 3 s; announcing again"})
-                    : tell(Told::kUnheard,
-                           {.level = LogLevel::kWarning,
-                            .event = "join_unheard",
-                            .message = "acknowledged, but no heartbeat comes: can it reach " +
-                                       self_.text() + "? --advertise names another address"});
+    step.news =
+        coordinator.told == Told::kJoined
+            ? tell(Told::kQuiet,
+                   {.level = LogLevel::kWarning,
+                    .event = "coordinator_quiet",
+                    .message = "no heartbeat for " + std::to_string(quiet_after_.count() / 1000) +
+                               " s; announcing again"})
+            : tell(Told::kUnheard,
+                   {.level = LogLevel::kWarning,
+                    .event = "join_unheard",
+                    .message = "acknowledged, but no heartbeat comes: can it reach " +
+                               self_.text() + "? --advertise names another address"});
   }
   acknowledged_by_.clear();
   pause_ = kPauseMin;
@@ -68,6 +71,7 @@ std::optional<LogEvent> JoinPlan::answered(const JoinAnswer& answer, TimePoint n
   if (answer.accepted) {
     acknowledged_by_ = answer.coordinator;
     acknowledged_ = now;
+    quiet_after_ = std::max(kQuietMin, kQuietBeats * answer.heartbeat_interval);
     return std::nullopt;  // It is news once heartbeats come.
   }
   std::optional<LogEvent> news =

@@ -62,6 +62,7 @@ class JoinPlan {
   TimePoint next_attempt_{};
   std::string acknowledged_by_;
   TimePoint acknowledged_{};
+  std::chrono::milliseconds quiet_after_{};
 };
 
 }  // namespace gradmill::node

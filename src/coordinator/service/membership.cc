@@ -40,7 +40,8 @@ JoinAnswer Membership::join(const Address& address, const std::string& incarnati
           .message = removed ? "it was taken out by hand; client node join " + address.text() +
                                    " brings it back"
                              : "",
-          .coordinator = coordinator_};
+          .coordinator = coordinator_,
+          .heartbeat_interval = sessions_.heartbeat_interval()};
 }
 
 bool Membership::is_taken_out(const Address& address) const {

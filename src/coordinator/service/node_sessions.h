@@ -25,6 +25,7 @@ class NodeSessions {
   [[nodiscard]] NodeSession* of(NodeId node) const { return sessions_[node].get(); }
   /// A connection of its own, for a question to whoever is there.
   [[nodiscard]] const NodeLinkFactory& link_factory() const { return make_link_; }
+  [[nodiscard]] std::chrono::milliseconds heartbeat_interval() const { return heartbeat_interval_; }
 
   /// Without a thread or a descriptor for it, watch_again() does so later.
   void watch(const WatchNode& action);

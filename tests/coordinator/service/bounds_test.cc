@@ -72,7 +72,9 @@ TEST_F(Bounds, NoNodeJoinsBeyondTheLastOne) {
     EXPECT_EQ(error.code(), ErrorCode::kUnavailable);
     EXPECT_THAT(error.what(), HasSubstr("there are 4096 nodes already"));
   }
-  EXPECT_TRUE(coordinator_->membership().join(nodes.back(), "x").accepted) << "it is one of them";
+  const JoinAnswer answer = coordinator_->membership().join(nodes.back(), "x");
+  EXPECT_TRUE(answer.accepted) << "it is one of them";
+  EXPECT_EQ(answer.heartbeat_interval, options_.heartbeat_interval);
 }
 
 TEST_F(Bounds, NoJobIsTakenWhoseModelHasNoRoom) {
