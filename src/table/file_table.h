@@ -17,6 +17,8 @@ struct FileTable {
   Table table;
   Fields first_row;      ///< As it is written; empty if it cannot be a header.
   Fields comment_names;  ///< They count if there are no others.
+  /// Rows of gaps alone above the first row, which are left out of `table` while that may be names.
+  std::size_t gap_rows = 0;
   char delimiter = ',';
   std::optional<char> decimal;        ///< If a field has shown it.
   std::optional<char> voted_decimal;  ///< The same, unless the reader was given another one.

@@ -57,6 +57,7 @@ void resolve_numbers(FileTable& file, std::span<const FileTable> files) {
 }
 
 void take_header(FileTable& file) {
+  file.gap_rows = 0;
   set_names(file.table, file.first_row, file.name);
   remove_header(file.table);
 }
@@ -166,6 +167,26 @@ void append_rows(Table& table, std::span<FileTable> files) {
   }
 }
 
+/// Puts the rows of gaps back that begin files without a header. `table` has the rows of all.
+void put_back_gap_rows(Table& table, std::span<const FileTable> files) {
+  if (std::ranges::none_of(files, &FileTable::gap_rows)) {
+    return;
+  }
+  for (Column& column : table.columns) {
+    std::vector<Cell> cells;
+    for (std::size_t n = 0, row = 0; n < files.size(); ++n) {
+      cells.resize(cells.size() + files[n].gap_rows);
+      for (; row < table.file_ends[n]; ++row) {
+        cells.push_back(column.cells[row]);
+      }
+    }
+    column.cells = Cells(cells);
+  }
+  for (std::size_t n = 0, added = 0; n < files.size(); ++n) {
+    table.file_ends[n] += added += files[n].gap_rows;
+  }
+}
+
 /// A delimiter at the end of each line makes a column of nothing, which would become the label.
 void drop_trailing_columns(Table& table, std::span<const std::string> wanted) {
   const std::set<std::string_view> names(wanted.begin(), wanted.end());
@@ -211,6 +232,7 @@ Table join_files(std::vector<FileTable> files, std::span<const std::string> want
   if (!first.table.has_names && begins_with_names(first.table, first.first_row, wanted)) {
     take_header(first);
   }
+  put_back_gap_rows(first.table, files);
   if (first.table.rows() == 0) {
     throw invalid_input(first.name + ": has names of columns and no rows");
   }

@@ -5,6 +5,7 @@
 #include <functional>
 #include <map>
 #include <set>
+#include <utility>
 
 #include "base/error.h"
 #include "formats/text.h"
@@ -116,27 +117,51 @@ HeaderEvidence evidence_of_series(const std::vector<double>& numbers,
              : HeaderEvidence::kNone;
 }
 
-/// Whether the first row, whose words read like names, is more likely one of data with marks for
-/// faults: a word comes twice, or it has numbers, and each lies among those below it.
-bool is_like_rows_below(const Table& table, const Fields& first_row) {
-  std::set<std::string_view> seen;
-  if (std::ranges::any_of(first_row, [&](const std::string& field) {
-        return !field.empty() && !seen.insert(field).second;
-      })) {
-    return true;
+/// The fields of the first row that could be names: they begin as a word does, and stand below it
+/// in its `copies` alone.
+Fields words_of_its_own(const Table& table, const Fields& first_row, std::size_t copies) {
+  constexpr std::string_view kSigns = "<>=~+-.?0123456789";
+  Fields words;
+  for (std::size_t n = 0; n < std::min(first_row.size(), table.columns.size()); ++n) {
+    const Cells& cells = table.columns[n].cells;
+    if (cells[0].is_text() && first_row[n].find_first_of(kSigns) != 0 &&
+        std::cmp_equal(std::count(cells.begin(), cells.end(), cells[0]), copies)) {
+      words.push_back(first_row[n]);
+    }
   }
-  const auto lies_among_others = [](const Column& column) {
-    const Cell first = column.cells[0];
-    const auto has_other = [&](auto compare) {
-      return std::any_of(++column.cells.begin(), column.cells.end(), [&](Cell cell) {
-        return cell.is_number() && compare(cell.number(), first.number());
-      });
-    };
-    return !first.is_number() || (has_other(std::less_equal()) && has_other(std::greater_equal()));
+  return words;
+}
+
+/// Whether the first cell is a number that no column is called: one with a sign, a fraction or many
+/// digits, or one that lies among those below it.
+bool begins_with_value(const Column& column) {
+  const Cell first = column.cells[0];
+  if (!first.is_number()) {
+    return false;
+  }
+  const auto has_other = [&](auto compare) {
+    return std::any_of(++column.cells.begin(), column.cells.end(), [&](Cell cell) {
+      return cell.is_number() && compare(cell.number(), first.number());
+    });
   };
+  return first.number() != std::floor(std::clamp(first.number(), 0.0, 9999.0)) ||
+         (has_other(std::less_equal()) && has_other(std::greater_equal()));
+}
+
+/// Whether the first row, which has texts above numbers, is more likely one of data with marks for
+/// faults. Such a row is no series of years or the like. It has no words, or the same ones again
+/// and again, or a value and no more words than numbers.
+bool is_like_rows_below(const Table& table, const Fields& first_row) {
+  const std::size_t copies = copies_of_first_row(table).size();
   const std::vector<double> numbers = numbers_of_row(table, 0);
-  return !numbers.empty() && numbers.size() < table.columns.size() && !ascends(numbers) &&
-         std::ranges::all_of(table.columns, lies_among_others);
+  if (table.rows() > 1 && ascends(numbers) &&
+      evidence_of_series(numbers, look_at_first_cells(table, copies), table) !=
+          HeaderEvidence::kNone) {
+    return false;
+  }
+  const Fields words = words_of_its_own(table, first_row, copies);
+  return 3 * std::set(words.begin(), words.end()).size() <= 2 * words.size() ||
+         (words.size() <= numbers.size() && std::ranges::any_of(table.columns, begins_with_value));
 }
 
 /// Whether `row` is two or more of `names` and else only gaps, as where the label is left out.
@@ -255,9 +280,9 @@ bool begins_with_names(const Table& table,
     return false;
   }
   const HeaderEvidence evidence = header_evidence(table);
-  if (evidence == HeaderEvidence::kStrong && !wanted.empty() && !wants_words &&
+  if (evidence == HeaderEvidence::kStrong && !wanted.empty() && (!wants_words || found == 0) &&
       is_like_rows_below(table, first_row)) {
-    return false;  // The model knows no names.
+    return false;  // It has none of the names that the model knows.
   }
   if (evidence != HeaderEvidence::kWeak || wanted.empty()) {
     return evidence != HeaderEvidence::kNone;

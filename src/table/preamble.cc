@@ -73,12 +73,39 @@ std::string take_title(std::string_view& text, const Dialect& dialect, std::size
   return title;
 }
 
+bool is_row_of_gaps(const Fields& row, std::size_t columns) {
+  return columns > 1 && row == Fields(columns);
+}
+
+/// Between tabs such rows look like blank lines.
+std::size_t rows_of_gaps_in(std::string_view blank, const Dialect& dialect, std::size_t columns) {
+  std::size_t rows = 0;
+  while (!blank.empty()) {
+    rows += is_row_of_gaps(fields_of_line(take_line(blank), dialect), columns) ? 1 : 0;
+  }
+  return rows;
+}
+
+/// Takes them off the text, unless it has no other row, and returns their number.
+std::size_t take_rows_of_gaps(std::string_view& text, const Dialect& dialect, std::size_t columns) {
+  std::string_view rest = text;
+  std::string_view below = text;
+  std::size_t rows = 0;
+  Fields row;
+  for (; is_row_of_gaps(row = take_row(rest, dialect), columns); ++rows) {
+    below = rest;
+  }
+  text = row.empty() ? text : below;
+  return row.empty() ? 0 : rows;
+}
+
 }  // namespace
 
 Preamble preamble_of(std::string_view sample) {
   // Blank lines go, but not the tab that stands for an unnamed first column.
   const std::size_t blank = sample.find_last_of("\r\n", sample.find_first_not_of(" \t\r\n"));
-  std::string_view text = sample.substr(blank == std::string_view::npos ? 0 : blank + 1);
+  const std::size_t start = blank == std::string_view::npos ? 0 : blank + 1;
+  std::string_view text = sample.substr(start);
   std::optional<char> delimiter;
   constexpr std::string_view kHint = "sep=";
   if (text.starts_with(kHint) && text.find_first_of("\r\n") == kHint.size() + 1) {
@@ -108,9 +135,14 @@ Preamble preamble_of(std::string_view sample) {
   const Fields& names = preamble.names;
   if (names.size() != columns || std::set(names.begin(), names.end()).size() != columns ||
       !std::all_of(names.begin(), names.end(), is_name)) {
+    preamble.may_have_rows = columns > 1 && names.size() == columns;
     preamble.names.clear();
   }
+  preamble.may_have_rows = preamble.may_have_rows || (columns == 1 && start > 0);
+  const std::size_t gap_rows = rows_of_gaps_in(sample.substr(0, start), preamble.dialect, columns) +
+                               take_rows_of_gaps(text, preamble.dialect, columns);
   preamble.title = take_title(text, preamble.dialect, columns);
+  preamble.gap_rows = preamble.title.empty() ? gap_rows : 0;
   preamble.bytes = sample.size() - text.size();
   return preamble;
 }

@@ -170,7 +170,9 @@ Table read_received_table(ByteInput input,
     written.names = written.fields_of(0);
   }
   written.names.resize(width);
-  std::vector<std::size_t> starts;
+  // The rows without an origin are those of gaps, with which the table begins.
+  std::vector<std::size_t> starts(table.rows() - table.origins.size(), written.text.size());
+  written.text.append(width - 1, written.dialect.delimiter).push_back('\n');
   for (const std::uint32_t row : std::exchange(table.origins, {})) {
     starts.push_back(written.starts[row]);
   }

@@ -198,6 +198,7 @@ class TextReader {
     }
     dialect_ = preamble.dialect;
     has_comments_ = preamble.has_comments;
+    first_skipped_ = preamble.may_have_rows ? 1 : 0;
     file_.delimiter = dialect_.delimiter;
     if (is_guessing_) {
       file_.decimal = decimal_of(text_, dialect_.delimiter);
@@ -210,6 +211,7 @@ class TextReader {
       *written_ = {dialect_, {}, preamble.names, {}, {}};
     }
     file_.comment_names = std::move(preamble.names);
+    file_.gap_rows = preamble.gap_rows;
     if (!preamble.title.empty()) {
       file_.table.notes.push_back(file_.name + ": the table begins in line " +
                                   std::to_string(line_) + ", below a title that begins with " +
@@ -251,6 +253,7 @@ class TextReader {
         std::all_of(rows.begin(), rows.end(), [](const auto& row) { return row.back().empty(); });
     first.emplace(ends_empty ? first.end() : first.begin());
     set_names(file_.table, first, file_.name);
+    file_.gap_rows = 0;
     if (written_ != nullptr) {
       written_->names = std::move(first);
     }

@@ -253,7 +253,7 @@ TEST_F(LocalCommandsTest, SaysThatAnOddFirstRowGetsNoAnswer) {
   std::ofstream(path("new.csv")) << "-,2.5\n1.5,7\n8,2\n3,4\n";
   EXPECT_EQ(run({"predict", path("m"), path("new.csv")}), 0);
   EXPECT_THAT(err_.str(), HasSubstr("1 of 4 values are no numbers, as '-' in row 1"));
-  std::ofstream(path("new.csv")) << "-,2019\n1.5,7\n8,2\n3,4\n";
+  std::ofstream(path("new.csv")) << "height,2019\n1.5,7\n8,2\n3,4\n";
   EXPECT_EQ(run({"predict", path("m"), path("new.csv")}), 0);
   EXPECT_THAT(err_.str(), HasSubstr("its first row is taken for names"));
 }

@@ -188,15 +188,52 @@ TEST(ReadTable, AFirstRowOfOneWordInAllCellsIsARow) {
   EXPECT_EQ(table_of_text("-,,-\n1,2,3\n4,5,6\n", "t", wanted).rows(), 3U);
 }
 
-TEST(ReadTable, AnOddFirstRowIsARowToAModelThatKnowsNoNames) {
-  const auto rows = [](const std::string& first) {
-    return table_of_text(first + "\n1,2,3\n4,5,6\n", "t", std::vector<std::string>{"1", "2", "3"})
-        .rows();
-  };
-  EXPECT_EQ(rows("err,err,1.5"), 3U);
-  EXPECT_EQ(rows("<0.1,<0.5,3.5"), 3U);
-  EXPECT_EQ(rows("a,b,c"), 2U);
-  EXPECT_EQ(rows("a,b,2019"), 2U);
+TEST(ReadTable, AFirstRowOfGapsIsARowWhateverTheDelimiter) {
+  for (const char* const text :
+       {",,\n1,2,3\n4,5,6\n", "\t\t\n1\t2\t3\n4\t5\t6\n", "\n\t\t\r\n\t\t\r\n4\t5\t6\r\n"}) {
+    EXPECT_EQ(table_of(text).rows(), 3U) << text;
+  }
+  for (const char* const text : {"\t\na\tb\nelm\tred\nash\tred\n", ",\na,b\nelm,red\nash,red\n"}) {
+    EXPECT_THAT(names_of(table_of(text)), ElementsAre("a", "b")) << text;
+    EXPECT_EQ(table_of(text).rows(), 2U) << text;
+  }
+  const TableFile first("1\t2\n");
+  const TableFile second("\t\n3\t4\n");
+  const Table joined = read_table(std::vector{first.path(), second.path(), second.path()});
+  EXPECT_THAT(joined.file_ends, ElementsAre(1, 3, 5));
+  EXPECT_TRUE(joined.columns[0].cells[3].is_gap());
+  EXPECT_EQ(joined.columns[0].cells[4].number(), 3);
+  WrittenRows written;
+  const std::vector<std::string> wanted = {"1", "2"};
+  EXPECT_EQ(
+      read_received_table(ByteInput(",\nerr,err\n1,2\n", "t"), wanted, written, DecimalSign::kVoted)
+          .rows(),
+      3U);
+  EXPECT_THAT(written.fields_of(0), ElementsAre("", ""));
+  EXPECT_THAT(written.fields_of(2), ElementsAre("1", "2"));
+  for (const char* const text : {"\n1\n2\n", "# 7,1\n8,2\n9,3\n"}) {
+    EXPECT_THAT(table_of(text).notes, ElementsAre(EndsWith("as line 1, are no rows")));
+  }
+}
+
+TEST(ReadTable, AnOddFirstRowIsARowIfItHasNoneOfTheNamesWanted) {
+  for (const std::vector<std::string>& names :
+       {std::vector<std::string>{"1", "2", "3", "4"}, {"w", "x", "y", "z"}}) {
+    const auto rows = [&](const std::string& first) {
+      return table_of_text(first + "\n1,2,3,4\n4,5,6,7\n", "t", names).rows();
+    };
+    for (const char* const odd : {"err,err,1,9",
+                                  "<0.1,<0.5,3.5,9.5",
+                                  "<0.1,<0.5,9,5",
+                                  "<0.1,<0.5,>9,9",
+                                  "err,NA,,-3.4e38"}) {
+      EXPECT_EQ(rows(odd), 3U) << odd;
+    }
+    for (const char* const header :
+         {"a,b,c,d", "a,b,c,0.5", "a,b,c,2019", "a,2018,2019,2020", "0,1,2,label"}) {
+      EXPECT_EQ(rows(header), 2U) << header;
+    }
+  }
   const TableFile first("1,2,3\n");
   const TableFile second("err,err,n.a.\n1,2,3\n4,5,6\n");
   const std::vector<std::string> wanted = {"1", "2", "3"};
