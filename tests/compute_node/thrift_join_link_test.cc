@@ -89,8 +89,10 @@ class ThriftJoinLinkTest : public testing::Test {
 TEST_F(ThriftJoinLinkTest, SaysHelloAsANodeAndPassesTheAnswerOn) {
   script_.response.accepted = true;
   script_.response.coordinator_id = "c";
+  script_.response.heartbeat_interval_ms = 5000;
   const JoinAnswer answer = join();
   EXPECT_TRUE(answer.accepted);
+  EXPECT_EQ(answer.heartbeat_interval.count(), 5000);
   EXPECT_EQ(answer.coordinator, "c");
   EXPECT_EQ(script_.hello.role, wire::Role::NODE);
   EXPECT_EQ(script_.request.host, "node");

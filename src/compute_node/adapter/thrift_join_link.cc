@@ -6,6 +6,7 @@
 
 #include "rpc/connection.h"
 #include "wire/hello.h"
+#include "wire/node_convert.h"
 #include "wire/wire_convert.h"
 
 namespace gradmill::node {
@@ -32,9 +33,8 @@ class ThriftJoinLink final : public JoinLink {
     if (response.accepted && response.coordinator_id.empty()) {
       throw unreachable("accepts the node without an id of its own");
     }
-    return {.accepted = response.accepted,
-            .message = response.message.substr(0, kMessageBytesMax),
-            .coordinator = response.coordinator_id};
+    response.message = response.message.substr(0, kMessageBytesMax);
+    return wire::join_answer_from(response);
   }
 
   void interrupt() override { connection_.interrupt(); }
