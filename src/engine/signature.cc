@@ -145,6 +145,11 @@ std::string surprise_in(const table::Column& column,
   return line.empty() ? news_in(column, known) : line;
 }
 
+/// Whether there are odd cells, and not so many that the column is rather another one.
+bool are_a_few(std::size_t odd, const table::Column& column) {
+  return odd > 0 && 4 * odd <= column.cells.size();
+}
+
 /// Puts zeros for a few cells that the model cannot take, and adds their rows to `rows`: numbers
 /// that are too large, and others if it has nothing to put in a gap. Returns a line about them, if
 /// any.
@@ -160,7 +165,7 @@ std::string fill_unfit_cells(table::Column& column,
   };
   const auto first = std::find_if(column.cells.begin(), column.cells.end(), is_unfit);
   const auto count = static_cast<std::size_t>(std::count_if(first, column.cells.end(), is_unfit));
-  if (!are_a_few(count, column.cells.size())) {
+  if (!are_a_few(count, column)) {
     return "";
   }
   std::string line = "column " + formats::in_quotes(column.name) + ": " + std::to_string(count) +
@@ -196,7 +201,7 @@ std::string blank_odd_cells(table::Column& column, const table::EncodedColumn& k
   };
   const auto first = std::find_if(column.cells.begin(), column.cells.end(), is_odd);
   const auto count = static_cast<std::size_t>(std::count_if(first, column.cells.end(), is_odd));
-  if (!are_a_few(count, column.cells.size())) {
+  if (!are_a_few(count, column)) {
     return "";
   }
   std::string line = "column " + formats::in_quotes(column.name) + ": " + std::to_string(count) +

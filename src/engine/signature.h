@@ -68,12 +68,6 @@ struct Signature {
                                          const std::string& label,
                                          const std::string& option);
 
-/// Whether some of `rows` are odd, and not so many that the table is rather another one: a quarter
-/// at most, or a single one beside others.
-[[nodiscard]] constexpr bool are_a_few(std::size_t odd, std::size_t rows) {
-  return odd > 0 && (4 * odd <= rows || (odd == 1 && rows > 1));
-}
-
 /// The features of a shard as calls carry them; the shard must outlive them.
 [[nodiscard]] RawRows raw_rows(const ml::Shard& shard);
 

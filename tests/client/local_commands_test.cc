@@ -241,8 +241,6 @@ TEST_F(LocalCommandsTest, AnswersBesideAWordAmongNumbers) {
   EXPECT_EQ(run({"predict", path("m"), path("new.csv")}), 0);
   EXPECT_THAT(out_.str(), testing::MatchesRegex("([01] (elm|ash) 0.[0-9]+\n){4}"));
   EXPECT_THAT(err_.str(), HasSubstr("as '<0.1' in row 2; they count as gaps"));
-  std::ofstream(path("new.csv")) << "size,kind\n0.1,elm\n<0.1,elm\n";
-  EXPECT_EQ(run({"predict", path("m"), path("new.csv")}), 0);
   std::ofstream(path("new.csv")) << "size,kind\nsmall,elm\nlarge,ash\n";
   EXPECT_THAT(refusal({"predict", path("m"), path("new.csv")}), HasSubstr("takes numbers there"));
 }

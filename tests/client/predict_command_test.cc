@@ -190,7 +190,7 @@ TEST(PredictionOutput, AmountsReadBackAsTheyWere) {
 
 TEST_F(PredictCommandTest, NamesWhatIsWrong) {
   EXPECT_EQ(failure({"--row", "1"}), "--row: has 1 column; the model takes 2, or 3 with the label");
-  const std::string path = file_of("1,2\n1,inf\n2,inf\n");
+  const std::string path = file_of("1,2\n1,inf\n");
   EXPECT_EQ(failure({"--file", path}),
             path + ": column '2' has no value in row 2; the model takes numbers there");
   EXPECT_NE(failure({"--row", "1,2", "--file", path}).find("--file"), std::string::npos);

@@ -160,7 +160,6 @@ class BadInput(Case):
             answer = self.ok("POST predictions", {"model": "fruit", "rows": [{**ROW, **odd}] + [ROW] * 9})
             self.assertEqual((list(answer["predictions"][0]), answer["predictions"][1:]), (["error"], [sound] * 9))
             self.assertIn(*odd, answer["notes"][0])
-            self.assertEqual(self.ok("POST predictions", {"model": "fruit", "rows": [ROW, {**ROW, **odd}]})["predictions"][0], sound)
         self.assertEqual(self.ok("POST predictions", {"model": "fruit", "rows": [{}] + [ROW] * 9})["predictions"][1:], [sound] * 9)
         self.refused(400, "row 10 has 1 columns", "POST predictions", {"model": "fruit", "rows": [ROW] * 9 + [[1]]})
         line, names, csv = "POST predictions?model=fruit", b"weight,colour,picked,price\n", {"Content-Type": "text/csv"}

@@ -1,7 +1,6 @@
 #include "coordinator/web/json_rows.h"
 
 #include "base/error.h"
-#include "engine/signature.h"
 #include "formats/text.h"
 #include "http/message.h"
 #include "table/cell_text.h"
@@ -115,7 +114,7 @@ std::vector<std::uint32_t> replace_odd_rows(json& rows, const table::Encoder& en
     } catch (const Error&) {
       odd.push_back(n);
     }
-    if (!odd.empty() && !engine::are_a_few(odd.size(), rows.size())) {
+    if (4 * odd.size() > rows.size()) {
       return {};
     }
   }

@@ -25,7 +25,7 @@ inline constexpr std::uint64_t kParsedFactor = 20;
 [[nodiscard]] table::CellRows rows_in(const nlohmann::json& rows, const table::Encoder& encoder);
 
 /// Puts a sound row in the place of those with a cell that the encoder cannot take, and returns
-/// their places; none unless engine::are_a_few().
+/// their places; none if they are more than a quarter, and so rather of another table.
 [[nodiscard]] std::vector<std::uint32_t> replace_odd_rows(nlohmann::json& rows,
                                                           const table::Encoder& encoder);
 
