@@ -40,7 +40,8 @@ struct ConnectionOptions {
   std::shared_ptr<Resolver> resolver = Resolver::of_system();
 };
 
-/// A kUnreachable since the server speaks another protocol; the message says whose it is.
+/// A kUnreachable since the server speaks another protocol, or is not allowed and has our own
+/// certificate; the message says what it is.
 class OtherServer final : public Error {
  public:
   explicit OtherServer(const std::string& message) : Error(ErrorCode::kUnreachable, message) {}

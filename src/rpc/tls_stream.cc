@@ -163,7 +163,9 @@ std::optional<PeerIdentity> TlsStream::peer() const {
     return std::nullopt;
   }
   std::string name = common_name(certificate);
-  return PeerIdentity{name.empty() ? first_dns_name(certificate) : std::move(name)};
+  const X509* const own = SSL_get_certificate(ssl_.get());
+  return PeerIdentity{name.empty() ? first_dns_name(certificate) : std::move(name),
+                      own != nullptr && X509_cmp(own, certificate) == 0};
 }
 
 StreamStep TlsStream::progress_of(int result) {

@@ -293,6 +293,16 @@ TEST_F(Tls, ClientRefusesAUserThatPlaysTheServer) {
   EXPECT_THAT(failure.message, HasSubstr("its certificate is not for servers"));
 }
 
+TEST_F(Tls, ClientKnowsAServerWithItsOwnCertificateForAnotherKind) {
+  serve("coordinator");
+  const auto names = std::make_shared<AllowedNames>(AllowedNames{{"node"}, "--tls-nodes"});
+  NodeConnection connection(address_of(*server_),
+                            {.tls = {.context = context("coordinator"), .names = names}});
+  const TlsFailure failure = failure_of(connection);
+  EXPECT_EQ(failure.code, ErrorCode::kUnreachable);
+  EXPECT_THAT(failure.message, HasSubstr("is this program itself"));
+}
+
 TEST_F(Tls, ClientRefusesANameThatIsNotAllowed) {
   serve("node");
   const auto names = std::make_shared<AllowedNames>(AllowedNames{{"other"}, "--tls-nodes"});
