@@ -551,6 +551,25 @@ TEST(SchedulerRoom, IsGivenUpAtOnceByWhoIsLessUrgent) {
   EXPECT_EQ(cluster.state("runs"), JobState::kRunning);
 }
 
+TEST(SchedulerRetention, LetsNoResultGoForAJobWhoseEndTookLong) {
+  SchedulerOptions options = side_by_side();
+  options.retention.jobs = 1;
+  Cluster cluster("load-balancing", options);
+  cluster.add_node();
+  cluster.submit("unread", 1);
+  share_step(cluster, 10ms);
+  cluster.pass(2min);
+  cluster.submit("slow", 1);
+  cluster.hold_saves();
+  share_step(cluster, 10ms);
+  cluster.pass(2min);
+  cluster.save_all();
+  cluster.take_result("slow");
+  cluster.pass(2min);
+  cluster.pulse();
+  EXPECT_THAT(cluster.scheduler().jobs().ended(), testing::ElementsAre("unread"));
+}
+
 TEST(SchedulerRetention, LetsNoResultGoForAJobWhoseOwnIsAboutToBeTaken) {
   SchedulerOptions options = side_by_side();
   options.retention.jobs = 1;

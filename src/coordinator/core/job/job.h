@@ -84,6 +84,8 @@ struct Job {
   std::uint64_t version = 1;  ///< Rises with every change that a follower may see.
   std::int64_t submitted_ms = 0;
   std::int64_t ended_ms = 0;
+  /// When followers could first see the end. To measure a version or to find room takes its time.
+  std::int64_t end_shown_ms = 0;
 
   TimePoint started_at{};         ///< When it began to run, at this start of the coordinator.
   std::uint64_t done_before = 0;  ///< What done() was then.

@@ -33,6 +33,7 @@ Job job_from(StoredJob stored) {
   job.submitted_ms = stored.submitted_ms;
   job.model = std::move(stored.model);
   job.ended_ms = stored.ended_ms;
+  job.end_shown_ms = stored.ended_ms;
   job.earlier_tallies = std::move(stored.tallies);
   job.end = std::move(stored.end);
   job.state = stored.state;

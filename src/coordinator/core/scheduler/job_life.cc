@@ -170,6 +170,7 @@ void JobLife::finish_move_if_settled(Job& job, TimePoint now, Actions& actions) 
     return;
   }
   job.ended_ms = move.ended_ms;
+  job.end_shown_ms = options_.wall_ms_at(now);
   actions.emplace_back(ReleaseJob{job.id, job.specification, job.work->release(), job.number});
   if (!job.work->has_result()) {
     jobs_.spend(job);
@@ -219,7 +220,7 @@ void JobLife::forget_old_jobs(TimePoint now, Actions& actions) {
   const std::int64_t now_ms = options_.wall_ms_at(now);
   const auto is_followed = [&](const std::string& id) {
     // One that ended in the future ended before a restart and before the clock was set back.
-    const std::int64_t ended_ms = jobs_.find(id)->ended_ms;
+    const std::int64_t ended_ms = jobs_.find(id)->end_shown_ms;
     return ended_ms <= now_ms && now_ms - ended_ms < kFollowersWait.count();
   };
   // No result goes for the sake of a job that has just ended, which may soon be the one to go.
