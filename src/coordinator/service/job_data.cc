@@ -62,7 +62,8 @@ void JobData::release(const std::string& job, const JobSpecification& specificat
 
 void JobData::bring_back_blobs(std::unique_lock<std::mutex>& lock,
                                const std::string& id,
-                               const std::string& call) {
+                               const std::string& call,
+                               const std::function<void()>& before_blob) {
   const auto are_wanted = [&](const Job* job) {
     return job != nullptr && !has_ended(job->state) && !pinned_.contains(id) && !calls_.made(call);
   };
@@ -78,6 +79,7 @@ void JobData::bring_back_blobs(std::unique_lock<std::mutex>& lock,
     return pin_stored_blobs(*specification, blobs_, store_, [&] {
       // Gigabytes would hold up the end of the process.
       static_cast<void>(scheduler_.lock_running());
+      before_blob();
     });
   });
   lock.lock();
@@ -119,29 +121,66 @@ void JobData::bring_missing_data() {
   const bool is_any_missing = std::any_of(
       running.begin(), running.end(), [](const auto& one) { return !one.second->has_data; });
   if (is_any_missing && !std::exchange(is_loading_, true)) {
-    loads_.add(
-        {}, {}, [this, tried = std::set<JobNumber>()]() mutable { return bring_next_data(tried); });
+    loads_.add({}, {}, [this, pass = Pass()]() mutable { return bring_next_data(pass); });
   }
 }
 
-bool JobData::bring_next_data(std::set<JobNumber>& tried) {
-  std::unique_lock lock = scheduler_.lock();
+double JobData::Pass::cost_of(const Job& job) {
+  const auto [cost, is_new] = costs.try_emplace(job.number);
+  if (is_new) {
+    for (const BlobRef& blob : job.specification->blobs()) {
+      cost->second += static_cast<double>(blob.bytes) / job.priority.weight;
+    }
+  }
+  return cost->second;
+}
+
+const Job* JobData::next_to_load(const std::function<bool(const Job&)>& is_eligible) const {
   const Job* next = nullptr;
   for (const auto& [number, job] : scheduler_->jobs().running()) {
-    if (!job->has_data && !tried.contains(number) &&
-        scheduler_->may_load(*job, std::chrono::steady_clock::now()) &&
-        (next == nullptr || job->priority.level > next->priority.level)) {
+    if (!job->has_data && (next == nullptr || job->priority.level > next->priority.level) &&
+        is_eligible(*job) && scheduler_->may_load(*job, std::chrono::steady_clock::now())) {
       next = job;
     }
   }
+  return next;
+}
+
+void JobData::load(std::unique_lock<std::mutex>& lock, const Job& job, Pass& pass) {
+  const auto goes_ahead =
+      [&, level = job.priority.level, cost = pass.cost_of(job)](const Job& other) {
+        return !pass.tried.contains(other.number) && !pass.tried_ahead.contains(other.number) &&
+               other.priority.level >= level && 4 * pass.cost_of(other) <= cost;
+      };
+  bring_back_blobs(lock, std::string(job.id), {}, [&] {
+    for (;;) {
+      std::unique_lock again = scheduler_.lock_running();
+      const Job* const other = next_to_load(goes_ahead);
+      if (other == nullptr) {
+        return;
+      }
+      pass.tried_ahead.insert(other->number);
+      try {
+        load(again, *other, pass);
+      } catch (const std::exception&) {
+        continue;  // Its own turn comes, and only there do others make room for it.
+      }
+    }
+  });
+}
+
+bool JobData::bring_next_data(Pass& pass) {
+  std::unique_lock lock = scheduler_.lock();
+  const Job* const next =
+      next_to_load([&](const Job& job) { return !pass.tried.contains(job.number); });
   if (next == nullptr || scheduler_.is_stopping()) {
     is_loading_ = false;
     return false;
   }
-  tried.insert(next->number);
+  pass.tried.insert(next->number);
   const std::string id = next->id;
   try {
-    bring_back_blobs(lock, id, {});
+    load(lock, *next, pass);
   } catch (const std::exception& error) {  // The clock tries again.
     if (lock.owns_lock()) {
       lock.unlock();

@@ -2,6 +2,8 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
+#include <map>
 #include <mutex>
 #include <optional>
 #include <set>
@@ -69,10 +71,13 @@ class JobData final : public ByteRoom {
   /// first. Again and again, since there may be no room.
   void bring_missing_data();
   /// Pins the blobs of a job that runs, or that `call` is about to resume. Fails the job if they
-  /// are gone. Lets go of the lock meanwhile, and also if it throws for want of room.
-  void bring_back_blobs(std::unique_lock<std::mutex>& lock,
-                        const std::string& id,
-                        const std::string& call);
+  /// are gone. Lets go of the lock meanwhile, and also if it throws for want of room. Calls
+  /// `before_blob` without the lock before it reads each one.
+  void bring_back_blobs(
+      std::unique_lock<std::mutex>& lock,
+      const std::string& id,
+      const std::string& call,
+      const std::function<void()>& before_blob = [] {});
   /// Throws Error(kFailed) if the job has ended for want of its data.
   void check_data(const std::string& job) const;
 
@@ -92,8 +97,22 @@ class JobData final : public ByteRoom {
   }
   /// The data of jobs that wait in line may go, since it is stored; false if none was pinned.
   bool unpin_waiting();
-  /// Brings those of one job that is not among `tried`, and adds it there; false if there is none.
-  bool bring_next_data(std::set<JobNumber>& tried);
+  /// Once through the running jobs that lack their data.
+  struct Pass {
+    std::set<JobNumber> tried;
+    std::set<JobNumber> tried_ahead;
+    std::map<JobNumber, double> costs;
+
+    /// The bytes of its data for each unit of its weight.
+    [[nodiscard]] double cost_of(const Job& job);
+  };
+  /// Of the highest priority, the first job that may load its data and `is_eligible`, or null.
+  /// Needs the lock.
+  [[nodiscard]] const Job* next_to_load(const std::function<bool(const Job&)>& is_eligible) const;
+  /// Brings the data of one job that was not tried yet; false if there is none.
+  bool bring_next_data(Pass& pass);
+  /// As bring_back_blobs(). Between two blobs, jobs of a quarter of its cost or less go ahead.
+  void load(std::unique_lock<std::mutex>& lock, const Job& job, Pass& pass);
 
   SharedScheduler& scheduler_;
   const DurableCalls& calls_;
@@ -104,8 +123,8 @@ class JobData final : public ByteRoom {
   // in line the ones whose room nobody needed.
   std::set<std::string> pinned_;
   bool is_loading_ = false;  // data of running jobs
-  // Data on their way back from the store: all of a job's in one part, since two jobs that had half
-  // of theirs each could fill the room.
+  // Data on their way back from the store: each job takes the room for all of its own at once,
+  // since two that had half of theirs each could fill it.
   SlicedWork loads_;
 };
 

@@ -256,6 +256,9 @@ void MemoryStore::check_room(std::span<const BlobRef> blobs, std::uint64_t more)
 }
 
 std::optional<Blob> MemoryStore::blob(const BlobRef& ref) {
+  if (!has_read_blob_.exchange(true)) {
+    first_blob_read.set_value(ref);
+  }
   held_blobs.wait(true);
   const std::lock_guard lock(mutex_);
   const auto found = blobs_.find(ref.digest);

@@ -5,6 +5,7 @@
 #include <chrono>
 #include <deque>
 #include <functional>
+#include <future>
 #include <map>
 #include <memory>
 #include <mutex>
@@ -122,7 +123,10 @@ class MemoryStore final : public JobStore {
   }
   [[nodiscard]] std::uint64_t bytes() override { return 1'000'000; }
 
+  std::promise<BlobRef> first_blob_read;
+
  private:
+  std::atomic<bool> has_read_blob_ = false;
   void keep(const JobAdded& record);
   void keep(const JobStarted& record) { find(record.job)->place = 0; }
   void keep(const ResultTaken& record) { find(record.job)->result_taken = true; }

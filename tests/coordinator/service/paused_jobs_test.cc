@@ -225,6 +225,18 @@ TEST_F(LessRoom, IsFilledWhileTheCoordinatorServesAlready) {
   EXPECT_EQ(finish("runs").state, wire::JobState::SUCCEEDED);
 }
 
+TEST_F(PausedJobs, WhoseDataAreLittleForTheirWeightGetThemFirstAfterARestart) {
+  options_.blob_bytes_max *= 2;
+  other_.training().rule.epochs = ml::kEpochsMax;
+  start("load-balancing", {{0, Fault::kNone}});
+  ASSERT_TRUE(is_accepted("first", endless_));
+  ASSERT_TRUE(is_accepted("heavy", other_, {.weight = 100}));
+  std::future<BlobRef> read = store_->first_blob_read.get_future();
+  start_coordinator("load-balancing", {{"node", 1}});
+  ASSERT_EQ(read.wait_for(seconds(30)), std::future_status::ready);
+  EXPECT_EQ(std::ranges::count(other_.shards, read.get()), 1);
+}
+
 /// One job runs at a time. Beside its data there is room for that of one that waits.
 class WaitingJobs : public PausedJobs {
  protected:
