@@ -127,12 +127,12 @@ void ClientChannel::shake_hands(Socket::Clock::time_point deadline) {
   }
   const std::optional<PeerIdentity> peer = socket_->peer();
   if (peer && tls_.names != nullptr && !tls_.names->names.contains(peer->name)) {
-    const std::string who = "'" + peer->name + "', whom " + tls_.names->option + " does not name";
+    const std::string why = "its certificate is that of '" + peer->name + "', whom " +
+                            tls_.names->option + " does not name";
     if (peer->has_our_certificate) {
-      throw OtherServer(address_.text() +
-                        ": is this program itself, or has its certificate: that of " + who);
+      throw OtherServer(address_.text() + ": " + why + ", and is our own", ErrorCode::kNotAllowed);
     }
-    throw TlsFailure(ErrorCode::kNotAllowed, "its certificate is that of " + who);
+    throw TlsFailure(ErrorCode::kNotAllowed, why);
   }
 }
 

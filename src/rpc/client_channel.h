@@ -40,11 +40,12 @@ struct ConnectionOptions {
   std::shared_ptr<Resolver> resolver = Resolver::of_system();
 };
 
-/// A kUnreachable since the server speaks another protocol, or is not allowed and has our own
-/// certificate; the message says what it is.
+/// The server is of another kind than was meant; the message says of which. A kUnreachable if it
+/// speaks another protocol, a kNotAllowed if it has our own certificate, whose name is not allowed.
 class OtherServer final : public Error {
  public:
-  explicit OtherServer(const std::string& message) : Error(ErrorCode::kUnreachable, message) {}
+  explicit OtherServer(const std::string& message, ErrorCode code = ErrorCode::kUnreachable)
+      : Error(code, message) {}
 };
 
 namespace internal {

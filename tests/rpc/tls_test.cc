@@ -298,9 +298,8 @@ TEST_F(Tls, ClientKnowsAServerWithItsOwnCertificateForAnotherKind) {
   const auto names = std::make_shared<AllowedNames>(AllowedNames{{"node"}, "--tls-nodes"});
   NodeConnection connection(address_of(*server_),
                             {.tls = {.context = context("coordinator"), .names = names}});
-  const TlsFailure failure = failure_of(connection);
-  EXPECT_EQ(failure.code, ErrorCode::kUnreachable);
-  EXPECT_THAT(failure.message, HasSubstr("is this program itself"));
+  EXPECT_EQ(failure_of(connection).code, ErrorCode::kNotAllowed);
+  EXPECT_THROW(connection.call(std::chrono::seconds(10), [](auto& /*client*/) {}), OtherServer);
 }
 
 TEST_F(Tls, ClientRefusesANameThatIsNotAllowed) {

@@ -235,6 +235,12 @@ TEST_F(PausedJobs, WhoseDataAreLittleForTheirWeightGetThemFirstAfterARestart) {
   start_coordinator("load-balancing", {{"node", 1}});
   ASSERT_EQ(read.wait_for(seconds(30)), std::future_status::ready);
   EXPECT_EQ(std::ranges::count(other_.shards, read.get()), 1);
+  const auto end = std::chrono::steady_clock::now() + seconds(30);
+  while (coordinator_->jobs().details("first").status.notice.find("its data") !=
+         std::string::npos) {
+    ASSERT_LT(std::chrono::steady_clock::now(), end) << "the other one gets its data, too";
+    static_cast<void>(coordinator_->jobs().follow({.job = "first"}, std::chrono::milliseconds(10)));
+  }
 }
 
 /// One job runs at a time. Beside its data there is room for that of one that waits.
