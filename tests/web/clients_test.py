@@ -36,8 +36,7 @@ class Curl(Case):
 
 
 class Prometheus(Case):
-    def test_a_server_scrapes_with_a_token(self):
-        self.start()
+    def train_until_a_task_is_lost(self):
         self.ok("POST faults:preset", {"preset": "mid"})
         self.train()
         for seed in range(2, 12):  # Faults are drawn, and about one job in ten meets none.
@@ -45,6 +44,18 @@ class Prometheus(Case):
                 break
             self.train(model="more", seed=seed)
         self.ok("POST faults:preset", {"preset": "none"})
+
+    def test_counts_stay_when_a_node_works_by_another_name(self):
+        self.start()
+        self.train_until_a_task_is_lost()
+        self.client("node", "leave", self.node.address)
+        self.client("node", "join", self.node.address.replace("127.0.0.1", "localhost"))
+        eventually(lambda: b'node_up{node="localhost' in self.ok("GET /metrics"))
+        self.assertIn(b"\ngradmill_tasks_rejected_total{", self.ok("GET /metrics"))
+
+    def test_a_server_scrapes_with_a_token(self):
+        self.start()
+        self.train_until_a_task_is_lost()
         for _ in range(3):
             eventually(lambda: self.ask("POST predictions", {"model": "fruit", "rows": [ROW]}).status == 200)
         self.ok("POST nodes", {"node": self.node.address.replace("127.0.0.1", "localhost")})
@@ -63,7 +74,8 @@ class Prometheus(Case):
         shell(self, lines_of(self, "docs/web.md", "## Prometheus").replace("-u ada", f"-u 'ada:{PASSWORD}'"))
         (self.folder / "prometheus.yml").write_text(lines_of(self, "docs/web.md", "## Prometheus", "yaml"))
         server = self.launch([ROOT / "build/prometheus/prometheus", "--config.file=prometheus.yml", "--storage.tsdb.path=tsdb",
-                              "--web.listen-address=127.0.0.1:0"], r"(?s)(127\.0\.0\.1:[1-9]\d+).*Server is ready")
+                              "--web.listen-address=127.0.0.1:0"], r'"Listening on" address=(\S+)\n')
+        eventually(lambda: "Server is ready" in server.log())  # Another thread says so, before or after.
 
         def scraped():
             query = 'gradmill_inference_requests_total{model="fruit",version="1",code="200"}'

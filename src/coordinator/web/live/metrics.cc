@@ -251,9 +251,13 @@ std::string ClusterMetrics::make_text(Coordinator& coordinator) {
   for (const auto& [state, count] : status.jobs) {
     all.add("jobs", "Jobs that the coordinator knows.", {{"state", state}}, count);
   }
+  const std::vector<wire::NodeStatus> members = coordinator.membership().nodes();
+  // Counts stay under each name of a process, since the one that is watched may change.
   std::set<std::string> nodes;
-  for (const wire::NodeStatus& node : watched_nodes(coordinator.membership().nodes())) {
+  for (const wire::NodeStatus& node : members) {
     nodes.insert(node.node);
+  }
+  for (const wire::NodeStatus& node : watched_nodes(members)) {
     all.add("node_up",
             "Whether the node is alive.",
             {{"node", node.node}},
