@@ -1,5 +1,6 @@
 #include "coordinator/composition.h"
 
+#include <algorithm>
 #include <cstdlib>
 #include <filesystem>
 #include <functional>
@@ -153,6 +154,14 @@ StoredState load_state(JobStore& store) {
   return state;
 }
 
+/// A start that does not say how many jobs stay removes none that an earlier one was told to keep.
+CoordinatorOptions options_for(const ServeRequest& request, const StoredState& state) {
+  CoordinatorOptions options = request.options;
+  std::uint32_t& kept = options.scheduler.retention.jobs;
+  kept = request.keep_jobs > 0 ? request.keep_jobs : std::max(kept, state.keep_jobs);
+  return options;
+}
+
 /// All that stands behind the ports, in the order in which it needs each other.
 struct Services {
   /// Takes the policy out of the request. `address` is who holds the state folder.
@@ -162,12 +171,12 @@ struct Services {
            const Protection& protection,
            faults::FaultInjector* injector)
       : folder(state_folder(request)),
-        store(open_state_folder(folder, address.text())),
+        store(open_state_folder(folder, address.text(), real_file_system(), request.keep_jobs)),
         state(load_state(*store)),
         links(make_thrift_node_links({.coordinator = state.coordinator, .epoch = state.epoch},
                                      heartbeat_deadline(request.options.scheduler.detection),
                                      protection.to_nodes)),
-        coordinator(request.options,
+        coordinator(options_for(request, state),
                     std::move(request.policy),
                     nodes,
                     links.for_tasks,

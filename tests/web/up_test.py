@@ -31,3 +31,15 @@ class Up(Case):
             servers = [up.address] + [node["node"] for node in self.ok("GET nodes")["nodes"] if node["state"] == "alive"]
             stop(up)
             eventually(lambda: all(map(is_closed, servers)))
+
+    def test_keeps_as_many_jobs_as_its_folder_was_told_to(self):
+        self.start("--keep-jobs", "300")
+        self.train()
+        request = {"data_id": self.upload(), "model": "fruit"}
+        for job in [self.ok("POST jobs:predict", {**request, "job_id": f"j{n}"})["job_id"] for n in range(225)]:
+            eventually(lambda: self.ok(f"GET jobs/{job}")["state"] == "succeeded")
+        self.end(self.coordinator)
+        up = self.launch([BIN / "gradmill", "up", "--http", "0", "--port", "0", "--nodes", "1", "--state-dir", "state", "--no-open"],
+                         r"GRADMILL_COORDINATOR=(\S+)\n")
+        self.address = up.address
+        self.assertEqual(self.client("gc", "--dry-run")["jobs"], [])

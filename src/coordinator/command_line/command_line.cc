@@ -59,7 +59,11 @@ program::CommandLine command_line() {
       .option("--suspect-after", "TIME", "3s", "a node silent for this long gets no new tasks")
       .option("--failed-after", "TIME", "5s", "one silent for this long loses those it has")
       .option("--forget-after", "TIME", "10min", "one that joined and is gone is forgotten")
-      .option("--keep-jobs", "N", "200", "ended jobs that stay; N / 10 more if all are unfetched")
+      .option("--keep-jobs",
+              "N",
+              std::nullopt,
+              "ended jobs that stay; N / 10 more if all are unfetched (default 200, or what the "
+              "state folder was last told if more)")
       .option("--max-jobs", "N", "1000", "jobs that run, wait or pause at a time")
       .option(
           "--max-running-jobs", "N", "16", "of one priority run at a time; the others wait in line")
@@ -117,8 +121,6 @@ CoordinatorOptions read_options(const program::Arguments& arguments) {
   CoordinatorOptions options;
   options.scheduler.seed = arguments.integer("--seed", 0, UINT64_MAX);
   options.scheduler.capacity_timeout = arguments.duration("--capacity-timeout");
-  options.scheduler.retention.jobs =
-      static_cast<std::uint32_t>(arguments.integer("--keep-jobs", 1, 1'000'000));
   options.jobs_max = static_cast<std::uint32_t>(arguments.integer("--max-jobs", 1, kJobsMax));
   options.scheduler.running_jobs_max = arguments.integer("--max-running-jobs", 1, 1'000'000);
   options.blob_bytes_max = arguments.integer("--cache-bytes", 1, INT64_MAX);
@@ -202,6 +204,9 @@ std::optional<ServeRequest> parse_command_line(const std::vector<std::string>& w
   request.http = read_http_options(*arguments);
   request.tls_nodes = arguments->names(kNodesOption);
   request.tls_users = arguments->names(kUsersOption);
+  if (arguments->given("--keep-jobs")) {
+    request.keep_jobs = static_cast<std::uint32_t>(arguments->integer("--keep-jobs", 1, 1'000'000));
+  }
   if (arguments->given("--state-dir")) {
     request.state_folder = arguments->text("--state-dir");
   }

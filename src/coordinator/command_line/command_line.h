@@ -1,6 +1,7 @@
 // What the user asks of the coordinator.
 #pragma once
 
+#include <cstdint>
 #include <memory>
 #include <optional>
 #include <string>
@@ -34,6 +35,7 @@ struct ServeRequest {
   std::vector<std::string> tls_nodes;       ///< Names in the nodes' certificates.
   std::vector<std::string> tls_users;       ///< Names in clients' certificates, each with =ROLE.
   std::optional<std::string> state_folder;  ///< A path; absent: the user's own.
+  std::uint32_t keep_jobs = 0;              ///< 0: not given. `options` do not have it.
 };
 
 /// Reads the words after the program's name, and sets the format of the log as they say; nothing if

@@ -23,7 +23,8 @@ std::string text_of(const Identity& identity) {
               {"coordinator", identity.coordinator},
               {"epoch", identity.epoch},
               {"kernel", identity.kernel},
-              {"folder", identity.folder}}
+              {"folder", identity.folder},
+              {"keep_jobs", identity.keep_jobs}}
       .dump(-1, ' ', true, json::error_handler_t::replace);
 }
 
@@ -44,6 +45,7 @@ Identity identity_of(std::string_view text) {
     get("epoch", identity.epoch);
     get("kernel", identity.kernel);
     get("folder", identity.folder);
+    get("keep_jobs", identity.keep_jobs);
     return identity;
   } catch (const json::exception& error) {
     throw Damage(error.what());

@@ -62,9 +62,13 @@ Garbage garbage_of(std::span<const UnneededFile> files) {
 /// and is held for moments.
 class StateFolderStore final : public JobStore {
  public:
-  StateFolderStore(const std::string& path, const std::string& holder, FileSystem& files)
+  StateFolderStore(const std::string& path,
+                   const std::string& holder,
+                   FileSystem& files,
+                   std::uint32_t keep_jobs)
       : paths_(path),
         files_(files),
+        keep_jobs_(keep_jobs),
         lock_(path, holder),
         ahead_(paths_.jobs(), paths_.models(), files),
         scratch_(path),
@@ -86,7 +90,8 @@ class StateFolderStore final : public JobStore {
           reserve_.keep_also(path);
         }
       }
-      LoadedState loaded = relieved(0, [&] { return StateLoader(paths_, files_).load(); });
+      LoadedState loaded =
+          relieved(0, [&] { return StateLoader(paths_, files_).load(keep_jobs_); });
       loaded.database->fold_log();
       for (const std::string& path : reserves) {
         reserve_.keep_also(path);
@@ -579,6 +584,7 @@ class StateFolderStore final : public JobStore {
 
   const StatePaths paths_;
   FileSystem& files_;
+  const std::uint32_t keep_jobs_;  // As this start names it.
   const StoreErrors errors_{paths_, files_};
   FolderLock lock_;
   Places places_;  // Set by load().
@@ -610,12 +616,13 @@ class StateFolderStore final : public JobStore {
 
 std::unique_ptr<JobStore> open_state_folder(const std::string& path,
                                             const std::string& holder,
-                                            FileSystem& files) {
+                                            FileSystem& files,
+                                            std::uint32_t keep_jobs) {
   const StatePaths paths(path);
   try {
     enter_folder(path);
     require_own_folder(paths);
-    return std::make_unique<StateFolderStore>(path, holder, files);
+    return std::make_unique<StateFolderStore>(path, holder, files, keep_jobs);
   } catch (const std::system_error& error) {
     throw StoreErrors(paths, files).refusal(error);
   }

@@ -1,6 +1,7 @@
 // The state folder: SQLite rows, and beside them files that alone can bring the rows back.
 #pragma once
 
+#include <cstdint>
 #include <memory>
 #include <string>
 
@@ -14,9 +15,11 @@ namespace gradmill::coordinator {
 /// Throws Error(kInvalidInput) with one line for people if the folder is in use, no folder, another
 /// user's, not writable or has files of others alone, and leaves it as it is; so does load() if it
 /// is of a newer format, its disk is full, or it cannot be read. `files` outlives the store.
+/// load() makes `keep_jobs` that of the folder, unless it is 0.
 /// Writing calls of the store wait for each other.
 [[nodiscard]] std::unique_ptr<JobStore> open_state_folder(const std::string& path,
                                                           const std::string& holder = "",
-                                                          FileSystem& files = real_file_system());
+                                                          FileSystem& files = real_file_system(),
+                                                          std::uint32_t keep_jobs = 0);
 
 }  // namespace gradmill::coordinator

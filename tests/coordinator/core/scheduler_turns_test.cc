@@ -551,62 +551,73 @@ TEST(SchedulerRoom, IsGivenUpAtOnceByWhoIsLessUrgent) {
   EXPECT_EQ(cluster.state("runs"), JobState::kRunning);
 }
 
-TEST(SchedulerRetention, LetsNoResultGoForAJobWhoseEndTookLong) {
-  SchedulerOptions options = side_by_side();
-  options.retention.jobs = 1;
-  Cluster cluster("load-balancing", options);
-  cluster.add_node();
-  cluster.submit("unread", 1);
-  share_step(cluster, 10ms);
-  cluster.pass(2min);
-  cluster.submit("slow", 1);
-  cluster.hold_saves();
-  share_step(cluster, 10ms);
-  cluster.pass(2min);
-  cluster.save_all();
-  cluster.take_result("slow");
-  cluster.pass(2min);
-  cluster.pulse();
-  EXPECT_THAT(cluster.scheduler().jobs().ended(), testing::ElementsAre("unread"));
+/// A cluster of one node that keeps one job.
+class SchedulerRetention : public testing::Test {
+ protected:
+  SchedulerRetention() : cluster_("load-balancing", keeping_one()) { cluster_.add_node(); }
+
+  static SchedulerOptions keeping_one() {
+    SchedulerOptions options = side_by_side();
+    options.retention.jobs = 1;
+    return options;
+  }
+  void run(const std::string& job) {
+    cluster_.submit(job, 1);
+    share_step(cluster_, 10ms);
+  }
+  auto kept_later() {
+    cluster_.pass(2min);
+    cluster_.pulse();
+    return cluster_.scheduler().jobs().ended();
+  }
+
+  Cluster cluster_;
+};
+
+TEST_F(SchedulerRetention, LetsNoResultGoForAJobWhoseEndTookLong) {
+  run("unread");
+  cluster_.pass(2min);
+  cluster_.submit("slow", 1);
+  cluster_.hold_saves();
+  share_step(cluster_, 10ms);
+  cluster_.pass(2min);
+  cluster_.save_all();
+  cluster_.take_result("slow");
+  EXPECT_THAT(kept_later(), testing::ElementsAre("unread"));
 }
 
-TEST(SchedulerRetention, LetsNoResultGoForAJobWhoseOwnIsAboutToBeTaken) {
-  SchedulerOptions options = side_by_side();
-  options.retention.jobs = 1;
-  Cluster cluster("load-balancing", options);
-  cluster.add_node();
-  const auto run = [&](const std::string& job) {
-    cluster.submit(job, 1);
-    share_step(cluster, 10ms);
-  };
-  const auto kept_later = [&] {
-    cluster.pass(2min);
-    cluster.pulse();
-    return cluster.scheduler().jobs().ended();
-  };
+TEST_F(SchedulerRetention, LetsNoResultGoForAJobWhoseOwnIsAboutToBeTaken) {
   run("unread");
   EXPECT_THAT(kept_later(), testing::ElementsAre("unread"));
   run("taken");
-  cluster.take_result("taken");
+  cluster_.take_result("taken");
   EXPECT_THAT(kept_later(), testing::ElementsAre("unread"));
   run("unread too");
   EXPECT_THAT(kept_later(), testing::ElementsAre("unread too"));
 }
 
-TEST(SchedulerRetention, KeepsWhatACancelledJobHasLearnedAsAnyResult) {
-  SchedulerOptions options = side_by_side();
-  options.retention.jobs = 1;
-  Cluster cluster("load-balancing", options);
-  cluster.add_node();
-  cluster.submit("old", 1);
-  share_step(cluster, 10ms);
-  cluster.submit("cancelled", 1, 100);
-  share_step(cluster, 10ms);
-  cluster.cancel("cancelled");
-  answer_cancelled(cluster);
-  cluster.pass(2min);
-  cluster.pulse();
-  EXPECT_THAT(cluster.scheduler().jobs().ended(), testing::ElementsAre("cancelled"));
+TEST_F(SchedulerRetention, KeepsWhatACancelledJobHasLearnedAsAnyResult) {
+  run("old");
+  cluster_.submit("cancelled", 1, 100);
+  share_step(cluster_, 10ms);
+  cluster_.cancel("cancelled");
+  answer_cancelled(cluster_);
+  EXPECT_THAT(kept_later(), testing::ElementsAre("cancelled"));
+}
+
+TEST_F(SchedulerRetention, WarnsOfEachResultThatGoesUnfetched) {
+  for (const char* const job : {"unread", "taken", "last"}) {
+    run(job);
+  }
+  cluster_.take_result("taken");
+  EXPECT_THAT(kept_later(), testing::ElementsAre("last"));
+  std::vector<std::string> warnings;
+  for (const Note& note : cluster_.notes()) {
+    if (note.event.warning) {
+      warnings.push_back(note.event.message);
+    }
+  }
+  EXPECT_THAT(warnings, testing::ElementsAre(testing::StartsWith("job unread is removed")));
 }
 
 }  // namespace

@@ -147,6 +147,20 @@ TEST_F(StoreDamage, IdentityThatSaysNonsenseIsMadeAnew) {
   }
 }
 
+TEST_F(StoreDamage, HowManyJobsStayOutlivesEitherOfItsPlaces) {
+  const auto start = [&](std::uint32_t keep_jobs) {
+    return open_state_folder(path(), "", real_file_system(), keep_jobs)->load().keep_jobs;
+  };
+  EXPECT_EQ(start(0), 0U);
+  EXPECT_EQ(start(500), 500U);
+  for (const char* const file : {"identity", "gradmill.db", "identity"}) {
+    put(at(file), "");
+    EXPECT_EQ(start(0), 500U) << file;
+  }
+  EXPECT_EQ(start(300), 300U);
+  EXPECT_EQ(start(0), 300U);
+}
+
 TEST_F(StoreDamage, JobWithoutWeightsIsLeftOutAndKept) {
   put(at("jobs/1-a/weights-1"), "");
   put(at("jobs/1-a/weights-2"), "");

@@ -17,6 +17,16 @@ constexpr std::chrono::milliseconds kFollowersWait{60'000};
 // What else is to be durable waits for these.
 constexpr std::size_t kForgottenAtOnce = 8;
 
+/// For the log of the process: that of the job goes with it.
+Note note_of_lost_result(const std::string& job, const Retention& rule) {
+  Note note;
+  note.event.event = "result_removed";
+  note.event.warning = true;
+  note.event.message = "job " + job + " is removed, though nobody has fetched its result: " +
+                       std::to_string(rule.jobs) + " such jobs stay; --keep-jobs N keeps more";
+  return note;
+}
+
 }  // namespace
 
 void JobLife::start(Job& job, JobState state, TimePoint now) {
@@ -231,6 +241,9 @@ void JobLife::forget_old_jobs(TimePoint now, Actions& actions) {
   for (const std::string& id : jobs_.first_to_go(options_.retention.jobs, kForgottenAtOnce)) {
     if (!may_go(*jobs_.find(id))) {
       return;
+    }
+    if (!jobs_.find(id)->is_spent) {
+      actions.emplace_back(note_of_lost_result(id, options_.retention));
     }
     save(JobRemoved{id}, actions);
     jobs_.remove(id);

@@ -70,7 +70,7 @@ void check_kernel(const std::string& root, const std::string& kernel) {
 
 }  // namespace
 
-LoadedState StateLoader::load() {
+LoadedState StateLoader::load(std::uint32_t keep_jobs) {
   read_identity();
   move_companions_aside();
   make_private(paths_);
@@ -100,6 +100,7 @@ LoadedState StateLoader::load() {
   models_.recover(content_, commit_, *batch_, loaded_);
   find_last_copies();
   recover_members();
+  loaded_.state.keep_jobs = keep_jobs > 0 ? keep_jobs : loaded_.state.keep_jobs;
   write();
   tidy();
   return std::move(loaded_);
@@ -116,6 +117,7 @@ void StateLoader::read_identity() {
     check_format(paths_.root(), identity.format);
     check_kernel(paths_.root(), identity.kernel);
     loaded_.state.coordinator = identity.coordinator;
+    loaded_.state.keep_jobs = identity.keep_jobs;
     owner_ = identity.coordinator;
     epoch_before_ = identity.epoch;
     last_start_ = sealed->commit;
@@ -190,6 +192,8 @@ void StateLoader::read_database() {
     if (loaded_.state.coordinator.empty()) {
       loaded_.state.coordinator = value_of(content_.meta, "coordinator");
       owner_ = loaded_.state.coordinator;
+      loaded_.state.keep_jobs =
+          parse_integer<std::uint32_t>(content_.meta["keep_jobs"]).value_or(0);
     }
     match_folders();
     loaded_.state.scheduling = scheduling_in(content_.meta);

@@ -32,7 +32,8 @@ class StateLoader {
         models_(paths, files, owner_),
         predicted_(content_, loaded_.state.notes) {}
   /// Throws Error(kInvalidInput), std::system_error or DatabaseUnavailable; then nothing is lost.
-  [[nodiscard]] LoadedState load();
+  /// `keep_jobs` is stored in place of what earlier starts named, unless it is 0.
+  [[nodiscard]] LoadedState load(std::uint32_t keep_jobs);
 
  private:
   /// A folder and what its two small files say.

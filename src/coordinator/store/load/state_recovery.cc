@@ -71,7 +71,8 @@ void StateLoader::write() {
                             {.coordinator = state.coordinator,
                              .epoch = state.epoch,
                              .kernel = std::string(ml::name_of(ml::chosen_kernel())),
-                             .folder = birth_of(paths_.lock())}));
+                             .folder = birth_of(paths_.lock()),
+                             .keep_jobs = state.keep_jobs}));
   if (!left_out_.empty()) {
     batch_->make_folder(paths_.damaged());  // Also for a job that is away: its data stay by that.
   }
@@ -89,6 +90,7 @@ void StateLoader::write_rows() {
   database.put_meta("format", std::to_string(kStateFormat));
   database.put_meta("coordinator", loaded_.state.coordinator);
   database.put_meta("epoch", std::to_string(loaded_.state.epoch));
+  database.put_meta("keep_jobs", std::to_string(loaded_.state.keep_jobs));
   database.put_meta("commits", std::to_string(commit_));
   database.put_meta("number", std::to_string(loaded_.index.next_number));
   note_disks(paths_, content_, database);
