@@ -144,6 +144,34 @@ class OpenInference(Case):
         self.assertEqual(self.ok(line, {"more": [odd], "outputs": None, "inputs": [turned], "parameters": {"more": odd}}),
                          self.ok(line, {"inputs": [matrix]}))
 
+    def test_an_odd_row_has_an_error_of_its_own(self):
+        self.start()
+        # An encoder would clip the row. These numbers are so close that it overflows when it is standardized.
+        (self.folder / "close").mkdir()
+        for name in ("train_1.txt", "validate.txt"):
+            (self.folder / "close" / name).write_text("0.001,0.002,0\n0.002,0.001,1\n" * 20)
+        for model, more in (("classes", ""), ("amounts", "--objective squared-error")):
+            self.client("job", "submit", "train", "--data", "close", "--model", model,
+                        *f"--rounds 1 --epochs 1 --hidden 32 --eta 0.001 --standardize {more}".split())
+
+        def request(rows, names, **more):
+            return {"inputs": [{"name": "features", "shape": [len(rows), 2], "datatype": "FP32", "data": rows}],
+                    "outputs": [{"name": name} for name in names], **more}
+
+        def data(answer):
+            return [one["data"] for one in answer["outputs"]]
+
+        good, odd, why = [0.001, 0.002], [-3.4028235e38] * 2, "the values of the row are too large for the model"
+        for model, names, empty in (("classes", ["label", "probability"], [[""], [None]]), ("amounts", ["amounts"], [[None]])):
+            line = f"POST /v2/models/{model}/infer"
+            self.refused(400, f"row 2: {why}; with 'error'", line, request([good, odd, good], names))
+            alone = data(self.ok(line, request([good], names)))
+            self.assertEqual(data(self.ok(line, request([good, odd, good], names + ["error"]))),
+                             [one + none + one for one, none in zip(alone, empty)] + [["", why, ""]])
+        answer = self.ask(line, request([good, odd], ["amounts", "error"], parameters={"binary_data_output": True}))
+        self.assertEqual(answer.body[int(answer.headers["Inference-Header-Content-Length"]):],
+                         struct.pack("<2d2I", alone[0][0], float("nan"), 0, len(why)) + why.encode())
+
     def test_a_binary_float_finds_its_category(self):
         self.start()
         self.train(data_id=self.upload(b"dose,y\n" + b"0.1,p\n0.2,q\n0.3,q\n" * 20, "doses.csv"), columns={"types": {"dose": "category"}})

@@ -1,5 +1,7 @@
 // Version 2 of the Open Inference Protocol (KServe), with Triton's binary tensors.
+#include <algorithm>
 #include <cmath>
+#include <limits>
 
 #include "base/number.h"
 #include "base/number_text.h"
@@ -66,9 +68,16 @@ std::vector<OutputTensor> outputs_of(const PredictionLayout& layout) {
       {layout.probabilities > 0 ? "probabilities" : "probability", "FP32", layout.probabilities}};
 }
 
+/// Says of each row why it has no prediction. Only whoever names it gets it, and with it rows
+/// without numbers: other clients would read these as zeros, or not at all.
+constexpr OutputTensor kErrorOutput = {"error", "BYTES"};
+
 std::vector<OutputTensor> outputs_wanted(const InferenceRequest& request,
                                          const PredictionLayout& layout) {
   std::vector<OutputTensor> all = outputs_of(layout);
+  if (!request.outputs.empty()) {
+    all.push_back(kErrorOutput);
+  }
   for (OutputTensor& output : all) {
     output.is_binary = request.outputs_are_binary;
   }
@@ -89,20 +98,39 @@ std::vector<OutputTensor> outputs_wanted(const InferenceRequest& request,
   return wanted;
 }
 
-/// Hands the elements of an output over, row by row: a label by its class.
-template <class Label, class Number>
-void visit_elements(std::string_view output,
+std::size_t rows_of(const PredictionsView& said) {
+  return said.values.size() / said.layout.value_bytes();
+}
+
+/// Throws Error(kInvalidInput) for the first row without a prediction.
+void require_all_rows(const PredictionsView& said) {
+  for (std::size_t row = 0; row < rows_of(said); ++row) {
+    if (!said.at(row)) {
+      throw invalid_input("row " + std::to_string(row + 1) + ": " + engine::why_none(said, row) +
+                          "; with 'error' among the outputs named, the other rows are answered");
+    }
+  }
+}
+
+/// Hands the elements of an output over, row by row: a label by its class. A row without a
+/// prediction has an empty text for a label, and NaN for numbers.
+template <class Label, class Text, class Number>
+void visit_elements(const OutputTensor& output,
                     const PredictionsView& said,
                     const Label& label,
+                    const Text& text,
                     const Number& number) {
-  for (std::size_t row = 0; row < said.values.size() / said.layout.value_bytes(); ++row) {
+  for (std::size_t row = 0; row < rows_of(said); ++row) {
     const std::optional<RowPrediction> one = said.at(row);
-    if (!one) {  // A tensor has no place for the error of a row.
-      throw invalid_input("row " + std::to_string(row + 1) + ": " + engine::why_none(said, row));
-    }
-    if (output == "label") {
-      label(one->index);
-    } else if (output == "probability") {
+    if (output.name == kErrorOutput.name) {
+      text(one ? "" : engine::why_none(said, row));
+    } else if (output.name == "label") {
+      one ? label(one->index) : text("");
+    } else if (!one) {
+      for (std::size_t n = 0; n < std::max<std::size_t>(output.columns, 1); ++n) {
+        number(std::numeric_limits<float>::quiet_NaN());
+      }
+    } else if (output.name == "probability") {
       number(one->probability);
     } else {
       std::for_each(one->probabilities.begin(), one->probabilities.end(), number);
@@ -112,7 +140,7 @@ void visit_elements(std::string_view output,
 }
 
 void append_data(std::string& to,
-                 std::string_view output,
+                 const OutputTensor& output,
                  const TableModel& model,
                  const PredictionsView& said) {
   to += R"("data":[)";
@@ -120,7 +148,8 @@ void append_data(std::string& to,
       output,
       said,
       [&](std::size_t label) { to.append(model.labels_in_json.at(label)) += ','; },
-      [&](auto number) { to.append(number_text(number)) += ','; });
+      [&](const std::string& text) { to.append(json_line(text)) += ','; },
+      [&](auto number) { (std::isnan(number) ? to += "null" : to += number_text(number)) += ','; });
   to.back() = ']';
 }
 
@@ -131,10 +160,11 @@ std::string binary_data(const OutputTensor& output,
   const auto add = [&](auto number) {
     bytes.append(reinterpret_cast<const char*>(&number), sizeof number);
   };
-  const auto add_label = [&](std::size_t label) {
-    add(static_cast<std::uint32_t>(model.served->labels.at(label).size()));
-    bytes += model.served->labels[label];
+  const auto add_text = [&](std::string_view text) {
+    add(static_cast<std::uint32_t>(text.size()));
+    bytes += text;
   };
+  const auto add_label = [&](std::size_t label) { add_text(model.served->labels.at(label)); };
   const auto add_number = [&](double number) {
     if (said.layout.amounts > 0) {
       add(number);
@@ -142,7 +172,7 @@ std::string binary_data(const OutputTensor& output,
       add(static_cast<float>(number));
     }
   };
-  visit_elements(output.name, said, add_label, add_number);
+  visit_elements(output, said, add_label, add_text, add_number);
   return bytes;
 }
 
@@ -151,7 +181,10 @@ http::Response inference_response(const std::optional<std::string>& id,
                                   std::span<const OutputTensor> outputs,
                                   const TableModel& model,
                                   const PredictionsView& said) {
-  const std::string rows = std::to_string(said.values.size() / said.layout.value_bytes());
+  if (std::ranges::find(outputs, kErrorOutput.name, &OutputTensor::name) == outputs.end()) {
+    require_all_rows(said);
+  }
+  const std::string rows = std::to_string(rows_of(said));
   std::string text;
   text.reserve(512);
   text.append(R"({"model_name":)").append(model.name_in_json).append(R"(,"model_version":")");
@@ -173,7 +206,7 @@ http::Response inference_response(const std::optional<std::string>& id,
       text += R"("parameters":{"binary_data_size":)" + std::to_string(bytes.size()) + '}';
       behind += bytes;
     } else {
-      append_data(text, output.name, model, said);
+      append_data(text, output, model, said);
     }
     text += '}';
   }
