@@ -135,7 +135,7 @@ Preamble preamble_of(std::string_view sample) {
   const Fields& names = preamble.names;
   if (names.size() != columns || std::set(names.begin(), names.end()).size() != columns ||
       !std::all_of(names.begin(), names.end(), is_name)) {
-    preamble.may_have_rows = columns > 1 && names.size() == columns;
+    preamble.may_have_rows = names.size() == columns;
     preamble.names.clear();
   }
   preamble.may_have_rows = preamble.may_have_rows || (columns == 1 && start > 0);

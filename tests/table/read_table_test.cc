@@ -211,7 +211,7 @@ TEST(ReadTable, AFirstRowOfGapsIsARowWhateverTheDelimiter) {
       3U);
   EXPECT_THAT(written.fields_of(0), ElementsAre("", ""));
   EXPECT_THAT(written.fields_of(2), ElementsAre("1", "2"));
-  for (const char* const text : {"\n1\n2\n", "# 7,1\n8,2\n9,3\n"}) {
+  for (const char* const text : {"\n1\n2\n", "# 5\n1\n2\n", "# 7,1\n8,2\n9,3\n"}) {
     EXPECT_THAT(table_of(text).notes, ElementsAre(EndsWith("as line 1, are no rows")));
   }
 }
