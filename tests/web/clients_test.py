@@ -162,12 +162,14 @@ class OpenInference(Case):
             return [one["data"] for one in answer["outputs"]]
 
         good, odd, why = [0.001, 0.002], [-3.4028235e38] * 2, "the values of the row are too large for the model"
+        gap = "the row lacks a number that the model can take"
         for model, names, empty in (("classes", ["label", "probability"], [[""], [None]]), ("amounts", ["amounts"], [[None]])):
             line = f"POST /v2/models/{model}/infer"
             self.refused(400, f"row 2: {why}; with 'error'", line, request([good, odd, good], names))
             alone = data(self.ok(line, request([good], names)))
-            self.assertEqual(data(self.ok(line, request([good, odd, good], names + ["error"]))),
-                             [one + none + one for one, none in zip(alone, empty)] + [["", why, ""]])
+            for row, reason in ((odd, why), ([None, 1], gap), ([1, "abc"], gap), ([1e39, 1], gap)):
+                self.assertEqual(data(self.ok(line, request([good, row, good], names + ["error"]))),
+                                 [one + none + one for one, none in zip(alone, empty)] + [["", reason, ""]])
         answer = self.ask(line, request([good, odd], ["amounts", "error"], parameters={"binary_data_output": True}))
         self.assertEqual(answer.body[int(answer.headers["Inference-Header-Content-Length"]):],
                          struct.pack("<2d2I", alone[0][0], float("nan"), 0, len(why)) + why.encode())

@@ -103,6 +103,11 @@ table::CellRows rows_in(const json& rows, const table::Encoder& encoder) {
   return all;
 }
 
+json sound_value(const table::EncodedColumn& column) {
+  const auto* const number = std::get_if<table::NumberInput>(&column.input);
+  return number == nullptr || number->middle ? json() : json(0);
+}
+
 std::vector<std::uint32_t> replace_odd_rows(json& rows, const table::Encoder& encoder) {
   check_shape(rows, encoder.columns());
   std::vector<std::uint32_t> odd;
@@ -120,8 +125,7 @@ std::vector<std::uint32_t> replace_odd_rows(json& rows, const table::Encoder& en
   }
   json row = json::array();
   for (const table::EncodedColumn& column : encoder.columns()) {
-    const auto* const number = std::get_if<table::NumberInput>(&column.input);
-    row.push_back(number == nullptr || number->middle ? json() : json(0));
+    row.push_back(sound_value(column));
   }
   for (const std::uint32_t n : odd) {
     rows[n] = row;

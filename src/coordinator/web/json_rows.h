@@ -24,6 +24,9 @@ inline constexpr std::uint64_t kParsedFactor = 20;
 /// Each of `rows` is an object by the names of columns, or a list in the order of the encoder's.
 [[nodiscard]] table::CellRows rows_in(const nlohmann::json& rows, const table::Encoder& encoder);
 
+/// One that the column takes: a gap, or 0 where it takes none.
+[[nodiscard]] nlohmann::json sound_value(const table::EncodedColumn& column);
+
 /// Puts a sound row in the place of those with a cell that the encoder cannot take, and returns
 /// their places; none if they are more than a quarter, and so rather of another table.
 [[nodiscard]] std::vector<std::uint32_t> replace_odd_rows(nlohmann::json& rows,

@@ -139,4 +139,21 @@ table::CellRows rows_in_tensors(std::vector<InputTensor> inputs,
   return all;
 }
 
+std::vector<std::uint32_t> replace_odd_rows(table::CellRows& rows, const table::Encoder& encoder) {
+  const std::size_t width = encoder.columns().size();
+  std::vector<std::uint32_t> odd;
+  for (std::uint32_t row = 0; row < rows.cells.size() / width; ++row) {
+    try {
+      static_cast<void>(encoder.encode(rows, row, 1));
+    } catch (const Error&) {
+      odd.push_back(row);
+      for (std::size_t k = 0; k < width; ++k) {
+        const table::EncodedColumn& column = encoder.columns()[k];
+        rows.cells[row * width + k] = cell_in(sound_value(column), column, rows.texts);
+      }
+    }
+  }
+  return odd;
+}
+
 }  // namespace gradmill::coordinator::web

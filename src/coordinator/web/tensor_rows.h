@@ -19,4 +19,9 @@ namespace gradmill::coordinator::web {
                                               const table::Encoder& encoder,
                                               std::span<const exchange::GraphInput> wanted);
 
+/// Puts a sound row in the place of each that has a cell which the encoder cannot take, and returns
+/// their places.
+[[nodiscard]] std::vector<std::uint32_t> replace_odd_rows(table::CellRows& rows,
+                                                          const table::Encoder& encoder);
+
 }  // namespace gradmill::coordinator::web

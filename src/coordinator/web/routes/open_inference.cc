@@ -181,9 +181,6 @@ http::Response inference_response(const std::optional<std::string>& id,
                                   std::span<const OutputTensor> outputs,
                                   const TableModel& model,
                                   const PredictionsView& said) {
-  if (std::ranges::find(outputs, kErrorOutput.name, &OutputTensor::name) == outputs.end()) {
-    require_all_rows(said);
-  }
   const std::string rows = std::to_string(rows_of(said));
   std::string text;
   text.reserve(512);
@@ -237,11 +234,22 @@ http::Response infer(Call& call) {
   const std::string_view binary = std::string_view(body).substr(head.size());
   InferenceRequest request = parse_inference_request(head);
   const std::vector<OutputTensor> outputs = outputs_wanted(request, model->served->layout);
-  const table::CellRows rows =
+  table::CellRows rows =
       rows_in_tensors(std::move(request.inputs), binary, model->signature.encoder, model->inputs);
   request.outputs = std::vector<RequestedOutput>();  // Its memory is not counted from here on.
-  const Predictions said = call.backend.models.predict(
+  const bool takes_errors =
+      std::ranges::find(outputs, kErrorOutput.name, &OutputTensor::name) != outputs.end();
+  const std::vector<std::uint32_t> odd = takes_errors
+                                             ? replace_odd_rows(rows, model->signature.encoder)
+                                             : std::vector<std::uint32_t>();
+  Predictions said = call.backend.models.predict(
       *model, rows, {call.caller(), call.exchange, body.size(), model->answer_bytes});
+  for (const std::uint32_t row : odd) {
+    mark_incomplete(said, model->served->layout, row);
+  }
+  if (!takes_errors) {
+    require_all_rows(said.view(model->served->layout));
+  }
   return inference_response(request.id,
                             call.backend.models.notes_on(reference_in(call), *model),
                             outputs,
