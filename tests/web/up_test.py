@@ -43,3 +43,4 @@ class Up(Case):
                          r"GRADMILL_COORDINATOR=(\S+)\n")
         self.address = up.address
         self.assertEqual(self.client("gc", "--dry-run")["jobs"], [])
+        self.assertEqual(self.client("job", "show", "j0")["state"], "succeeded")

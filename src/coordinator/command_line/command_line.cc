@@ -62,8 +62,8 @@ program::CommandLine command_line() {
       .option("--keep-jobs",
               "N",
               std::nullopt,
-              "ended jobs that stay; N / 10 more if all are unfetched (default 200, or what the "
-              "state folder was last told if more)")
+              "ended jobs that stay; N / 10 more if all are unfetched (default 200, or the most "
+              "that the state folder was ever told)")
       .option("--max-jobs", "N", "1000", "jobs that run, wait or pause at a time")
       .option(
           "--max-running-jobs", "N", "16", "of one priority run at a time; the others wait in line")

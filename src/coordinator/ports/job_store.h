@@ -27,7 +27,7 @@ struct StoredState {
   std::vector<StoredJob> jobs;    ///< In order of submission, those that ended too.
   std::vector<StoredNode> nodes;  ///< Members that are in no node list.
   SchedulingMode scheduling = SchedulingMode::kGlobal;
-  std::uint32_t keep_jobs = 0;  ///< --keep-jobs of the last start that named it; 0: none has.
+  std::uint32_t keep_jobs = 0;  ///< The largest --keep-jobs of any start; at least 1.
   std::vector<ModelVersion> models;
   std::vector<ModelAliases> aliases;  ///< One of each model, if need be made up.
   std::vector<CallMade> calls;        ///< Of the last kCallsKept, oldest first.

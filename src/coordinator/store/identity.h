@@ -22,7 +22,7 @@ struct Identity {
   /// ml::kKernelNames has those that there are. Earlier folders name none and are of the first.
   std::string kernel = std::string(ml::name_of(ml::KernelChoice::kGradmill));
   std::string folder{};  ///< birth_of() its lock, so that a copy is known; empty: not yet known.
-  std::uint32_t keep_jobs = 0;  ///< StoredState::keep_jobs.
+  std::uint32_t keep_jobs = 0;  ///< As in StoredState; 0: not known.
 };
 
 /// The file, as commit `commit` writes it.

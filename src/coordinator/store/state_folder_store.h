@@ -15,7 +15,7 @@ namespace gradmill::coordinator {
 /// Throws Error(kInvalidInput) with one line for people if the folder is in use, no folder, another
 /// user's, not writable or has files of others alone, and leaves it as it is; so does load() if it
 /// is of a newer format, its disk is full, or it cannot be read. `files` outlives the store.
-/// load() makes `keep_jobs` that of the folder, unless it is 0.
+/// load() stores `keep_jobs` unless the folder has a larger one.
 /// Writing calls of the store wait for each other.
 [[nodiscard]] std::unique_ptr<JobStore> open_state_folder(const std::string& path,
                                                           const std::string& holder = "",

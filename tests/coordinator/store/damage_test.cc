@@ -6,6 +6,7 @@
 #include <soci/soci.h>
 #include <soci/sqlite3/soci-sqlite3.h>
 
+#include "base/durable_file.h"
 #include "coordinator/store/files/sealed_file.h"
 #include "coordinator/store/state_folder_store.h"
 #include "coordinator/store/support.h"
@@ -151,14 +152,19 @@ TEST_F(StoreDamage, HowManyJobsStayOutlivesEitherOfItsPlaces) {
   const auto start = [&](std::uint32_t keep_jobs) {
     return open_state_folder(path(), "", real_file_system(), keep_jobs)->load().keep_jobs;
   };
-  EXPECT_EQ(start(0), 0U);
+  const auto jobs = open_state_folder(path())->load().jobs.size();
+  put(at("identity"), "");
+  put(at("gradmill.db"), "");
+  EXPECT_EQ(start(0), jobs) << "without a number, all that is there stays";
+  const std::string older = read_file(at("identity"), 4096);
   EXPECT_EQ(start(500), 500U);
+  put(at("identity"), older);
+  EXPECT_EQ(start(0), 500U);
   for (const char* const file : {"identity", "gradmill.db", "identity"}) {
     put(at(file), "");
     EXPECT_EQ(start(0), 500U) << file;
   }
-  EXPECT_EQ(start(300), 300U);
-  EXPECT_EQ(start(0), 300U);
+  EXPECT_EQ(start(5), 500U);
 }
 
 TEST_F(StoreDamage, JobWithoutWeightsIsLeftOutAndKept) {

@@ -22,8 +22,10 @@ Note note_of_lost_result(const std::string& job, const Retention& rule) {
   Note note;
   note.event.event = "result_removed";
   note.event.warning = true;
-  note.event.message = "job " + job + " is removed, though nobody has fetched its result: " +
-                       std::to_string(rule.jobs) + " such jobs stay; --keep-jobs N keeps more";
+  note.event.message =
+      "job " + job +
+      " is removed, though nobody has fetched its result: " + std::to_string(rule.jobs) +
+      " such jobs stay; a start by coordinator --keep-jobs N keeps more from then on";
   return note;
 }
 

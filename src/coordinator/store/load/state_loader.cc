@@ -100,7 +100,7 @@ LoadedState StateLoader::load(std::uint32_t keep_jobs) {
   models_.recover(content_, commit_, *batch_, loaded_);
   find_last_copies();
   recover_members();
-  loaded_.state.keep_jobs = keep_jobs > 0 ? keep_jobs : loaded_.state.keep_jobs;
+  remember_keep_jobs(keep_jobs);
   write();
   tidy();
   return std::move(loaded_);
@@ -192,9 +192,10 @@ void StateLoader::read_database() {
     if (loaded_.state.coordinator.empty()) {
       loaded_.state.coordinator = value_of(content_.meta, "coordinator");
       owner_ = loaded_.state.coordinator;
-      loaded_.state.keep_jobs =
-          parse_integer<std::uint32_t>(content_.meta["keep_jobs"]).value_or(0);
     }
+    loaded_.state.keep_jobs =
+        std::max(loaded_.state.keep_jobs,
+                 parse_integer<std::uint32_t>(content_.meta["keep_jobs"]).value_or(0));
     match_folders();
     loaded_.state.scheduling = scheduling_in(content_.meta);
     loaded_.state.calls = calls_in(content_.meta);

@@ -32,7 +32,7 @@ class StateLoader {
         models_(paths, files, owner_),
         predicted_(content_, loaded_.state.notes) {}
   /// Throws Error(kInvalidInput), std::system_error or DatabaseUnavailable; then nothing is lost.
-  /// `keep_jobs` is stored in place of what earlier starts named, unless it is 0.
+  /// `keep_jobs` is what this start names, or 0.
   [[nodiscard]] LoadedState load(std::uint32_t keep_jobs);
 
  private:
@@ -84,6 +84,8 @@ class StateLoader {
   /// deleted ones, and marks both. The mark is stored, and stays until the result is fetched or the
   /// version is back.
   void find_last_copies();
+  /// The stored number never falls, since this start may yet be refused.
+  void remember_keep_jobs(std::uint32_t named);
   void write();
   void write_rows();
   // state_cleanup.cc

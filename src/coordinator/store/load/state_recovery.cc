@@ -1,4 +1,5 @@
 // Makes durable what a load has found and mended.
+#include <algorithm>
 #include <cstdint>
 #include <set>
 #include <string>
@@ -57,6 +58,14 @@ void StateLoader::find_last_copies() {
   if (!keepers.empty()) {
     note(words_for_last_copies(keepers));
   }
+}
+
+void StateLoader::remember_keep_jobs(std::uint32_t named) {
+  StoredState& state = loaded_.state;
+  // Earlier programs stored no number. What they have kept, they may have been told to.
+  const auto before =
+      state.keep_jobs > 0 ? state.keep_jobs : static_cast<std::uint32_t>(state.jobs.size());
+  state.keep_jobs = std::max({before, named, 1U});
 }
 
 void StateLoader::write() {
