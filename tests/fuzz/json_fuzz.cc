@@ -35,12 +35,16 @@ void check_body(std::string_view input) {
     return;
   }
   const table::Encoder& encoder = encoders.at(body.count("plain"));
+  const auto in_tensors = [&] {
+    const TensorRows tensors(parse_inference_request(line).inputs,
+                             input.substr(std::min(input.size(), line.size() + 1)),
+                             encoder,
+                             exchange::graph_inputs(encoder));
+    std::vector<std::uint32_t> odd;
+    return body.contains("outputs") ? tensors.sound_cells(odd) : tensors.cells();
+  };
   const table::CellRows rows =
-      body.contains("rows") ? rows_in(body["rows"], encoder)
-                            : rows_in_tensors(parse_inference_request(line).inputs,
-                                              input.substr(std::min(input.size(), line.size() + 1)),
-                                              encoder,
-                                              exchange::graph_inputs(encoder));
+      body.contains("rows") ? rows_in(body["rows"], encoder) : in_tensors();
   GRADMILL_CHECK(!rows.cells.empty() && rows.cells.size() % encoder.columns().size() == 0);
   for (const float feature :
        encoder.encode(rows, 0, rows.cells.size() / encoder.columns().size())) {

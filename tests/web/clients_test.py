@@ -167,7 +167,7 @@ class OpenInference(Case):
             line = f"POST /v2/models/{model}/infer"
             self.refused(400, f"row 2: {why}; with 'error'", line, request([good, odd, good], names))
             alone = data(self.ok(line, request([good], names)))
-            for row, reason in ((odd, why), ([None, 1], gap), ([1, "abc"], gap), ([1e39, 1], gap)):
+            for row, reason in ((odd, why), ([None, 1], gap), ([1, "abc"], gap), ([1, "1,234"], gap), ([1e39, 1], gap)):
                 self.assertEqual(data(self.ok(line, request([good, row, good], names + ["error"]))),
                                  [one + none + one for one, none in zip(alone, empty)] + [["", reason, ""]])
         answer = self.ask(line, request([good, odd], ["amounts", "error"], parameters={"binary_data_output": True}))

@@ -100,15 +100,15 @@ void complete_input(InputTensor& input, std::size_t columns, std::string_view& b
 
 }  // namespace
 
-table::CellRows rows_in_tensors(std::vector<InputTensor> inputs,
-                                std::string_view binary,
-                                const table::Encoder& encoder,
-                                std::span<const exchange::GraphInput> wanted) {
-  const std::size_t width = wanted.front().columns;
-  std::map<std::string_view, const json::array_t*> given;
+TensorRows::TensorRows(std::vector<InputTensor> inputs,
+                       std::string_view binary,
+                       const table::Encoder& encoder,
+                       std::span<const exchange::GraphInput> wanted)
+    : encoder_(encoder), width_(wanted.front().columns) {
+  std::map<std::string_view, json::array_t*> given;
   for (InputTensor& input : inputs) {
     try {
-      complete_input(input, width, binary);
+      complete_input(input, width_, binary);
       if (!given.emplace(input.name, &input.data).second) {
         throw invalid_input("is given twice");
       }
@@ -116,44 +116,52 @@ table::CellRows rows_in_tensors(std::vector<InputTensor> inputs,
       throw invalid_input("input " + formats::in_quotes(input.name) + ": " + error.what());
     }
   }
-  std::vector<const json::array_t*> tensors;
   for (const exchange::GraphInput& input : wanted) {
     const auto found = given.find(input.name);
     if (found == given.end()) {
       throw invalid_input("the input " + formats::in_quotes(input.name) + " is missing");
     }
-    tensors.push_back(found->second);
-    if (tensors.back()->size() != tensors.front()->size()) {
+    tensors_.push_back(std::move(*found->second));
+    if (tensors_.back().size() != tensors_.front().size()) {
       throw invalid_input("the input " + formats::in_quotes(input.name) +
                           " has not as many rows as " + formats::in_quotes(wanted.front().name));
     }
   }
+  rows_ = tensors_.front().size() / width_;
+}
+
+void TensorRows::add_row(std::size_t row, table::CellRows& to) const {
+  for (std::size_t k = 0; k < encoder_.columns().size(); ++k) {
+    to.cells.push_back(
+        cell_in(tensors_[k / width_][row * width_ + k % width_], encoder_.columns()[k], to.texts));
+  }
+}
+
+table::CellRows TensorRows::cells() const {
   table::CellRows all;
-  all.cells.reserve(tensors.front()->size() / width * encoder.columns().size());
-  for (std::size_t first = 0; first < tensors.front()->size(); first += width) {
-    for (std::size_t k = 0; k < encoder.columns().size(); ++k) {
-      all.cells.push_back(
-          cell_in((*tensors[k / width])[first + k % width], encoder.columns()[k], all.texts));
-    }
+  all.cells.reserve(rows_ * encoder_.columns().size());
+  for (std::size_t row = 0; row < rows_; ++row) {
+    add_row(row, all);
   }
   return all;
 }
 
-std::vector<std::uint32_t> replace_odd_rows(table::CellRows& rows, const table::Encoder& encoder) {
-  const std::size_t width = encoder.columns().size();
-  std::vector<std::uint32_t> odd;
-  for (std::uint32_t row = 0; row < rows.cells.size() / width; ++row) {
+table::CellRows TensorRows::sound_cells(std::vector<std::uint32_t>& odd) const {
+  table::CellRows all;
+  all.cells.reserve(rows_ * encoder_.columns().size());
+  for (std::uint32_t row = 0; row < rows_; ++row) {
     try {
-      static_cast<void>(encoder.encode(rows, row, 1));
+      add_row(row, all);
+      static_cast<void>(encoder_.encode(all, row, 1));
     } catch (const Error&) {
       odd.push_back(row);
-      for (std::size_t k = 0; k < width; ++k) {
-        const table::EncodedColumn& column = encoder.columns()[k];
-        rows.cells[row * width + k] = cell_in(sound_value(column), column, rows.texts);
+      all.cells.resize(row * encoder_.columns().size());
+      for (const table::EncodedColumn& column : encoder_.columns()) {
+        all.cells.push_back(cell_in(sound_value(column), column, all.texts));
       }
     }
   }
-  return odd;
+  return all;
 }
 
 }  // namespace gradmill::coordinator::web

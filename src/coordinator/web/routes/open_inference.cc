@@ -234,14 +234,15 @@ http::Response infer(Call& call) {
   const std::string_view binary = std::string_view(body).substr(head.size());
   InferenceRequest request = parse_inference_request(head);
   const std::vector<OutputTensor> outputs = outputs_wanted(request, model->served->layout);
-  table::CellRows rows =
-      rows_in_tensors(std::move(request.inputs), binary, model->signature.encoder, model->inputs);
-  request.outputs = std::vector<RequestedOutput>();  // Its memory is not counted from here on.
   const bool takes_errors =
       std::ranges::find(outputs, kErrorOutput.name, &OutputTensor::name) != outputs.end();
-  const std::vector<std::uint32_t> odd = takes_errors
-                                             ? replace_odd_rows(rows, model->signature.encoder)
-                                             : std::vector<std::uint32_t>();
+  std::vector<std::uint32_t> odd;
+  const table::CellRows rows = [&] {
+    const TensorRows tensors(
+        std::move(request.inputs), binary, model->signature.encoder, model->inputs);
+    return takes_errors ? tensors.sound_cells(odd) : tensors.cells();
+  }();
+  request.outputs = std::vector<RequestedOutput>();  // Its memory is not counted from here on.
   Predictions said = call.backend.models.predict(
       *model, rows, {call.caller(), call.exchange, body.size(), model->answer_bytes});
   for (const std::uint32_t row : odd) {
