@@ -141,6 +141,7 @@ class StateFolderStore final : public JobStore {
       require_in_place();
       if (has_files) {
         drop_some_models(paths_, files_, index_);
+        drop_some_fits(paths_, files_, index_);
         drop_some_of_jobs(files_, index_);
         drop_some_shards(paths_, files_, strays_, index_);
         reserve_.grow();
@@ -492,10 +493,12 @@ class StateFolderStore final : public JobStore {
   /// The commit has happened, so that no error of this may be told as its own.
   void drop_after(const CommitPlan& plan, std::span<const Record> records) {
     index_.left_models.insert(plan.models().removed().begin(), plan.models().removed().end());
+    index_.left_fits.merge(plan.advanced_ensembles());
     try {
       drop_needless(paths_, files_, plan, index_);
       drop_attempts(paths_, files_, records, index_);
       drop_some_models(paths_, files_, index_);
+      drop_some_fits(paths_, files_, index_);
       index_.forget_gone();
     } catch (const std::system_error&) {  // The folder is sound, and client gc finds what is left.
     }

@@ -18,7 +18,7 @@ namespace {
 constexpr std::string_view kMovedPrefix = "gradmill.db.damaged-";
 
 // What is removed in a moment.
-constexpr std::size_t kFilesAtOnce = 200;
+constexpr std::size_t kFilesAtOnce = 64;
 constexpr std::uint64_t kBytesAtOnce = std::uint64_t{64} << 20U;
 
 bool is_enough(std::span<const UnneededFile> files) {

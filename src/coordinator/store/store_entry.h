@@ -35,9 +35,10 @@ struct StoreIndex {
   void keep_ahead(const std::set<Digest>& awaited);
   /// Takes out of `left_over` what is no longer there: its name may be somebody else's next.
   void forget_gone();
-  /// Whether removed jobs or models have left files, which go some at a time.
+  /// Whether jobs or models have left files, which go some at a time.
   [[nodiscard]] bool has_files_left() const {
-    return !left_models.empty() || !left_shards.empty() || !left_folders.empty();
+    return !left_models.empty() || !left_shards.empty() || !left_folders.empty() ||
+           !left_fits.empty();
   }
   /// The names of the folders of all jobs.
   [[nodiscard]] std::set<std::string> folders() const;
@@ -69,6 +70,8 @@ struct StoreIndex {
   std::vector<std::string> left_folders;
   /// Numbers of removed versions of models whose files may still be there.
   std::set<std::uint64_t> left_models;
+  /// Ensembles that may have files of fits which they no longer need.
+  std::set<std::string> left_fits;
 };
 
 }  // namespace gradmill::coordinator

@@ -1,3 +1,4 @@
+#include <algorithm>
 #include <filesystem>
 #include <set>
 
@@ -76,6 +77,25 @@ TEST_P(StoredFits, StayUntilTheyHaveJoinedOrTheJobEnds) {
   commit({ended("a")});
   EXPECT_THAT(names_in(job_folder("a")),
               testing::UnorderedElementsAre("fit-2", "job", "state", "weights-0", "weights-1"));
+}
+
+TEST_P(StoredFits, OfWhichThereAreManyGoSomeAtATime) {
+  commit({job_, fit(2)});
+  const auto store = open_state_folder(path(), "test");
+  static_cast<void>(store->load());
+  const std::string one = content(job_folder("a") + "/fit-3");
+  for (int number = 4; number < 43; ++number) {
+    put(job_folder("a") + "/fit-" + std::to_string(number), one);
+  }
+  const auto fits = [&] {
+    return std::ranges::count_if(names_in(job_folder("a")),
+                                 [](const std::string& name) { return name.starts_with("fit-"); });
+  };
+  store->commit(std::vector<Record>{moved("a", JobState::kCancelled)});
+  EXPECT_GE(fits(), 20);
+  while (store->tidy()) {
+  }
+  EXPECT_EQ(fits(), 0);
 }
 
 TEST_P(StoredFits, ThatAreDamagedOrOfAnotherJobDoNotCount) {

@@ -575,7 +575,7 @@ TEST_F(StoreGarbage, LeftoversOfEarlierProgramsGoIfTheirContentIsOurs) {
 
 TEST_F(StoreGarbage, ManyFilesGoSomeAtATime) {
   commit({added("a")});
-  constexpr std::size_t kFiles = 250;
+  constexpr std::size_t kFiles = 100;
   for (std::size_t n = 0; n < kFiles; ++n) {
     put(at("shards/" + std::string(61, 'a') + std::to_string(100 + n) + ".gradmill.new"), "x");
   }

@@ -490,5 +490,21 @@ TEST_F(StorePredictions, ProgressOfOtherJobsSaysNothingOfThem) {
       Damage);
 }
 
+TEST_F(StorePredictions, OfManyRangesAreNotRemovedByTheCommitThatRemovesTheirJob) {
+  std::vector<Record> records = {predicting("p")};
+  for (std::uint64_t row = 0; row < 20; ++row) {
+    records.emplace_back(predicted("p", row, 1));
+  }
+  commit(records);
+  const auto store = open_state_folder(path());
+  static_cast<void>(store->load());
+  const std::size_t folders = names_in(at("jobs")).size();
+  store->commit(std::vector<Record>{JobRemoved{"p"}});
+  EXPECT_EQ(names_in(at("jobs")).size(), folders);
+  while (store->tidy()) {
+  }
+  EXPECT_EQ(names_in(at("jobs")).size(), folders - 1);
+}
+
 }  // namespace
 }  // namespace gradmill::coordinator

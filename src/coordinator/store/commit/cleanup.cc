@@ -18,6 +18,7 @@ namespace {
 
 constexpr std::size_t kGenerations = 2;
 constexpr std::size_t kModelsAtOnce = 16;
+constexpr std::size_t kFitsAtOnce = 16;
 constexpr std::chrono::milliseconds kReadingTurn{10};
 constexpr std::size_t kShardsAtOnce = 64;
 constexpr std::uint64_t kBytesInOneGo = std::uint64_t{64} << 20U;
@@ -42,14 +43,23 @@ void drop_generations(const StatePaths& paths,
   }
 }
 
-void drop_fits(const StatePaths& paths, FileSystem& files, const StoreEntry& job) {
+/// As many as can go in a moment; whether these were all.
+bool drop_fits(const StatePaths& paths, FileSystem& files, const StoreEntry& job) {
   const std::string folder = paths.job_folder(*job.definition);
   const std::string start = folder + "/";
+  std::size_t count = 0;
+  std::uint64_t bytes = 0;
   for (const std::string& name : names_below(folder)) {
-    if (name.starts_with(kFitPrefix) && !is_waiting_fit(name, job.progress)) {
-      drop(files, start + name);
+    const std::string file = start + name;
+    if (name.starts_with(kFitPrefix) && !is_waiting_fit(name, job.progress) && is_own_file(file)) {
+      if (++count > kFitsAtOnce || bytes >= kBytesInOneGo) {
+        return false;
+      }
+      bytes += std::filesystem::file_size(file);
+      files.remove(file);
     }
   }
+  return true;
 }
 
 }  // namespace
@@ -61,9 +71,6 @@ void drop_needless(const StatePaths& paths,
   try {
     for (const auto& [number, round] : plan.generations()) {
       drop_generations(paths, files, number, index);
-    }
-    for (const StoreEntry& job : plan.advanced_ensembles()) {
-      drop_fits(paths, files, job);
     }
     for (const Definition& definition : plan.removed()) {
       const std::string folder = paths.job_folder(definition);
@@ -126,6 +133,20 @@ void drop_some_of_jobs(FileSystem& files, StoreIndex& index) {
     }
   } catch (const std::system_error&) {
     index.left_folders.pop_back();  // The folder is sound, and client gc finds what is left.
+  }
+}
+
+void drop_some_fits(const StatePaths& paths, FileSystem& files, StoreIndex& index) {
+  if (index.left_fits.empty()) {
+    return;
+  }
+  auto name = index.left_fits.extract(index.left_fits.begin());
+  const auto job = index.jobs.find(name.value());
+  try {
+    if (job != index.jobs.end() && !drop_fits(paths, files, job->second)) {
+      index.left_fits.insert(std::move(name));
+    }
+  } catch (const std::system_error&) {  // The folder is sound, and client gc finds what is left.
   }
 }
 

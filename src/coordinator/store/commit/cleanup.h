@@ -29,6 +29,10 @@ void drop_attempts(const StatePaths& paths,
 /// Removes some files of the large folders that drop_needless() has left in `index.left_folders`.
 void drop_some_of_jobs(FileSystem& files, StoreIndex& index);
 
+/// Removes some needless fits of one of `index.left_fits`, and takes it out with the last: a search
+/// may have a thousand when it ends.
+void drop_some_fits(const StatePaths& paths, FileSystem& files, StoreIndex& index);
+
 /// Removes the files of some of `index.left_models`, and takes these out: a model may have more
 /// versions than can be removed while others wait.
 void drop_some_models(const StatePaths& paths, FileSystem& files, StoreIndex& index);

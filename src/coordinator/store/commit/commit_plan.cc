@@ -336,15 +336,15 @@ std::vector<Definition> CommitPlan::added() const {
   return jobs;
 }
 
-std::vector<StoreEntry> CommitPlan::advanced_ensembles() const {
-  std::vector<StoreEntry> entries;
+std::set<std::string> CommitPlan::advanced_ensembles() const {
+  std::set<std::string> jobs;
   for (const auto& [job, touched] : touched_) {
     if (touched && (touched->checkpoint || touched->moved) &&
         touched->entry.definition->specification->is_ensemble()) {
-      entries.push_back(touched->entry);
+      jobs.insert(job);
     }
   }
-  return entries;
+  return jobs;
 }
 
 }  // namespace gradmill::coordinator

@@ -6,6 +6,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -38,7 +39,7 @@ class CommitPlan {
   /// Rounds whose weights gather_files() adds, by the job's number.
   [[nodiscard]] std::map<std::uint64_t, std::uint32_t> generations() const;
   /// Ensembles that have gone on or ended, so that some of their fits may be needless.
-  [[nodiscard]] std::vector<StoreEntry> advanced_ensembles() const;
+  [[nodiscard]] std::set<std::string> advanced_ensembles() const;
   /// Jobs that are new.
   [[nodiscard]] std::vector<Definition> added() const;
   /// Of the folders of these, and of the files of models that gather_files() adds.

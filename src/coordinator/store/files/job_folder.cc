@@ -14,10 +14,15 @@ namespace {
 
 // Names of folders of jobs begin with numbers.
 constexpr std::string_view kUnfinishedPrefix = "gradmill.new-";
-constexpr std::size_t kFilesOfRemoval = 200;
-constexpr std::uintmax_t kBytesOfRemoval = std::uintmax_t{64} << 20U;
+
+struct Amount {
+  std::size_t files = 0;
+  std::uintmax_t bytes = 0;
+};
+// What is removed while others wait. Some disks take 4 ms for a file, however small.
+constexpr Amount kOfRemoval = {64, std::uintmax_t{64} << 20U};
 // A commit removes up to eight jobs.
-constexpr std::uintmax_t kBytesOfJobInCommit = kBytesOfRemoval / 8;
+constexpr Amount kOfJobInCommit = {kOfRemoval.files / 8, kOfRemoval.bytes / 8};
 
 std::vector<std::string> first_own_files(const std::string& folder, std::size_t count) {
   std::vector<std::string> names = names_below(folder);
@@ -32,16 +37,16 @@ std::vector<std::string> first_own_files(const std::string& folder, std::size_t 
   return own;
 }
 
-/// How many of the first files are few enough, and together no larger than `bytes_max`.
+/// How many of the first files are together no more than `most`.
 std::size_t count_within(const std::string& folder,
                          std::span<const std::string> names,
-                         std::uintmax_t bytes_max) {
+                         const Amount& most) {
   std::size_t count = 0;
-  for (std::uintmax_t bytes = 0; count < std::min(names.size(), kFilesOfRemoval); ++count) {
+  for (std::uintmax_t bytes = 0; count < std::min(names.size(), most.files); ++count) {
     std::error_code gone;
     const std::uintmax_t size = std::filesystem::file_size(folder + "/" + names[count], gone);
     bytes += gone ? 0 : size;
-    if (bytes > bytes_max) {
+    if (bytes > most.bytes) {
       break;
     }
   }
@@ -76,7 +81,7 @@ std::vector<std::string> temporary_files_in(const std::string& folder) {
 
 bool is_removed_in_parts(const std::string& folder) {
   const std::vector<std::string> names = names_below(folder);
-  return count_within(folder, names, kBytesOfJobInCommit) < names.size() &&
+  return count_within(folder, names, kOfJobInCommit) < names.size() &&
          own_files_in(folder).size() == names.size();
 }
 
@@ -87,9 +92,9 @@ std::string hide(const std::string& folder, FileSystem& files) {
 }
 
 std::vector<std::string> some_own_files_in(const std::string& folder) {
-  std::vector<std::string> names = first_own_files(folder, kFilesOfRemoval);
+  std::vector<std::string> names = first_own_files(folder, kOfRemoval.files);
   // The file that crosses the bound goes too, so that one of any size does.
-  names.resize(std::min(names.size(), count_within(folder, names, kBytesOfRemoval) + 1));
+  names.resize(std::min(names.size(), count_within(folder, names, kOfRemoval) + 1));
   return names;
 }
 
