@@ -152,8 +152,17 @@ bool has_whole_numbers(const ValueCounts& counts) {
 
 bool has_measurements(const ValueCounts& counts) {
   constexpr std::uint64_t kCodesMost = 30;  // Chromosomes are 1 to 22, X and Y.
-  return counts.numbers >= 10 * (counts.values.size() - counts.numbers) &&
-         (counts.numbers > kCodesMost || (counts.numbers > 0 && !has_whole_numbers(counts)));
+  if (counts.numbers == 0 || counts.numbers < 10 * (counts.values.size() - counts.numbers)) {
+    return false;
+  }
+  std::uint64_t of_numbers = 0;
+  std::uint64_t of_words = 0;
+  for (std::size_t n = 0; n < counts.values.size(); ++n) {
+    (n < counts.numbers ? of_numbers : of_words) += counts.values[n].rows;
+  }
+  // A word that is one code among others is not ten times rarer than these.
+  const bool are_strays = of_words > 0 && 10 * of_words * counts.numbers <= of_numbers;
+  return counts.numbers > kCodesMost || !has_whole_numbers(counts) || are_strays;
 }
 
 ColumnType type_of(const Column& column, const ValueCounts& counts) {

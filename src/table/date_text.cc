@@ -88,7 +88,7 @@ std::optional<double> seconds_of(std::string_view text, std::string_view format)
 std::optional<std::string_view> date_format_of(std::span<const std::string_view> texts) {
   constexpr std::size_t kLongest = 40;
   constexpr std::size_t kMisfitsMost = 16;  // Each format is tried on so many of any column.
-  std::size_t too_many = 1 + std::min(texts.size() / 20, kMisfitsMost);
+  std::size_t too_many = 1 + std::min((texts.size() + 10) / 20, kMisfitsMost);
   std::optional<std::string_view> best;
   for (const std::string& format : formats()) {
     std::size_t misfits = 0;

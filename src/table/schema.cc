@@ -145,10 +145,10 @@ class SchemaFinder {
   /// have a real fraction, or there are more than a hundred, or than half as many as rows.
   [[nodiscard]] bool is_amount(const ValueCounts& counts) const {
     constexpr std::uint64_t kClassesMost = 100;
-    if (counts.numbers == 0 || counts.numbers < counts.values.size()) {
-      // Stray words make no classes of amounts: their rows are left out.
-      return has_measurements(counts) &&
-             (!has_whole_numbers(counts) || counts.numbers > kClassesMost);
+    // Stray words make no classes of amounts: their rows are left out.
+    const bool has_words = counts.numbers == 0 || counts.numbers < counts.values.size();
+    if (has_words && !has_measurements(counts)) {
+      return false;
     }
     return !has_whole_numbers(counts) || counts.numbers > kClassesMost ||
            2 * counts.numbers > schema_.rows - counts.gaps;

@@ -162,6 +162,23 @@ TEST(Schema, KnowsRowNumbersInAnyOrderAndFromYears) {
   EXPECT_THAT(schema.warnings, ElementsAre(HasSubstr("'sample' looks like an identifier")));
 }
 
+TEST(Schema, LetsNoSingleWordChangeWhatAColumnIs) {
+  const auto row = [](int n) {
+    const auto or_word = [&](const std::string& cell) { return n == 17 ? "unknown," : cell + ","; };
+    return or_word(std::to_string(n % 21 * 10)) +
+           or_word(std::to_string(2001 + n % 18) + "-01-01") +
+           (n % 23 == 0 ? "X" : std::to_string(n % 23)) + "," + std::to_string(n % 2);
+  };
+  const Schema schema = schema_of(table_by("dose,year,chromosome,label", 400, row), {});
+  EXPECT_EQ(schema.columns[0].type, ColumnType::kNumber);
+  EXPECT_EQ(schema.columns[1].type, ColumnType::kDate);
+  EXPECT_EQ(schema.columns[2].type, ColumnType::kCategory);
+  const auto priced = [](int n) {
+    return fifth(n) + "," + (n == 17 ? "tbd" : std::to_string(n % 78));
+  };
+  EXPECT_EQ(schema_of(table_by("size,price", 100, priced), {}).task, Task::kRegression);
+}
+
 TEST(Schema, SeesStrayWordsAndALabelThatIsAThreshold) {
   const Schema schema = schema_of(table_by("test score,label",
                                            60,
