@@ -66,8 +66,8 @@ std::vector<ValueRows> commonest_of(const Column& column, const ValueCounts& cou
   return commonest;
 }
 
-/// Whether all values are dates, but for one that stands for a gap, or for a few rows. Several
-/// words in many rows, such as "open" and "cancelled", mean more than a gap would.
+/// Whether all values are dates, but for a few rows, or for one value among many that stands for a
+/// gap. Several words in many rows, such as "open" and "cancelled", mean more than a gap would.
 bool has_dates(const Column& column, const ValueCounts& counts) {
   const std::optional<std::string_view> format = date_format_of(texts_in(column, counts));
   if (!format || 20 * counts.numbers > counts.values.size()) {
@@ -81,7 +81,7 @@ bool has_dates(const Column& column, const ValueCounts& counts) {
       rows += one.rows;
     }
   }
-  return strays == 1 || 10 * rows <= column.cells.size();
+  return (strays == 1 && counts.values.size() >= 20) || 10 * rows <= column.cells.size();
 }
 
 /// Their format, the first and the last date, and what is none.

@@ -164,7 +164,7 @@ TEST(Schema, KnowsRowNumbersInAnyOrderAndFromYears) {
 
 TEST(Schema, LetsNoSingleWordChangeWhatAColumnIs) {
   const auto row = [](int n) {
-    const auto or_word = [&](const std::string& cell) { return n == 17 ? "unknown," : cell + ","; };
+    const auto or_word = [&](const std::string& cell) { return n == 17 ? "tbd," : cell + ","; };
     return or_word(std::to_string(n % 21 * 10)) +
            or_word(std::to_string(2001 + n % 18) + "-01-01") +
            (n % 23 == 0 ? "X" : std::to_string(n % 23)) + "," + std::to_string(n % 2);
@@ -173,6 +173,11 @@ TEST(Schema, LetsNoSingleWordChangeWhatAColumnIs) {
   EXPECT_EQ(schema.columns[0].type, ColumnType::kNumber);
   EXPECT_EQ(schema.columns[1].type, ColumnType::kDate);
   EXPECT_EQ(schema.columns[2].type, ColumnType::kCategory);
+  const auto opened = [](int n) {
+    return (n % 5 < 2 ? "never" : std::to_string(2001 + n % 12) + "-01-01") + "," + fifth(n);
+  };
+  EXPECT_EQ(schema_of(table_by("opened,size", 400, opened), {}).columns[0].type,
+            ColumnType::kCategory);
   const auto priced = [](int n) {
     return fifth(n) + "," + (n == 17 ? "tbd" : std::to_string(n % 78));
   };

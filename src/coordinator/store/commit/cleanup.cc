@@ -146,7 +146,7 @@ void drop_some_fits(const StatePaths& paths, FileSystem& files, StoreIndex& inde
     if (job != index.jobs.end() && !drop_fits(paths, files, job->second)) {
       index.left_fits.insert(std::move(name));
     }
-  } catch (const std::system_error&) {  // The folder is sound, and client gc finds what is left.
+  } catch (const std::system_error&) {  // The folder is sound, and the next start removes them.
   }
 }
 
