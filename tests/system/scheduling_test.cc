@@ -125,14 +125,11 @@ class Scheduling : public testing::Test {
         },
         seconds(6));
   }
-  /// Whether so many nodes are the other job's, for each of the two, within 6 s.
+  /// Whether so many nodes are the other job's, for each of the two. One look may say no though
+  /// they are: while a round is being saved, the explanation gives that as the reason at every
+  /// node.
   bool is_split(std::size_t predicts, std::size_t trains) const {
-    return eventually(
-        [&] {
-          return foreign_to(cluster_, "train") == predicts &&
-                 foreign_to(cluster_, "predict") == trains;
-        },
-        seconds(6));
+    return foreign_to(cluster_, "train") == predicts && foreign_to(cluster_, "predict") == trains;
   }
   bool is_known_to_be_dead(std::size_t node) const {
     return eventually([&] { return cluster_.standing(node).at("state") == "failed"; });
@@ -151,19 +148,17 @@ TEST_F(Scheduling, InLocalModeEachNodeWorksForOneJobAlsoAfterADeathWithTheSameRe
   EXPECT_EQ(cluster_.ask({"job", "scheduling"}).at("scheduling"), "global");
   EXPECT_EQ(cluster_.ask({"job", "scheduling", "local"}).at("scheduling"), "local");
   EXPECT_EQ(cluster_.ask({"job", "list"})[0].at("scheduling"), "local");
-  EXPECT_TRUE(is_split(2, 2));
+  EXPECT_TRUE(eventually([&] { return is_split(2, 2); }));
   EXPECT_TRUE(both_go_on(4));
 
   const auto killed = std::chrono::steady_clock::now();
   cluster_.node(3).signal(SIGKILL);
   ASSERT_TRUE(is_known_to_be_dead(3));
-  const std::size_t trains = 3 - foreign_to(cluster_, "train");
-  EXPECT_TRUE(trains == 1 || trains == 2);
-  EXPECT_TRUE(is_split(3 - trains, trains));
   EXPECT_TRUE(both_go_on(3));
   EXPECT_LE(std::chrono::steady_clock::now() - killed, seconds(6));
+  EXPECT_TRUE(eventually([&] { return is_split(1, 2) || is_split(2, 1); }));
   cluster_.restart_node(3);
-  EXPECT_TRUE(is_split(2, 2));
+  EXPECT_TRUE(eventually([&] { return is_split(2, 2); }));
 
   EXPECT_EQ(cluster_.ask({"job", "scheduling", "global"}).at("scheduling"), "global");
   const Tasks before = tasks_of(cluster_, "predict");

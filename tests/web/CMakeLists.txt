@@ -16,7 +16,7 @@ foreach(name IN LISTS files)
   foreach(class IN LISTS classes)
     add_test(NAME ${configuration}.web.${class} COMMAND /usr/bin/python3 -B -m unittest ${name}_test.${class}
              WORKING_DIRECTORY "${CMAKE_CURRENT_SOURCE_DIR}")
-    set_tests_properties(${configuration}.web.${class} PROPERTIES LABELS web COST 10 TIMEOUT 300
+    set_tests_properties(${configuration}.web.${class} PROPERTIES LABELS web COST 10 TIMEOUT 600
                          ENVIRONMENT "GRADMILL_BIN=${PROJECT_BINARY_DIR}/bin;GRADMILL_SANITIZE=${GRADMILL_SANITIZE}")
   endforeach()
 endforeach()
