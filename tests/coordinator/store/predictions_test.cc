@@ -506,5 +506,24 @@ TEST_F(StorePredictions, OfManyRangesAreNotRemovedByTheCommitThatRemovesTheirJob
   EXPECT_EQ(names_in(at("jobs")).size(), folders - 1);
 }
 
+TEST_F(StorePredictions, OfManyRangesGoLaterAlsoFromBesideAFileOfSomebodyElse) {
+  std::vector<Record> records = {predicting("p")};
+  for (std::uint64_t row = 0; row < 20; ++row) {
+    records.emplace_back(predicted("p", row, 1));
+  }
+  commit(records);
+  const std::string folder = job_folder("p");
+  put(folder + "/notes.txt", "mine");
+  const auto store = open_state_folder(path());
+  static_cast<void>(store->load());
+  const std::size_t folders = names_in(at("jobs")).size();
+  store->commit(std::vector<Record>{JobRemoved{"p"}});
+  EXPECT_EQ(names_in(at("jobs")).size(), folders + 1);
+  while (store->tidy()) {
+  }
+  EXPECT_EQ(names_in(at("jobs")).size(), folders);
+  EXPECT_THAT(names_in(folder), testing::ElementsAre("notes.txt"));
+}
+
 }  // namespace
 }  // namespace gradmill::coordinator

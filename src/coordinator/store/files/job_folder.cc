@@ -53,6 +53,12 @@ std::size_t count_within(const std::string& folder,
   return count;
 }
 
+std::string rename_to_unfinished(const std::string& folder, FileSystem& files) {
+  std::string name = unfinished_name(folder);
+  files.rename(folder, name);
+  return name;
+}
+
 }  // namespace
 
 std::string unfinished_name(const std::string& folder) {
@@ -80,14 +86,21 @@ std::vector<std::string> temporary_files_in(const std::string& folder) {
 }
 
 bool is_removed_in_parts(const std::string& folder) {
-  const std::vector<std::string> names = names_below(folder);
-  return count_within(folder, names, kOfJobInCommit) < names.size() &&
-         own_files_in(folder).size() == names.size();
+  const std::vector<std::string> names = first_own_files(folder, kOfJobInCommit.files + 1);
+  return count_within(folder, names, kOfJobInCommit) < names.size();
 }
 
 std::string hide(const std::string& folder, FileSystem& files) {
+  const std::vector<std::string> own = own_files_in(folder);
+  if (own.size() == names_below(folder).size()) {
+    return rename_to_unfinished(folder, files);
+  }
+  // A new name frees no blocks, which is what makes a removal slow.
   std::string hidden = unfinished_name(folder);
-  files.rename(folder, hidden);
+  files.make_folder(hidden);
+  for (const std::string& name : own) {
+    files.rename(std::filesystem::path(folder) / name, std::filesystem::path(hidden) / name);
+  }
   return hidden;
 }
 
@@ -101,7 +114,7 @@ std::vector<std::string> some_own_files_in(const std::string& folder) {
 void remove_from(const std::string& folder, std::span<const std::string> names, FileSystem& files) {
   std::string now = folder;
   if (!is_unfinished(folder) && !names.empty() && names_below(folder).size() == names.size()) {
-    now = hide(folder, files);
+    now = rename_to_unfinished(folder, files);
   }
   const std::string start = now + "/";
   for (const std::string& name : names) {

@@ -28,11 +28,11 @@ inline constexpr std::string_view kDefinitionName = "job";
 /// Removes these files, in order, and with them the folder if nothing else is in it. Throws
 /// std::system_error.
 void remove_from(const std::string& folder, std::span<const std::string> names, FileSystem& files);
-/// Whether remove_from() with own_files_in() would take more than a moment, and hide() can do
-/// instead: nothing of others is in the folder.
+/// Whether remove_from() with own_files_in() would take more than a moment, so that hide() should
+/// do instead.
 [[nodiscard]] bool is_removed_in_parts(const std::string& folder);
-/// Gives the folder an unfinished_name(), by which it is no job any more, and returns that. Throws
-/// std::system_error.
+/// Puts own_files_in() the folder under an unfinished_name(), by which they are no job any more,
+/// and returns that. Files of others stay where they are. Throws std::system_error.
 [[nodiscard]] std::string hide(const std::string& folder, FileSystem& files);
 /// The first of own_files_in(): as many as can be removed in a moment, and one at least.
 [[nodiscard]] std::vector<std::string> some_own_files_in(const std::string& folder);
