@@ -312,5 +312,18 @@ TEST_F(LocalCommandsTest, WritesNeitherControlsNorFormulasIntoATableOfPrediction
   EXPECT_THAT(text.str(), HasSubstr("\n'=HYPERLINK(A1),"));
 }
 
+TEST_F(LocalCommandsTest, BeginsNoLineWithPartOfTheNameOfAFile) {
+  const std::string rows = path("a\nforged.csv");
+  std::ofstream table(rows);
+  for (int n = 0; n < 30; ++n) {
+    table << "0.5,low\n10.5,high\n";
+  }
+  table.close();
+  ASSERT_EQ(run({"train", rows, "--output", path("m.npz")}), 0);
+  ASSERT_EQ(run({"predict", path("m"), rows, "--output", path("b\nforged.csv")}), 0);
+  EXPECT_THAT(err_.str(), HasSubstr("b\\x0aforged.csv\n"));
+  EXPECT_THAT(err_.str(), testing::Not(HasSubstr("\nforged")));
+}
+
 }  // namespace
 }  // namespace gradmill::client

@@ -10,7 +10,6 @@
 #include "base/plain_text.h"
 #include "client/report/figures.h"
 #include "client/report/json_output.h"
-#include "client/request/program_name.h"
 #include "program/exit_code.h"
 #include "wire/garbage_convert.h"
 #include "wire/json.h"
@@ -22,11 +21,10 @@ int run(const CollectGarbageRequest& request, CoordinatorClient& link, const Con
     ask = wire::to_wire(request.dry_run, request.rule);
   });
   if (link.was_repeated() && !request.dry_run) {
-    console.err << program_name()
-                << ": an earlier try had no answer; what it deleted is not counted here\n";
+    console.tell("an earlier try had no answer; what it deleted is not counted here");
   }
   if (garbage.unfinished) {
-    console.err << program_name() << ": more is left to delete; run this once more\n" << std::flush;
+    console.tell("more is left to delete; run this once more");
   }
   if (request.format == Format::kJson) {
     write_json(console.out, wire::to_json(garbage));

@@ -36,7 +36,7 @@ void show_output(Format format,
   const wire::RoundReport& round = *result_round(job);
   if (format == Format::kText) {
     console.out << (job.is_ensemble() ? "the networks up to " : "the weights of ") << job.step()
-                << ' ' << round.round << " are in " << path << '\n'
+                << ' ' << round.round << " are in " << plain_line(path) << '\n'
                 << std::flush;
     return;
   }
@@ -90,9 +90,7 @@ int run(const JobOutputRequest& request, CoordinatorClient& link, const Console&
   write_model(path, wire::specification_from(details.specification), *job, weights);
   confirm_weights(link, weights.ref);
   if (!is_whole) {
-    console.err << program_name() << ": job " << id << ' ' << wire::word_of(job->status.state)
-                << ": " << plain_line(job->status.message) << '\n'
-                << std::flush;
+    console.tell("job ", id, ' ', wire::word_of(job->status.state), ": ", job->status.message);
   }
   show_output(request.format, path, *job, weights.ref.digest, console);
   return program::kSucceeded;

@@ -12,7 +12,6 @@
 #include "client/commands/job_reference.h"
 #include "client/link/lookups.h"
 #include "client/report/json_output.h"
-#include "client/request/program_name.h"
 #include "program/exit_code.h"
 #include "wire/json.h"
 #include "wire/status_convert.h"
@@ -97,9 +96,7 @@ int run(const ControlJobRequest& request, CoordinatorClient& link, const Console
   const std::string id = job_called(request.job, link);
   const std::optional<wire::ControlJobResponse> job = control(id, request.command, link, console);
   if (!job) {
-    console.err << program_name() << ": left; the coordinator goes on to "
-                << verb_of(request.command) << " job " << id << '\n'
-                << std::flush;
+    console.tell("left; the coordinator goes on to ", verb_of(request.command), " job ", id);
     return program::kDetached;
   }
   const bool cancelled =

@@ -156,7 +156,7 @@ void show_submitted(const std::string& job, Format format, const Console& consol
     console.out << job << '\n';
   }
   if (!console.out.flush()) {
-    console.err << program_name() << ": the coordinator has job " << job << ", which goes on\n";
+    console.tell("the coordinator has job ", job, ", which goes on");
   }
 }
 
@@ -171,8 +171,7 @@ bool tell_of_failure(const std::function<void()>& write,
       throw Error(error.code(), std::string(error.what()) + "; " + advice);
     }
     const bool is_gone = error.code() == ErrorCode::kNotFound;
-    console.err << program_name() << ": " << error.what() << (is_gone ? "" : "; " + advice) << '\n'
-                << std::flush;
+    console.tell(error.what(), (is_gone ? "" : "; " + advice));
     return false;
   }
 }
@@ -193,16 +192,15 @@ int show_end(const FollowedJob& job, Format format, Progress& progress, const Co
                 << champion_notice(job.status) << std::flush;
   }
   if (!job.output.empty()) {
-    console.err << "the model is in " << plain_line(job.output) << '\n';
+    console.say("the model is in ", job.output);
   }
   if (!job.status.metrics.empty()) {
-    console.err << metrics_text(job.status.metrics) << '\n' << std::flush;
+    console.say(metrics_text(job.status.metrics));
   }
   // A success may have something to tell, too.
   if (job.status.reason != "succeeded") {
-    console.err << program_name() << ": job " << job.status.job_id << ' '
-                << wire::word_of(job.status.state) << ": " << plain_line(job.status.message)
-                << '\n';
+    console.tell(
+        "job ", job.status.job_id, ' ', wire::word_of(job.status.state), ": ", job.status.message);
   }
   write_result(console.out, job, format);
   if (!job.status.doubt.empty()) {

@@ -14,7 +14,6 @@
 #include "client/report/profile.h"
 #include "client/report/profile_plot.h"
 #include "client/report/profile_table.h"
-#include "client/request/program_name.h"
 #include "wire/wire_convert.h"
 
 namespace gradmill::client {
@@ -54,7 +53,7 @@ void show_profile(const ProfileOptions& options,
     const std::string svg = run_gnuplot(plot_script(profile, "job " + id));
     const std::string_view all = svg;
     write_file_durably(options.plot, {&all, 1});
-    console.err << program_name() << ": the plot is in " << options.plot << '\n' << std::flush;
+    console.tell("the plot is in ", options.plot);
   }
   write_profile(console.out, job, profile, format);
 }

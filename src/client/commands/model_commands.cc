@@ -65,10 +65,9 @@ Blob read_as_safetensors(const std::string& path,
     static_cast<void>(engine::Signature::of(model, path));
   }
   if (formats::widen_logistic(model, path)) {
-    console.err << path
-                << " has one output, which is taken as the logistic one of two classes; a "
-                   "regression says objective squared-error in its metadata\n"
-                << std::flush;
+    console.say(path,
+                " has one output, which is taken as the logistic one of two classes; a "
+                "regression says objective squared-error in its metadata");
   } else if (exchange::model_format_of(path) == exchange::ModelFormat::kSafetensors && named) {
     return make_blob(read_file(path, kModelBytesMax));
   }
@@ -117,8 +116,8 @@ int run(const ExportModelRequest& request, CoordinatorClient& link, const Consol
     shown.bytes = static_cast<std::int64_t>(std::filesystem::file_size(request.output));
     write_json(console.out, wire::to_json(shown));
   } else {
-    console.out << file.value_or(version_reference(model.model, model.version)) << ": written to "
-                << request.output << '\n'
+    console.out << plain_line(file.value_or(version_reference(model.model, model.version)))
+                << ": written to " << plain_line(request.output) << '\n'
                 << std::flush;
   }
   return program::kSucceeded;
@@ -149,10 +148,7 @@ int run(const PromoteModelRequest& request, CoordinatorClient& link, const Conso
     }
   });
   if (!ours.doubt.empty()) {
-    console.err << "warning: "
-                << plain_line(version_reference(ours.model, ours.version) + ": " + ours.doubt)
-                << '\n'
-                << std::flush;
+    console.say("warning: ", version_reference(ours.model, ours.version) + ": " + ours.doubt);
   }
   write_move(console.out, parse_model_reference(request.model).model, answer.move, request.format);
   return program::kSucceeded;

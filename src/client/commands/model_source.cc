@@ -24,11 +24,16 @@ bool is_file(const std::string& path) {
 
 void tell_of_stand_in(const std::string& model, std::int64_t version, const Console& console) {
   const std::string newest = version_reference(model, version);
-  console.err << program_name() << ": " << model
-              << " has no champion, and stands for its newest version; " << program_name()
-              << " model show " << newest << " says why, " << program_name() << " model promote "
-              << newest << " makes it one\n"
-              << std::flush;
+  console.tell(model,
+               " has no champion, and stands for its newest version; ",
+               program_name(),
+               " model show ",
+               newest,
+               " says why, ",
+               program_name(),
+               " model promote ",
+               newest,
+               " makes it one");
 }
 
 }  // namespace

@@ -5,7 +5,6 @@
 
 #include "base/random_id.h"
 #include "client/report/node_tables.h"
-#include "client/request/program_name.h"
 #include "program/exit_code.h"
 
 namespace gradmill::client {
@@ -37,15 +36,12 @@ int run(const LeaveNodeRequest& request, CoordinatorClient& link, const Console&
       return program::kSucceeded;
     }
     if (console.interrupted) {
-      console.err << program_name() << ": left; node " << request.node.text()
-                  << " still finishes its tasks and gets no more\n"
-                  << std::flush;
+      console.tell(
+          "left; node ", request.node.text(), " still finishes its tasks and gets no more");
       return program::kDetached;
     }
     if (!told) {
-      console.err << program_name() << ": node " << request.node.text() << " finishes "
-                  << node.running << " tasks\n"
-                  << std::flush;
+      console.tell("node ", request.node.text(), " finishes ", node.running, " tasks");
       told = true;
     }
   }

@@ -22,7 +22,6 @@
 #include "client/report/metric_output.h"
 #include "client/report/output_file.h"
 #include "client/report/prediction_output.h"
-#include "client/request/program_name.h"
 #include "engine/local_prediction.h"
 #include "engine/prediction_job.h"
 #include "exchange/model_format.h"
@@ -119,7 +118,7 @@ class Comparison {
         scores_(answers.model().labels, rows_.size()) {
     for (const std::string& line :
          engine::truth_notices(reference_of(answers.model()), answers.signature(), table, rows_)) {
-      console.err << program_name() << ": " << line << '\n';
+      console.tell(line);
     }
   }
 
@@ -169,10 +168,10 @@ table::Table rows_to_predict(const PredictRequest& request,
                           std::to_string(header.names.size() - header.targets.size()) +
                           "; is one of them the label? --labelled says so");
     }
-    console.err << program_name() << ": " << notice << '\n';
+    console.tell(notice);
   }
   for (const std::string& note : table.notes) {
-    console.err << program_name() << ": " << note << '\n';
+    console.tell(note);
   }
   return table;
 }
@@ -206,8 +205,7 @@ void save_answers(const PredictRequest& request,
     json["metrics"] = metrics_in_json(metrics);
     write_json(console.out, json);
   } else {
-    console.err << rows << " predictions by " << reference_of(model) << " are in " << request.output
-                << '\n';
+    console.say(rows, " predictions by ", reference_of(model), " are in ", request.output);
   }
 }
 
@@ -257,7 +255,7 @@ int run(const PredictRequest& request, CoordinatorClient& link, const Console& c
     save_answers(request, model, csv.view(), table.rows(), metrics, console);
   }
   if (output.errors() > 0) {
-    console.err << program_name() << ": " << output.errors_notice() << '\n';
+    console.tell(output.errors_notice());
   }
   if (!metrics.empty()) {
     console.err << (model.has_encoder ? metrics_text(metrics) + '\n' : "")

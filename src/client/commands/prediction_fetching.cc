@@ -21,7 +21,6 @@
 #include "client/report/json_output.h"
 #include "client/report/output_file.h"
 #include "client/report/prediction_output.h"
-#include "client/request/program_name.h"
 #include "exchange/model_format.h"
 #include "program/exit_code.h"
 #include "wire/description.h"
@@ -112,7 +111,8 @@ void show_saved(const JobOutputRequest& request,
     shown.version = model.version;
     write_json(console.out, wire::to_json(shown));
   } else {
-    console.out << fetched.rows << " predictions are in " << request.output << accuracy << '\n'
+    console.out << fetched.rows << " predictions are in " << plain_line(request.output) << accuracy
+                << '\n'
                 << std::flush;
   }
 }
@@ -124,11 +124,17 @@ int show_incomplete(const std::string& id,
                     CoordinatorClient& link,
                     const Console& console) {
   const wire::JobStatus status = find_job(link, id).status;
-  console.err << program_name() << ": job " << id << ' ' << wire::word_of(status.state) << " after "
-              << rows << " of " << status.prediction.rows << " rows"
-              << (output.empty() ? "" : "; " + output + " is not written")
-              << (status.message.empty() ? "" : ": " + plain_line(status.message)) << '\n'
-              << std::flush;
+  console.tell("job ",
+               id,
+               ' ',
+               wire::word_of(status.state),
+               " after ",
+               rows,
+               " of ",
+               status.prediction.rows,
+               " rows",
+               (output.empty() ? "" : "; " + output + " is not written"),
+               (status.message.empty() ? "" : ": " + plain_line(status.message)));
   // A job that lacks rows is no success, whatever it says.
   return status.state == wire::JobState::SUCCEEDED ? program::kJobFailed
                                                    : exit_code_of(status.state);
@@ -175,7 +181,7 @@ int write_predictions(const JobOutputRequest& request,
     return program::kDetached;
   }
   if (fetched->errors > 0) {
-    console.err << program_name() << ": " << fetched->errors_notice << '\n' << std::flush;
+    console.tell(fetched->errors_notice);
   }
   if (fetched->rows != static_cast<std::uint64_t>(job.status.prediction.rows)) {
     return show_incomplete(id, fetched->rows, request.output, link, console);

@@ -48,7 +48,7 @@ int run(const PredictFileRequest& request, CoordinatorClient& link, const Consol
   const ServedModel model = use_served_model(link, request.model, console);
   const Submission submission = prepare(request, model, signature_of(link, model));
   if (!submission.notice.empty()) {
-    console.err << program_name() << ": " << submission.notice << '\n' << std::flush;
+    console.tell(submission.notice);
   }
   submit(link, request.job, submission);
   if (!request.wait) {
@@ -83,10 +83,10 @@ int run(const PredictFileRequest& request, CoordinatorClient& link, const Consol
   }
   const int code = show_end(*job, request.format, progress, console);
   if (code != program::kSucceeded && !request.output.empty()) {
-    console.err << program_name() << ": " << request.output
-                << " is not written; what there is comes with: " << program_name() + " job output "
-                << request.job << '\n'
-                << std::flush;
+    console.tell(request.output,
+                 " is not written; what there is comes with: ",
+                 program_name() + " job output ",
+                 request.job);
   }
   return code;
 }

@@ -283,12 +283,10 @@ std::optional<Contest> check_records(const wire::ModelDetails& ours,
   if (!is_lasting(error)) {
     throw;
   }
-  console.err << plain_line("warning: only the recorded " + ours.metric +
-                            " of both is compared, which one code for a gap can decide (measuring "
-                            "one of them again failed: " +
-                            error.what() + "); --validation FILE measures both")
-              << '\n'
-              << std::flush;
+  console.say("warning: only the recorded " + ours.metric +
+              " of both is compared, which one code for a gap can decide (measuring "
+              "one of them again failed: " +
+              error.what() + "); --validation FILE measures both");
   return std::nullopt;
 }
 
@@ -320,9 +318,10 @@ std::optional<wire::Remeasurement> remeasure(const wire::ModelDetails& ours,
     return std::nullopt;
   }
   const std::string newer = version_reference(ours.model, ours.version);
-  console.err << "measured again on " << (file.empty() ? "the validation rows of " + newer : file)
-              << ": " << ours.metric << ' ' << error_text(found->measured.ours) << " of " << newer
-              << ", " << error_text(found->measured.theirs) << " of "
+  console.err << "measured again on "
+              << (file.empty() ? "the validation rows of " + newer : plain_line(file)) << ": "
+              << ours.metric << ' ' << error_text(found->measured.ours) << " of " << newer << ", "
+              << error_text(found->measured.theirs) << " of "
               << version_reference(theirs.model, theirs.version) << '\n'
               << found->remarks << std::flush;
   return found->measured;

@@ -9,7 +9,6 @@
 
 #include "base/durable_file.h"
 #include "base/error.h"
-#include "base/plain_text.h"
 #include "base/processors.h"
 #include "client/commands/job_following.h"
 #include "client/commands/submission.h"
@@ -41,8 +40,7 @@ void rescue_model(const std::string& path,
                   const Console& console) {
   const wire::RoundReport* const round = result_round(job);
   if (round == nullptr || !job.status.__isset.parameters_sha256) {
-    console.err << program_name() << ": no round was finished; " << path << " is not written\n"
-                << std::flush;
+    console.tell("no round was finished; ", path, " is not written");
     return;
   }
   std::string outcome = " are in " + path;
@@ -53,8 +51,7 @@ void rescue_model(const std::string& path,
   } catch (const Error& error) {
     outcome = std::string(" could not be saved: ") + error.what();
   }
-  console.err << program_name() << ": the weights of round " << round->round << outcome << '\n'
-              << std::flush;
+  console.tell("the weights of round ", round->round, outcome);
 }
 
 /// What the job writes may replace nothing that it was made from.
@@ -189,9 +186,8 @@ std::string final_output(const TrainRequest& request,
   std::string path =
       request.output_is_default ? place_of_whole(request.output, before).string() : request.output;
   if (path != request.output) {
-    console.err << plain_line("another model has come to " + request.output +
-                              " meanwhile, and stays; this one goes to " + path)
-                << '\n';
+    console.say("another model has come to " + request.output +
+                " meanwhile, and stays; this one goes to " + path);
   }
   return path;
 }
@@ -244,10 +240,16 @@ int train_here(const TrainRequest& request,
   }
   const std::filesystem::path path = place_of_partial(request.output);
   write_only_copy(request, path, job.specification, followed, result.weights);
-  console.err << program_name() << ": ended early; " << path.string() << " has the model after "
-              << followed.step() << ' ' << result.outcome.round << " of " << followed.status.rounds
-              << ": " << metrics_text(result.outcome.metrics) << '\n'
-              << std::flush;
+  console.tell("ended early; ",
+               path.string(),
+               " has the model after ",
+               followed.step(),
+               ' ',
+               result.outcome.round,
+               " of ",
+               followed.status.rounds,
+               ": ",
+               metrics_text(result.outcome.metrics));
   return program::kDetached;
 }
 
@@ -309,9 +311,13 @@ int train_there(const TrainRequest& request,
     is_written = is_written && has_model;
   }
   if (job->status.state == wire::JobState::SUCCEEDED && job->status.registered.empty()) {
-    console.err << program_name() << ": the result is no version of " << submission.options.model
-                << ": it was deleted, or the coordinator's log says why; it comes with: "
-                << program_name() << " job output " << request.job << " --output FILE\n";
+    console.tell("the result is no version of ",
+                 submission.options.model,
+                 ": it was deleted, or the coordinator's log says why; it comes with: ",
+                 program_name(),
+                 " job output ",
+                 request.job,
+                 " --output FILE");
   }
   int code = show_end(*job, request.format, progress, console);
   if (code == program::kSucceeded && !is_written) {

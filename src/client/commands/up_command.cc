@@ -134,7 +134,7 @@ int run(const UpRequest& request, CoordinatorClient& /*link*/, const Console& co
     const std::stop_callback on_stop(console.stop, [&] { coordinator.terminate(); });
     std::string page;
     while (const std::optional<std::string> line = next_line(log)) {
-      console.err << *line << '\n' << std::flush;
+      console.say(*line);
       const std::string last_word = line->substr(line->rfind(' ') + 1);
       if (line->starts_with("coordinator: page on ")) {
         page = last_word;
@@ -145,11 +145,10 @@ int run(const UpRequest& request, CoordinatorClient& /*link*/, const Console& co
         } else {
           console.out << page << '\n' << std::flush;
         }
-        console.err << program_name()
-                    << ": open that in a browser; Ctrl-C ends it all; other terminals reach it by "
-                       "GRADMILL_COORDINATOR="
-                    << last_word << '\n'
-                    << std::flush;
+        console.tell(
+            "open that in a browser; Ctrl-C ends it all; other terminals reach it by "
+            "GRADMILL_COORDINATOR=",
+            last_word);
         if (request.opens_browser) {
           program::open_in_browser(page);
         }
