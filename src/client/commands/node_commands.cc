@@ -1,6 +1,5 @@
 #include "client/commands/node_commands.h"
 
-#include <ostream>
 #include <string>
 
 #include "base/random_id.h"

@@ -1,4 +1,5 @@
 // Prediction jobs: their plans, the ranges that were predicted, and what damage leaves of them.
+#include <filesystem>
 #include <functional>
 #include <string>
 #include <vector>
@@ -523,6 +524,33 @@ TEST_F(StorePredictions, OfManyRangesGoLaterAlsoFromBesideAFileOfSomebodyElse) {
   }
   EXPECT_EQ(names_in(at("jobs")).size(), folders);
   EXPECT_THAT(names_in(folder), testing::ElementsAre("notes.txt"));
+}
+
+TEST_F(StorePredictions, BesideAFileOfSomebodyElseGoThoughThereIsNoRoomToMoveThem) {
+  bool has_failed = true;
+  for (unsigned step = 1; has_failed; ++step) {
+    std::vector<Record> records = {predicting("p")};
+    for (std::uint64_t row = 0; row < 10; ++row) {
+      records.emplace_back(predicted("p", row, 1));
+    }
+    commit(records);
+    const std::string folder = job_folder("p");
+    put(folder + "/notes.txt", "mine");
+    FaultyFileSystem files;
+    const auto store = open_state_folder(path(), "", files);
+    static_cast<void>(store->load());
+    const std::vector<Record> removal = {JobRemoved{"p"}};
+    files.fail(FaultyFileSystem::Fault::kThrow, step);
+    static_cast<void>(error_of([&] { store->commit(removal); }));
+    has_failed = files.failed();
+    files.fail(FaultyFileSystem::Fault::kNone, 0);
+    store->commit(removal);
+    while (store->tidy()) {
+    }
+    ASSERT_THAT(names_in(folder), testing::ElementsAre("notes.txt")) << step;
+    std::filesystem::remove_all(folder);
+    ASSERT_THAT(names_in(at("jobs")), testing::ElementsAre("1-a", "2-b")) << step;
+  }
 }
 
 }  // namespace

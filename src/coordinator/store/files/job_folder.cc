@@ -97,9 +97,13 @@ std::string hide(const std::string& folder, FileSystem& files) {
   }
   // A new name frees no blocks, which is what makes a removal slow.
   std::string hidden = unfinished_name(folder);
-  files.make_folder(hidden);
-  for (const std::string& name : own) {
-    files.rename(std::filesystem::path(folder) / name, std::filesystem::path(hidden) / name);
+  try {
+    files.make_folder(hidden);
+    for (const std::string& name : own) {
+      files.rename(std::filesystem::path(folder) / name, std::filesystem::path(hidden) / name);
+    }
+  } catch (const std::system_error&) {  // Names need room, which on a full disk removals must make.
+    remove_from(folder, own_files_in(folder), files);
   }
   return hidden;
 }

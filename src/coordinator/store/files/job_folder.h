@@ -32,7 +32,8 @@ void remove_from(const std::string& folder, std::span<const std::string> names, 
 /// do instead.
 [[nodiscard]] bool is_removed_in_parts(const std::string& folder);
 /// Puts own_files_in() the folder under an unfinished_name(), by which they are no job any more,
-/// and returns that. Files of others stay where they are. Throws std::system_error.
+/// and returns that. Files of others stay where they are; beside such, what cannot be moved is
+/// removed. Throws std::system_error.
 [[nodiscard]] std::string hide(const std::string& folder, FileSystem& files);
 /// The first of own_files_in(): as many as can be removed in a moment, and one at least.
 [[nodiscard]] std::vector<std::string> some_own_files_in(const std::string& folder);
