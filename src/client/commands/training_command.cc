@@ -252,6 +252,23 @@ int train_here(const TrainRequest& request,
   return program::kDetached;
 }
 
+/// Writes the model of a job that has succeeded, and returns the path that it went to.
+std::string fetch_model(const TrainRequest& request,
+                        std::filesystem::file_time_type before,
+                        const JobSpecification& specification,
+                        const FollowedJob& job,
+                        CoordinatorClient& link,
+                        const Console& console) {
+  const Blob weights = find_weights(link, job.status);
+  Descriptor lock = lock_folder_of(request.output);
+  check_output(request);
+  std::string path = final_output(request, before, console);
+  write_model(path, specification, job, weights);
+  lock.close();
+  confirm_weights(link, weights.ref);
+  return path;
+}
+
 int train_there(const TrainRequest& request,
                 std::filesystem::file_time_type before,
                 const engine::TrainingJob& made,
@@ -295,14 +312,7 @@ int train_there(const TrainRequest& request,
   if (job->status.state == wire::JobState::SUCCEEDED && !request.output.empty()) {
     const bool has_model = tell_of_failure(
         [&] {
-          const Blob weights = find_weights(link, job->status);
-          Descriptor lock = lock_folder_of(request.output);
-          check_output(request);
-          const std::string path = final_output(request, before, console);
-          write_model(path, submission.specification, *job, weights);
-          lock.close();
-          confirm_weights(link, weights.ref);
-          job->output = path;
+          job->output = fetch_model(request, before, submission.specification, *job, link, console);
         },
         "the model comes also with: " + program_name() + " job output " + request.job +
             " --output FILE",
