@@ -1,4 +1,7 @@
 // One thread writes, as others read.
+#include <fcntl.h>
+#include <unistd.h>
+
 #include <atomic>
 #include <chrono>
 #include <cstdint>
@@ -13,8 +16,26 @@
 #include <variant>
 #include <vector>
 
+#include <sys/syscall.h>
+
 #include "coordinator/store/state_folder_store.h"
 #include "coordinator/store/support.h"
+
+namespace {
+
+std::atomic<off_t> freed_by_all = 0;
+thread_local off_t freed_by_this_thread = 0;
+
+}  // namespace
+
+// Stands in for the C library's, to count who frees how much of the disk.
+extern "C" int fallocate(int fd, int mode, off_t offset, off_t bytes) {
+  if ((mode & FALLOC_FL_PUNCH_HOLE) != 0) {
+    freed_by_all += bytes;
+    freed_by_this_thread += bytes;
+  }
+  return static_cast<int>(::syscall(SYS_fallocate, fd, mode, offset, bytes));
+}
 
 namespace gradmill::coordinator {
 namespace {
@@ -102,6 +123,26 @@ TEST_F(StoreThreads, BytesAreSetAsideAndLeaveNothing) {
     thread.join();
   }
   EXPECT_EQ(names_in(path()), names);
+}
+
+TEST_F(StoreThreads, WhoLetsGoOfBytesSetAsideDoesNotWaitForTheDisk) {
+  const auto store = open_state_folder(path());
+  static_cast<void>(store->load());
+  const off_t before = freed_by_all;
+  const std::shared_ptr<const StoredBytes> kept = store->set_aside("kept");
+  for (int n = 0; n < 3; ++n) {
+    static_cast<void>(store->set_aside(std::string(100'000, 'a')));
+  }
+  EXPECT_EQ(freed_by_this_thread, 0);
+
+  const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(30);
+  while (freed_by_all - before < 300'000 && std::chrono::steady_clock::now() < deadline) {
+    std::this_thread::sleep_for(std::chrono::milliseconds(1));
+  }
+  EXPECT_EQ(freed_by_all - before, 300'000);
+  std::string read(4, ' ');
+  kept->read(0, read);
+  EXPECT_EQ(read, "kept");
 }
 
 /// Flips a bit of the file without a name in `folder` that this process has open.

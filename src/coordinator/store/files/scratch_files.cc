@@ -5,9 +5,13 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <condition_variable>
 #include <filesystem>
+#include <list>
 #include <span>
+#include <stop_token>
 #include <system_error>
+#include <thread>
 #include <utility>
 #include <vector>
 
@@ -24,10 +28,8 @@ constexpr std::uint64_t kFileBytes = std::uint64_t{1} << 30U;
 // Each block has a checksum, and is read as a whole.
 constexpr std::uint64_t kBlockBytes = std::uint64_t{64} << 10U;
 
-void require_spare_room(const std::string& folder, std::uint64_t bytes) {
-  if (std::filesystem::space(folder).available < bytes + kLeftToOthers) {
-    throw std::system_error(ENOSPC, std::generic_category());
-  }
+bool has_spare_room(const std::string& folder, std::uint64_t bytes) {
+  return std::filesystem::space(folder).available >= bytes + kLeftToOthers;
 }
 
 }  // namespace
@@ -121,9 +123,66 @@ class ScratchFiles::Part final : public StoredBytes {
   std::vector<std::uint64_t> checksums_;  // of its blocks
 };
 
+/// Ends parts in a thread of its own. That takes about a second a gigabyte, and their last owner
+/// may be a thread for which all jobs wait.
+class ScratchFiles::Sweeper {
+ public:
+  /// A list, so that handing them over allocates nothing and cannot fail.
+  using Parts = std::list<Part>;
+
+  /// Takes all of `parts`.
+  void take(Parts& parts) {
+    const std::lock_guard lock(mutex_);
+    taken_ += parts.size();
+    waiting_.splice(waiting_.end(), parts);
+    changed_.notify_all();
+  }
+
+  /// Returns once all that it has taken so far have ended.
+  void catch_up() {
+    std::unique_lock lock(mutex_);
+    changed_.wait(lock, [this, taken = taken_] { return ended_ >= taken; });
+  }
+
+ private:
+  void run(const std::stop_token& stop) {
+    std::unique_lock lock(mutex_);
+    while (changed_.wait(lock, stop, [this] { return !waiting_.empty(); })) {
+      Parts next;
+      next.splice(next.end(), waiting_, waiting_.begin());
+      lock.unlock();
+      next.clear();
+      lock.lock();
+      ++ended_;
+      changed_.notify_all();
+    }
+  }
+
+  std::mutex mutex_;
+  std::condition_variable_any changed_;
+  Parts waiting_;
+  std::uint64_t taken_ = 0;
+  std::uint64_t ended_ = 0;
+  std::jthread thread_{[this](const std::stop_token& stop) { run(stop); }};
+};
+
+std::shared_ptr<ScratchFiles::Sweeper> ScratchFiles::sweeper() {
+  const std::lock_guard lock(mutex_);
+  if (sweeper_ == nullptr) {
+    sweeper_ = std::make_shared<Sweeper>();
+  }
+  return sweeper_;
+}
+
 std::shared_ptr<const StoredBytes> ScratchFiles::add(std::string_view bytes) {
-  require_spare_room(folder_, bytes.size());
-  std::shared_ptr<Part> part;
+  const std::shared_ptr<Sweeper> to_sweep = sweeper();
+  if (!has_spare_room(folder_, bytes.size())) {
+    to_sweep->catch_up();
+    if (!has_spare_room(folder_, bytes.size())) {
+      throw std::system_error(ENOSPC, std::generic_category());
+    }
+  }
+  Sweeper::Parts one;
   {
     const std::lock_guard lock(mutex_);
     std::shared_ptr<File> file = last_.lock();
@@ -132,10 +191,14 @@ std::shared_ptr<const StoredBytes> ScratchFiles::add(std::string_view bytes) {
       last_ = file;
     }
     const std::uint64_t begin = std::exchange(file->end, file->end + bytes.size());
-    part = std::make_shared<Part>(std::move(file), begin, bytes.size());
+    one.emplace_back(std::move(file), begin, bytes.size());
   }
+  Part* const part = &one.front();
   part->write(bytes);
-  return part;
+  auto let_go = [to_sweep, one = std::move(one)](const Part* /*part*/) mutable {
+    to_sweep->take(one);
+  };
+  return {part, std::move(let_go)};
 }
 
 }  // namespace gradmill::coordinator
