@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <exception>
 #include <iterator>
+#include <span>
 #include <system_error>
 #include <utility>
 #include <variant>
@@ -19,6 +20,8 @@ constexpr std::chrono::milliseconds kBetweenEvents{1000};
 constexpr std::chrono::milliseconds kRetry{500};
 // Jobs whose large files are written at a time: as many as run at one priority.
 constexpr std::size_t kWritersAheadMax = 16;
+// Each fit is a file that is synced: a commit has so many of one job at most.
+constexpr std::size_t kFitsInCommit = 16;
 // Whoever asks for a change waits no longer for an answer than some seconds.
 constexpr std::chrono::milliseconds kPatience{3000};
 
@@ -242,6 +245,9 @@ void Journal::commit(std::unique_lock<std::mutex>& lock) {
     return;
   }
   Entries entries = std::exchange(entries_, {});
+  if (!stopping_ahead_) {  // After that, nobody gives records back.
+    put_off_fits(entries);
+  }
   urgent_ = false;
   has_rounds_ = false;
   committed_ = Clock::now();
@@ -390,9 +396,14 @@ void Journal::write_ahead(const std::string& job, std::unique_lock<std::mutex>& 
     lock.lock();
   }
   Entries entries = std::exchange(lines_[job].entries, {});
+  // Those that the next commit puts off come here again.
+  const auto next = static_cast<std::size_t>(std::ranges::count_if(
+      entries,
+      [last = last_of_commit(job, entries)](const Entry& one) { return one.place <= last; }));
   lock.unlock();
-  const std::optional<Failure> failure =
-      with_records(entries, [&](std::vector<Record>& records) { store_.write_ahead(records); });
+  const std::optional<Failure> failure = with_records(entries, [&](std::vector<Record>& records) {
+    store_.write_ahead(std::span(records).first(next));
+  });
   lock.lock();
   if (failure) {
     hold(job, std::move(entries), *failure);
@@ -418,6 +429,50 @@ void Journal::release(const std::string& job, Entries entries) {
     push(std::move(entry));
   }
   urgent_ = true;
+}
+
+void Journal::put_off_fits(Entries& entries) {
+  std::set<std::string> jobs;
+  for (const Entry& entry : entries) {
+    if (const auto* const finished = std::get_if<FitFinished>(&entry.record)) {
+      jobs.insert(finished->job);
+    }
+  }
+  for (const std::string& job : jobs) {
+    const std::uint64_t last = last_of_commit(job, entries);
+    const auto rest = std::stable_partition(entries.begin(), entries.end(), [&](const Entry& one) {
+      return one.place <= last || job_of(one.record) != job;
+    });
+    if (rest != entries.end()) {
+      merge(lines_[job].entries,
+            Entries(std::make_move_iterator(rest), std::make_move_iterator(entries.end())));
+      entries.erase(rest, entries.end());
+      held_.notify_one();
+    }
+  }
+}
+
+std::uint64_t Journal::last_of_commit(const std::string& job, const Entries& entries) const {
+  std::uint64_t last = 0;
+  std::set<std::uint32_t> fits;  // One that is needless within the same commit gets no file.
+  for (const Entry& entry : entries) {
+    if (job_of(entry.record) != job) {
+      continue;
+    }
+    if (const auto* const finished = std::get_if<FitFinished>(&entry.record)) {
+      fits.insert(finished->fit.task.shard);
+    } else if (const auto* const round = std::get_if<RoundFinished>(&entry.record)) {
+      fits.erase(fits.begin(), fits.lower_bound(round->checkpoint.round));
+    } else if (const auto* const moved = std::get_if<StateChanged>(&entry.record);
+               moved != nullptr && has_ended(moved->state)) {
+      fits.clear();
+    }
+    // What found no room is tried, or withdrawn, as a whole.
+    if (fits.size() <= kFitsInCommit || troubles_.contains(job)) {
+      last = entry.place;
+    }
+  }
+  return last;
 }
 
 void Journal::hold(const std::string& job, Entries entries, const Failure& failure) {

@@ -28,7 +28,8 @@ namespace gradmill::coordinator {
 /// A record with large files, or one that could not be written, leaves this queue for one of its
 /// job alone, and so does what comes behind it. A thread for that job, one of 16 at most, writes
 /// the large files ahead, and then gives the records back. So no job waits for the files of
-/// another, nor for its lack of room. Thread-safe.
+/// another, nor for its lack of room. Fits beyond a job's part of one commit go the same way, since
+/// each is a file. Thread-safe.
 class Journal {
  public:
   /// What the owner does, without a lock of the journal's held.
@@ -60,8 +61,9 @@ class Journal {
   /// it is done. Rethrows what it throws. Throws Error(kUnavailable), and then never runs it, after
   /// stop() and if its turn does not come within seconds.
   void run(const std::function<void()>& work);
-  /// Returns once all that was added of the job is written, or could not be, but for large files.
-  /// It gives the writer nothing else to do, so that any number may ask. Throws as run().
+  /// Returns once all that was added of the job is written, or could not be, but for what waits
+  /// in its own queue. It gives the writer nothing else to do, so that any number may ask. Throws
+  /// as run().
   void flush(const std::string& job);
   /// Until the answer is gone, the store is not tidied up: who removes what nobody needs, and tells
   /// people how much that is, is to find it.
@@ -129,6 +131,11 @@ class Journal {
   // With the lock.
 
   void push(Entry entry);
+  /// Leaves of each job as many fits as are its part of one commit. The others, and what comes
+  /// behind them, wait in its line.
+  void put_off_fits(Entries& entries);
+  /// The place of the last record of the job that is within its part of one commit.
+  [[nodiscard]] std::uint64_t last_of_commit(const std::string& job, const Entries& entries) const;
   /// The records, which could not be written, wait in a line of their job, and so does what comes
   /// behind them.
   void hold(const std::string& job, Entries entries, const Failure& failure);

@@ -7,6 +7,7 @@
 #include <mutex>
 #include <string>
 #include <thread>
+#include <utility>
 #include <vector>
 
 #include <gmock/gmock.h>
@@ -42,6 +43,13 @@ StateChanged end_called(const std::string& id) {
   return moved;
 }
 
+FitFinished fit_of(const std::string& job, std::uint32_t number) {
+  FitFinished finished;
+  finished.job = job;
+  finished.fit.task.shard = number;
+  return finished;
+}
+
 class JournalTest : public testing::Test {
  protected:
   JournalTest() {
@@ -64,6 +72,15 @@ class JournalTest : public testing::Test {
   void await_trouble_of(const std::string& job) {
     while (journal_.trouble_of(job).empty()) {
       journal_.flush(job);
+    }
+  }
+  /// Adds the job "a", and 100 fits of it with the tickets 101 to 200 behind a commit that is held.
+  void pile_up_fits() {
+    store_.held = true;
+    journal_.add(1, job_called("a"));
+    store_.has_held.wait(false);
+    for (std::uint32_t fit = 0; fit < 100; ++fit) {
+      journal_.add(101 + fit, fit_of("a", fit));
     }
   }
 
@@ -171,6 +188,56 @@ TEST_F(JournalTest, LargeFilesAreWrittenWhileThoseOfAnotherJobAre) {
   EXPECT_TRUE(saves(2));
   store_.release_ahead();
   EXPECT_TRUE(saves(1));
+}
+
+TEST_F(JournalTest, NoJobWaitsForAllFitsOfAnother) {
+  pile_up_fits();
+  journal_.add(2, job_called("b"));
+  store_.release();
+  EXPECT_TRUE(saves(200));
+  std::vector<std::uint64_t> tickets = saved();
+  EXPECT_EQ(std::find(tickets.begin(), tickets.end(), 2) - tickets.begin(), 1 + 16);
+  std::erase(tickets, 2);
+  EXPECT_EQ(tickets.size(), 101U);
+  EXPECT_TRUE(std::is_sorted(tickets.begin(), tickets.end()));
+}
+
+TEST_F(JournalTest, FitsGoInPartsAlsoInFrontOfLargeFiles) {
+  pile_up_fits();
+  store_.set_middling("a");
+  RoundFinished round;
+  round.job = "a";
+  round.checkpoint.round = 1;
+  journal_.add(201, round);
+  std::size_t most = 0;  // The writer's, until it has stopped.
+  store_.committed = [&, before = std::size_t{0}]() mutable {
+    const std::size_t now = saved().size();
+    most = std::max(most, now - std::exchange(before, now));
+  };
+  store_.release();
+  EXPECT_TRUE(saves(201));
+  journal_.add(202, end_called("a"));
+  journal_.stop();
+  EXPECT_EQ(most, 16U);
+}
+
+TEST_F(JournalTest, TheEndOfAJobWaitsForNoneOfItsFits) {
+  pile_up_fits();
+  journal_.add(201, end_called("a"));
+  journal_.add(202, job_called("b"));
+  store_.release();
+  EXPECT_TRUE(saves(202));
+  const std::vector<std::uint64_t> tickets = saved();
+  EXPECT_EQ(tickets.size(), 103U);
+  EXPECT_EQ(tickets.back(), 202U);
+}
+
+TEST_F(JournalTest, FitsThatWerePutOffAreWrittenWhenItStops) {
+  pile_up_fits();
+  store_.release();
+  EXPECT_TRUE(saves(101));
+  journal_.stop();
+  EXPECT_EQ(saved().size(), 101U);
 }
 
 TEST_F(JournalTest, ThatAResultWasTakenDoesNotWaitAsEventsDo) {
