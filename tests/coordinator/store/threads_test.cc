@@ -4,11 +4,13 @@
 
 #include <atomic>
 #include <chrono>
+#include <condition_variable>
 #include <cstdint>
 #include <filesystem>
 #include <fstream>
 #include <future>
 #include <memory>
+#include <mutex>
 #include <string>
 #include <system_error>
 #include <thread>
@@ -23,7 +25,9 @@
 
 namespace {
 
-std::atomic<off_t> freed_by_all = 0;
+std::mutex freeing;
+std::condition_variable freed;
+off_t freed_by_all = 0;  // guarded by freeing
 thread_local off_t freed_by_this_thread = 0;
 
 }  // namespace
@@ -31,8 +35,10 @@ thread_local off_t freed_by_this_thread = 0;
 // Stands in for the C library's, to count who frees how much of the disk.
 extern "C" int fallocate(int fd, int mode, off_t offset, off_t bytes) {
   if ((mode & FALLOC_FL_PUNCH_HOLE) != 0) {
+    const std::lock_guard lock(freeing);
     freed_by_all += bytes;
     freed_by_this_thread += bytes;
+    freed.notify_all();
   }
   return static_cast<int>(::syscall(SYS_fallocate, fd, mode, offset, bytes));
 }
@@ -128,18 +134,19 @@ TEST_F(StoreThreads, BytesAreSetAsideAndLeaveNothing) {
 TEST_F(StoreThreads, WhoLetsGoOfBytesSetAsideDoesNotWaitForTheDisk) {
   const auto store = open_state_folder(path());
   static_cast<void>(store->load());
-  const off_t before = freed_by_all;
+  std::unique_lock lock(freeing);
+  freed_by_all = 0;
+  lock.unlock();
   const std::shared_ptr<const StoredBytes> kept = store->set_aside("kept");
   for (int n = 0; n < 3; ++n) {
     static_cast<void>(store->set_aside(std::string(100'000, 'a')));
   }
   EXPECT_EQ(freed_by_this_thread, 0);
 
-  const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(30);
-  while (freed_by_all - before < 300'000 && std::chrono::steady_clock::now() < deadline) {
-    std::this_thread::sleep_for(std::chrono::milliseconds(1));
-  }
-  EXPECT_EQ(freed_by_all - before, 300'000);
+  lock.lock();
+  freed.wait_for(lock, std::chrono::seconds(30), [] { return freed_by_all >= 300'000; });
+  EXPECT_EQ(freed_by_all, 300'000);
+  lock.unlock();
   std::string read(4, ' ');
   kept->read(0, read);
   EXPECT_EQ(read, "kept");
