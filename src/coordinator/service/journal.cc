@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <exception>
 #include <iterator>
-#include <span>
 #include <system_error>
 #include <utility>
 #include <variant>
@@ -245,9 +244,7 @@ void Journal::commit(std::unique_lock<std::mutex>& lock) {
     return;
   }
   Entries entries = std::exchange(entries_, {});
-  if (!stopping_ahead_) {  // After that, nobody gives records back.
-    put_off_fits(entries);
-  }
+  put_off_fits(entries);
   urgent_ = false;
   has_rounds_ = false;
   committed_ = Clock::now();
@@ -396,14 +393,10 @@ void Journal::write_ahead(const std::string& job, std::unique_lock<std::mutex>& 
     lock.lock();
   }
   Entries entries = std::exchange(lines_[job].entries, {});
-  // Those that the next commit puts off come here again.
-  const auto next = static_cast<std::size_t>(std::ranges::count_if(
-      entries,
-      [last = last_of_commit(job, entries)](const Entry& one) { return one.place <= last; }));
+  put_off_fits(entries);  // The writer is to get no record whose large files are not written.
   lock.unlock();
-  const std::optional<Failure> failure = with_records(entries, [&](std::vector<Record>& records) {
-    store_.write_ahead(std::span(records).first(next));
-  });
+  const std::optional<Failure> failure =
+      with_records(entries, [&](std::vector<Record>& records) { store_.write_ahead(records); });
   lock.lock();
   if (failure) {
     hold(job, std::move(entries), *failure);
@@ -432,6 +425,9 @@ void Journal::release(const std::string& job, Entries entries) {
 }
 
 void Journal::put_off_fits(Entries& entries) {
+  if (stopping_ahead_) {
+    return;  // Nobody would give the records back.
+  }
   std::set<std::string> jobs;
   for (const Entry& entry : entries) {
     if (const auto* const finished = std::get_if<FitFinished>(&entry.record)) {
@@ -484,7 +480,8 @@ void Journal::hold(const std::string& job, Entries entries, const Failure& failu
   }
   const auto behind =
       std::stable_partition(entries_.begin(), entries_.end(), [&](const Entry& entry) {
-        return entry.place < entries.front().place || job_of(entry.record) != job;
+        return entries.empty() || entry.place < entries.front().place ||
+               job_of(entry.record) != job;
       });
   merge(entries, Entries(std::make_move_iterator(behind), std::make_move_iterator(entries_.end())));
   entries_.erase(behind, entries_.end());

@@ -5,6 +5,7 @@
 #include <condition_variable>
 #include <future>
 #include <mutex>
+#include <span>
 #include <string>
 #include <thread>
 #include <utility>
@@ -219,6 +220,32 @@ TEST_F(JournalTest, FitsGoInPartsAlsoInFrontOfLargeFiles) {
   journal_.add(202, end_called("a"));
   journal_.stop();
   EXPECT_EQ(most, 16U);
+}
+
+TEST_F(JournalTest, WeightsBehindFitsAreWrittenAheadThoughTheJobEndsMeanwhile) {
+  RoundFinished round;
+  round.job = "a";
+  int calls = 0;  // These two are of one thread at a time.
+  int rounds = 0;
+  store_.written_ahead = [&](std::span<const Record> records) {
+    for (const Record& record : records) {
+      rounds += std::holds_alternative<RoundFinished>(record) ? 1 : 0;
+    }
+    if (++calls == 1) {
+      for (std::uint32_t fit = 0; fit < 100; ++fit) {
+        journal_.add(101 + fit, fit_of("a", fit));
+      }
+      journal_.add(201, round);
+    } else if (calls == 2) {
+      journal_.add(202, end_called("a"));
+    }
+  };
+  journal_.add(1, job_called("a"));
+  store_.set_middling("a");
+  journal_.add(2, round);
+  EXPECT_TRUE(saves(202));
+  journal_.stop();
+  EXPECT_EQ(rounds, 2);
 }
 
 TEST_F(JournalTest, TheEndOfAJobWaitsForNoneOfItsFits) {

@@ -154,6 +154,9 @@ void MemoryStore::write_ahead(std::span<const Record> records) {
       throw Error(ErrorCode::kFailed, "the state folder: No space left on device");
     }
   }
+  if (written_ahead) {
+    written_ahead(records);
+  }
 }
 
 StoredJob* MemoryStore::find(const std::string& job) {

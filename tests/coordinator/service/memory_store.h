@@ -70,6 +70,8 @@ class MemoryStore final : public JobStore {
   }
   /// Called at the end of each commit, before whoever made it knows.
   std::function<void()> committed;
+  /// Called at the end of each write_ahead() that succeeds.
+  std::function<void(std::span<const Record> records)> written_ahead;
   /// Forgets every shard, as if the files were gone.
   void lose_blobs();
   /// Forgets one of them.
