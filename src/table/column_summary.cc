@@ -104,15 +104,30 @@ void add_dates(const Column& column, const ValueCounts& counts, ColumnSummary& s
   }
 }
 
+/// Whether the numbers from place `low` to `high` show what is usual in their column: they have a
+/// span, are no fewer than the other numbers, and stand in rows enough.
+bool are_usual(const ValueCounts& counts, std::size_t low, std::size_t high) {
+  const std::uint64_t others = counts.numbers - (high + 1 - low);
+  std::uint64_t rows = others;  // A code counts once, however often it is there.
+  for (std::size_t n = low; n <= high && rows < kFewRows; ++n) {
+    rows += counts.values[n].rows;
+  }
+  return low < high && 2 * others <= counts.numbers && rows >= kFewRows;
+}
+
 }  // namespace
 
 Cell far_number(const ValueCounts& counts, double spans) {
   constexpr std::size_t kCodesMost = 3;  // At each end.
   const auto number = [&](std::size_t n) { return counts.values[n].value.number(); };
-  for (std::size_t low = 0; low <= kCodesMost && counts.numbers >= kFewRows; ++low) {
-    for (std::size_t high = counts.numbers - 1; high + 1 + kCodesMost >= counts.numbers; --high) {
+  for (std::size_t low = 0; low <= kCodesMost; ++low) {
+    for (std::size_t top = 0; top <= kCodesMost && low + top < counts.numbers; ++top) {
+      const std::size_t high = counts.numbers - 1 - top;
+      if (!are_usual(counts, low, high)) {
+        continue;
+      }
       const double reach = spans * (number(high) - number(low));
-      if (high + 1 < counts.numbers && number(high + 1) - number(high) > reach) {
+      if (top > 0 && number(high + 1) - number(high) > reach) {
         return counts.values[high + 1].value;
       }
       if (low > 0 && number(low) - number(low - 1) > reach) {

@@ -58,8 +58,8 @@ struct ValueOutline {
   Cell far;  ///< A number that, unless it is bent, leaves nothing of the others; else a gap.
 };
 
-/// Of many different numbers, one of a few that are more than so many `spans` of all others away
-/// from these, as codes for a gap are; else a gap.
+/// One of a few numbers that are more than so many `spans` of all others away from these, as codes
+/// for a gap are; else a gap. Of a few rows nothing follows.
 [[nodiscard]] Cell far_number(const ValueCounts& counts, double spans);
 
 [[nodiscard]] ValueOutline outline_of(const ValueCounts& counts);

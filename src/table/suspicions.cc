@@ -173,9 +173,9 @@ void look_at_numbers(const Column& column, const ValueOutline& outline, Schema& 
 
 /// One amount so far from all others that its squared error is all that counts, as a row of totals.
 void look_for_outlier(const Column& label, const ValueCounts& counts, Schema& schema) {
-  constexpr std::uint64_t kFewest = 20;
-  constexpr double kFar = 10;  // Times the span of the others.
-  if (counts.numbers < kFewest) {
+  constexpr std::uint64_t kFewest = 20;  // Among fewer amounts, one may be the sum by chance.
+  constexpr double kFar = 10;            // Times the span of the others.
+  if (counts.numbers == 0) {
     return;
   }
   const auto number = [&](std::size_t n) { return counts.values[n].value.number(); };
@@ -186,7 +186,8 @@ void look_for_outlier(const Column& label, const ValueCounts& counts, Schema& sc
   }
   // Spreadsheets add up what they show rounded. In a series that doubles, the last is the sum, too,
   // but not far off.
-  if (counts.values[last].rows == 1 && number(last) > 3 * number(last - 1) &&
+  if (counts.numbers >= kFewest && counts.values[last].rows == 1 &&
+      number(last) > 3 * number(last - 1) &&
       std::abs(others - number(last)) < 1e-4 * number(last)) {
     schema.total = counts.values[last].value;
     schema.warnings.push_back("the label " + formats::in_quotes(label.name) + " has " +

@@ -236,6 +236,26 @@ TEST(TrainingJob, NamesTheCellThatWouldDecideAlone) {
               Contains(HasSubstr("'w' has 999999 in row 61, more weight")));
 }
 
+TEST(TrainingJob, NamesSuchACellAlsoAmongAFewDifferentNumbers) {
+  const auto warnings = [](int rows, const std::string& odd) {
+    std::string text = "flag,stars,y\n";
+    for (int n = 0; n < rows; ++n) {
+      text += std::to_string(n % 2) + ',' + std::to_string(1 + n % 5) + ',' +
+              std::to_string(n % 7 * 0.5) + '\n';
+    }
+    return job_of({text + odd}, small_rounds()).schema.warnings;
+  };
+  const auto has_far_cell = Contains(HasSubstr("far from all"));
+  EXPECT_THAT(warnings(60, "-9999,1,1\n"), Contains(HasSubstr("'flag' has -9999 in row 61, far")));
+  EXPECT_THAT(warnings(60, "-9999,1,1\n9999,1,1\n"), has_far_cell);
+  EXPECT_THAT(warnings(60, "1,9998,1\n1,9999,1\n"), Contains(HasSubstr("'stars' has 9998")));
+  EXPECT_THAT(warnings(60, "1,1,-9999\n"), Contains(HasSubstr("the label 'y' has -9999, far")));
+  EXPECT_THAT(warnings(60, ""), testing::Not(has_far_cell));
+  EXPECT_THAT(warnings(60, "200,1,1\n300,1,1\n500,1,1\n"), testing::Not(has_far_cell))
+      << "these are most of its values";
+  EXPECT_THAT(warnings(15, "-9999,1,1\n"), testing::Not(has_far_cell)) << "too few rows tell";
+}
+
 TEST(TrainingJob, SaysIfValidationHasAColumnInAnotherUnit) {
   const std::string training = rows_on_a_line(200, 1000.5);
   EXPECT_THAT(
