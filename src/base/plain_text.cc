@@ -267,6 +267,18 @@ std::string quoted_value(std::string_view value, std::size_t bytes_max) {
   return "'" + plain_value(shown) + (shown.size() < value.size() ? "...'" : "'");
 }
 
+std::string as_argument(std::string_view name) {
+  std::string plain = plain_line(name);
+  if (plain.find_first_of(" !\"#$&'()*;<>?[\\]`{|}~") == std::string::npos) {
+    return plain;
+  }
+  std::string quoted = "'";
+  for (const char byte : plain) {
+    quoted += byte == '\'' ? "'\\''" : std::string(1, byte);
+  }
+  return quoted + "'";
+}
+
 std::size_t columns_of(std::string_view text) {
   std::size_t columns = 0;
   while (!text.empty()) {

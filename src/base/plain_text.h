@@ -34,6 +34,10 @@ namespace gradmill {
 /// `value` as plain_value() has it in single quotes, cut after `bytes_max` bytes or a little less.
 [[nodiscard]] std::string quoted_value(std::string_view value, std::size_t bytes_max);
 
+/// A name as part of a command that people are advised to run: as plain_line() has it, and in
+/// quotes where a shell needs them.
+[[nodiscard]] std::string as_argument(std::string_view name);
+
 /// The columns that plain text takes on a terminal: two for a wide character, none for an accent.
 [[nodiscard]] std::size_t columns_of(std::string_view text);
 

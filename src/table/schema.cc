@@ -7,6 +7,7 @@
 
 #include "base/error.h"
 #include "base/number.h"
+#include "base/plain_text.h"
 #include "formats/text.h"
 #include "table/date_text.h"
 #include "table/suspicions.h"
@@ -217,8 +218,8 @@ class SchemaFinder {
       column.is_used = is_target || (!is_ignored[n] && (is_feature(column.type) || is_kept));
       if (column.is_used && !is_target && column.type == ColumnType::kIdentifier) {
         schema_.warnings.push_back("column " + formats::in_quotes(column.name) +
-                                   " seems to count the rows; --ignore " + column.name +
-                                   " leaves it out");
+                                   " seems to count the rows; --ignore " +
+                                   as_argument(column.name) + " leaves it out");
       }
       has_features = has_features || (column.is_used && !is_target);
       if (!column.is_used && !is_ignored[n]) {

@@ -211,18 +211,6 @@ void look_at_amounts(const ColumnSummary& label, Schema& schema) {
 
 }  // namespace
 
-std::string as_argument(const std::string& name) {
-  std::string plain = plain_line(name);
-  if (plain.find_first_of(" !\"#$&'()*;<>?[\\]`{|}~") == std::string::npos) {
-    return plain;
-  }
-  std::string quoted = "'";
-  for (const char byte : plain) {
-    quoted += byte == '\'' ? "'\\''" : std::string(1, byte);
-  }
-  return quoted + "'";
-}
-
 void check_categories(const Schema& schema) {
   constexpr std::uint64_t kTooMany = 100'000;
   if (schema.classes.size() >= kTooMany) {

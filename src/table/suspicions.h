@@ -9,9 +9,6 @@
 
 namespace gradmill::table {
 
-/// The name of a column as advice has it: on one line, and in quotes where a shell needs them.
-[[nodiscard]] std::string as_argument(const std::string& name);
-
 /// Throws Error(kInvalidInput) if the label or a feature has too many categories to learn.
 void check_categories(const Schema& schema);
 

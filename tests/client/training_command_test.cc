@@ -159,6 +159,14 @@ TEST_F(TrainingCommandTest, TellsWhatTheNameOfTheModelAloneStandsFor) {
       << err_.str();
 }
 
+TEST_F(TrainingCommandTest, AdvisesACommandThatAShellTakesAsItIs) {
+  link_.answers.back().__set_registered("bob's $(sales)@2");
+  link_.answers.back().champion = 1;
+  EXPECT_EQ(run(), 0);
+  EXPECT_NE(err_.str().find(R"(client model promote 'bob'\''s $(sales)@2')"), std::string::npos)
+      << err_.str();
+}
+
 TEST_F(TrainingCommandTest, ReplacesNothingThatTheJobIsMadeFrom) {
   request_.output = path("train_1.txt");
   EXPECT_THROW(static_cast<void>(run()), Error);

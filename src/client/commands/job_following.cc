@@ -38,7 +38,7 @@ std::string champion_notice(const wire::JobStatus& job) {
   }
   return plain_line(name + " alone stands for version " + std::to_string(job.champion) +
                     "; this changes that if the new one is better: " + program_name() +
-                    " model promote " + job.registered) +
+                    " model promote " + as_argument(job.registered)) +
          '\n';
 }
 
@@ -63,7 +63,7 @@ std::string gone_text(const SubmittedJob& submitted, CoordinatorClient& link) {
   const std::string gone = "job " + submitted.job + " is gone: deleted, ";
   if (const std::string version = version_left_by(submitted, link); !version.empty()) {
     return gone + "or beyond the coordinator's --keep-jobs; its model is there: " + program_name() +
-           " model export " + version + " --output FILE";
+           " model export " + as_argument(version) + " --output FILE";
   }
   return gone + "beyond the coordinator's --keep-jobs, or the one at " +
          submitted.coordinator.text() + " was started anew without its state";

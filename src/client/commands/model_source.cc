@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/error.h"
+#include "base/plain_text.h"
 #include "client/link/lookups.h"
 #include "client/request/program_name.h"
 #include "engine/decimal_choice.h"
@@ -23,7 +24,7 @@ bool is_file(const std::string& path) {
 }
 
 void tell_of_stand_in(const std::string& model, std::int64_t version, const Console& console) {
-  const std::string newest = version_reference(model, version);
+  const std::string newest = as_argument(version_reference(model, version));
   console.tell(model,
                " has no champion, and stands for its newest version; ",
                program_name(),

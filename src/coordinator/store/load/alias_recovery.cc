@@ -6,6 +6,7 @@
 #include <set>
 #include <utility>
 
+#include "base/plain_text.h"
 #include "protocol/model_name.h"
 
 namespace gradmill::coordinator {
@@ -94,7 +95,7 @@ void mend_aliases(const std::vector<const ModelVersion*>& versions,
       notes.push_back("of the model " + aliases.model + " the last " + std::to_string(kHistoryMax) +
                       " changes are known: aliases that stood still since then are gone; client "
                       "model promote " +
-                      aliases.model + "@VERSION --alias ALIAS makes them anew");
+                      as_argument(aliases.model) + "@VERSION --alias ALIAS makes them anew");
     }
   }
   drop_missing(versions, aliases, notes);
@@ -111,7 +112,7 @@ void mend_aliases(const std::vector<const ModelVersion*>& versions,
     notes.push_back("which version is the champion of the model " + aliases.model +
                     " is not known any more: it is version " + std::to_string(best) +
                     " now, which has the lowest validation error; client model promote " +
-                    aliases.model + "@VERSION --force makes it another one");
+                    as_argument(aliases.model) + "@VERSION --force makes it another one");
   }
 }
 
