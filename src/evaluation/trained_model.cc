@@ -150,6 +150,17 @@ std::vector<std::pair<std::string, std::string>> rule_in(const formats::ModelFil
   return rule;
 }
 
+std::string metric_in(const formats::ModelFile& model, ml::Objective objective) {
+  for (const auto& [name, value] : rule_in(model)) {
+    for (const Metric& metric : kMetrics) {
+      if (name == "metric" && metric.name == value && metric.objective == objective) {
+        return value;
+      }
+    }
+  }
+  return "";
+}
+
 std::string doubt_about(const TrainingPlan& plan,
                         const Scores& scores,
                         const Metrics& metrics,

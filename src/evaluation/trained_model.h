@@ -43,6 +43,10 @@ struct Outcome {
 [[nodiscard]] std::vector<std::pair<std::string, std::string>> rule_in(
     const formats::ModelFile& model);
 
+/// The metric that the training of the model was told to judge by; empty if its file names none
+/// that `objective` has.
+[[nodiscard]] std::string metric_in(const formats::ModelFile& model, ml::Objective objective);
+
 /// A sentence for people if the result is no better than guessing, or the training ended far worse
 /// than it once was; else empty. `errors` are those of the validated rounds, in order.
 [[nodiscard]] std::string doubt_about(const TrainingPlan& plan,

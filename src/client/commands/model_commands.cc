@@ -198,7 +198,8 @@ void show_model_file(const std::string& path, Format format, const Console& cons
   model.topology.assign(file.topology.units.begin(), file.topology.units.end());
   model.members = static_cast<std::int32_t>(file.members);
   model.activation = file.said("activation");
-  model.objective = name_of(formats::objective_of(file.metadata, path));
+  const ml::Objective objective = formats::objective_of(file.metadata, path);
+  model.objective = name_of(objective);
   model.precision = gradmill::name_of(file.precision);
   model.standardized = ml::changes_features(file.standardization, file.topology.features());
   model.has_encoder = file.metadata.contains("encoder");
@@ -210,11 +211,10 @@ void show_model_file(const std::string& path, Format format, const Console& cons
   model.round = parse_integer<std::int32_t>(file.said("round")).value_or(0);
   model.seed = parse_integer<std::int64_t>(file.said("seed")).value_or(0);
   model.metrics = evaluation::metrics_in(file);
-  model.metric = metric_called("", formats::objective_of(file.metadata, path)).name;
+  model.metric = metric_called(evaluation::metric_in(file, objective), objective).name;
   for (const auto& [name, value] : evaluation::rule_in(file)) {
     model.rule.emplace_back().name = name;
     model.rule.back().value = value;
-    model.metric = name == "metric" ? value : model.metric;
   }
   write_model_details(console.out, model, format, signature.encoder);
 }

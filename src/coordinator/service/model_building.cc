@@ -90,7 +90,7 @@ void check_agreement(const Metadata& metadata, const ml::Topology& topology) {
   }
 }
 
-ModelLineage lineage_of(const formats::ModelFile& file) {
+ModelLineage lineage_of(const formats::ModelFile& file, ml::Objective objective) {
   const Metadata& metadata = file.metadata;
   ModelLineage lineage;
   lineage.data_digest = digest_of(said_in(metadata, "data_sha256"));
@@ -99,6 +99,7 @@ ModelLineage lineage_of(const formats::ModelFile& file) {
       std::max(0, number_said<std::int32_t>(said_in(metadata, "round"))));
   lineage.rule = evaluation::rule_in(file);
   lineage.metrics = evaluation::metrics_in(file);
+  lineage.metric = evaluation::metric_in(file, objective);
   return lineage;
 }
 
@@ -221,7 +222,7 @@ ModelAdded imported_version(const std::string& model, const Blob& given, std::in
   version.members = decoded.members;
   version.has_encoder = decoded.metadata.contains("encoder");
   check_length_of(version.labels);
-  version.lineage = lineage_of(decoded);
+  version.lineage = lineage_of(decoded, version.objective);
   version.created_ms = now_ms;
   added.file = file;
   return added;

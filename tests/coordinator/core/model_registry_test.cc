@@ -115,6 +115,18 @@ TEST_F(ModelRegistryTest, AnEqualOrUnknownErrorIsNotBetter) {
   EXPECT_EQ(registry_.promote("letters@5", "champion", true, 9).to, 5U);
 }
 
+TEST_F(ModelRegistryTest, WhatImportedFilesSayOfThemselvesDecidesNothing) {
+  for (const double accuracy : {0.5, 0.9}) {
+    ModelVersion imported = version_of("fraud", std::nullopt);
+    imported.lineage.metric = "balanced_accuracy";
+    imported.lineage.metrics = {{"balanced_accuracy", accuracy}};
+    registry_.add(imported);
+  }
+  EXPECT_NE(refusal(ErrorCode::kInvalidInput,
+                    [&] { return registry_.promote("fraud@2", "champion", false, 9); }),
+            "");
+}
+
 TEST_F(ModelRegistryTest, ANewAliasAsksForNothing) {
   EXPECT_EQ(registry_.promote("letters@3", "canary", false, 9).from, 0U);
   EXPECT_EQ(registry_.resolve("letters@canary").version, 3U);

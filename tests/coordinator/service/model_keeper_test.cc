@@ -264,6 +264,18 @@ TEST_F(ModelBuildingTest, AnExportedFileIsImportedWithItsLineage) {
   EXPECT_EQ(imported.lineage.rule, built.version.lineage.rule);
 }
 
+TEST_F(ModelBuildingTest, AnImportedVersionIsJudgedByTheMetricOfItsTraining) {
+  formats::ModelFile file = formats::decode_model(*build().file.bytes, "the file");
+  const auto metric_imported = [&](const std::string& said) {
+    file.metadata["hyperparameters"] = "optimizer adam, metric " + said;
+    const Blob blob = make_blob(formats::encode_model_header(file) + file.parameters);
+    return imported_version("other", blob, kEnded).version.lineage.metric;
+  };
+  EXPECT_EQ(metric_imported("balanced_accuracy"), "balanced_accuracy");
+  EXPECT_EQ(metric_imported("rmse"), "") << "it is none of a classification";
+  EXPECT_EQ(metric_imported("beauty"), "");
+}
+
 TEST_F(ModelBuildingTest, AFileWhoseMetadataDoNotFitIsRefused) {
   formats::ModelFile file;
   file.topology = trained_.specification->training().rule.topology;

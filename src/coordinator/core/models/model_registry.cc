@@ -51,8 +51,9 @@ void check_is_better(const ModelVersion& version,
   }
   const bool is_by_error = version.lineage.metric.empty();
   const Metric& metric = metric_called(version.lineage.metric, version.objective);
+  // An imported version has no validation error, and metrics of rows that nobody here has seen.
   const auto recorded = [&](const ModelLineage& of) {
-    return is_by_error ? of.validation_error : value_of(metric, of.metrics);
+    return is_by_error || !of.validation_error ? of.validation_error : value_of(metric, of.metrics);
   };
   std::optional<double> ours = recorded(version.lineage);
   std::optional<double> theirs = recorded(before.lineage);
