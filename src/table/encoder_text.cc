@@ -50,7 +50,7 @@ bool is_usable(const CategoryInput& input) {
          std::is_sorted(input.values.begin(), input.values.end());
 }
 
-std::variant<NumberInput, CategoryInput> input_from(const ordered_json& json) {
+std::variant<NumberInput, CategoryInput> input_from(const nlohmann::json& json) {
   if (json.at("type") == "category") {
     return CategoryInput{.values = json.at("values").get<std::vector<std::string>>(),
                          .has_others = json.at("others").get<bool>()};
@@ -86,19 +86,16 @@ Encoder Encoder::from_text(std::string_view text) {
   std::vector<EncodedColumn> columns;
   Header header;
   try {
-    const ordered_json all =
-        ordered_json::parse(text, [](int depth, auto /*event*/, const auto& /*value*/) {
-          constexpr int kDeepest =
-              4;  // An edge of an input. Deeper values could exhaust the stack.
-          return depth <= kDeepest ? true : throw invalid_input("its encoder is damaged");
-        });
+    // Deep values would exhaust the stack if they were copied, which ordered_json does. A callback
+    // that bounds the depth makes the parser quadratic in the number of inputs.
+    const nlohmann::json all = nlohmann::json::parse(text);
     all.at("columns").get_to(header.names);
     all.at("targets").get_to(header.targets);
     all.at("named").get_to(header.has_names);
-    for (const ordered_json& json : all.at("inputs")) {
+    for (const nlohmann::json& json : all.at("inputs")) {
       columns.push_back({json.at("name").get<std::string>(), input_from(json)});
     }
-  } catch (const ordered_json::exception&) {
+  } catch (const nlohmann::json::exception&) {
     throw invalid_input("its encoder is damaged");
   }
   // Each input and target is a column of its own.

@@ -142,6 +142,27 @@ TEST(EncoderOfManyTargets, NamesColumnsInLinearTime) {
   EXPECT_LT(std::clock() - start, 10 * CLOCKS_PER_SEC);
 }
 
+TEST(EncoderOfManyInputs, IsReadInLinearTime) {
+  std::string text = R"({"inputs": [{})";
+  for (int n = 0; n < 300'000; ++n) {
+    text += ",{}";
+  }
+  const std::clock_t start = std::clock();
+  EXPECT_THROW(static_cast<void>(Encoder::from_text(text + "]}")), Error);
+  EXPECT_LT(std::clock() - start, 10 * CLOCKS_PER_SEC);
+}
+
+TEST(Encoder, IsRefusedHoweverDeeplyItsTextIsNested) {
+  const std::string deep = std::string(200'000, '[') + std::string(200'000, ']');
+  const std::string header = R"({"columns": ["a"], "targets": [], "named": true, "inputs": )";
+  for (const std::string& text : {R"({"columns": )" + deep + R"(, "b": 1, "c": 2, "d": 3})",
+                                  header + deep + '}',
+                                  header + R"([{"name": "a", "type": )" + deep + "}]}"}) {
+    EXPECT_EQ(formats::error_of([&] { return Encoder::from_text(text); }),
+              "its encoder is damaged");
+  }
+}
+
 TEST(Encoder, DecodesANumberWithinItsRounding) {
   NumberInput input;
   input.mean = 5;
