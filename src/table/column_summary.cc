@@ -104,15 +104,21 @@ void add_dates(const Column& column, const ValueCounts& counts, ColumnSummary& s
   }
 }
 
-/// Whether the numbers from place `low` to `high` show what is usual in their column: they have a
-/// span, are no fewer than the other numbers, and stand in rows enough.
+/// Whether the numbers from place `low` to `high` show what is usual in their column. Many
+/// different ones do. A few must have a span, be no fewer than the other numbers, and stand in four
+/// rows of five, since levels such as 0.001, 0.01 and 1 are no codes.
 bool are_usual(const ValueCounts& counts, std::size_t low, std::size_t high) {
-  const std::uint64_t others = counts.numbers - (high + 1 - low);
-  std::uint64_t rows = others;  // A code counts once, however often it is there.
-  for (std::size_t n = low; n <= high && rows < kFewRows; ++n) {
-    rows += counts.values[n].rows;
+  if (counts.numbers >= kFewRows) {
+    return true;
   }
-  return low < high && 2 * others <= counts.numbers && rows >= kFewRows;
+  std::uint64_t rows = 0;
+  std::uint64_t inside = 0;
+  for (std::size_t n = 0; n < counts.numbers; ++n) {
+    rows += counts.values[n].rows;
+    inside += low <= n && n <= high ? counts.values[n].rows : 0;
+  }
+  return low < high && 2 * (high + 1 - low) >= counts.numbers && rows >= kFewRows &&
+         5 * inside >= 4 * rows;
 }
 
 }  // namespace

@@ -253,6 +253,14 @@ TEST(TrainingJob, NamesSuchACellAlsoAmongAFewDifferentNumbers) {
   EXPECT_THAT(warnings(60, ""), testing::Not(has_far_cell));
   EXPECT_THAT(warnings(60, "200,1,1\n300,1,1\n500,1,1\n"), testing::Not(has_far_cell))
       << "these are most of its values";
+  std::string codes;
+  std::string level;
+  for (int n = 0; n < 10; ++n) {
+    codes += "-9999,1,1\n-9998,1,1\n";
+    level += "1000,1,1\n1000,2,1\n1000,3,1\n";
+  }
+  EXPECT_THAT(warnings(200, codes), Contains(HasSubstr("'flag' has -9998")));
+  EXPECT_THAT(warnings(60, level), testing::Not(has_far_cell)) << "a third of the rows have it";
   EXPECT_THAT(warnings(15, "-9999,1,1\n"), testing::Not(has_far_cell)) << "too few rows tell";
 }
 
