@@ -66,6 +66,16 @@ std::variant<NumberInput, CategoryInput> input_from(const nlohmann::json& json) 
                      .has_words = json.at("words").get<bool>()};
 }
 
+/// Deep values cost much memory. This pass keeps no value, since a parser with a callback looks
+/// through a whole list at the end of each object that it keeps there.
+void check_depth(std::string_view text) {
+  constexpr int kDeepest = 4;  // An edge of an input.
+  const nlohmann::json nothing =
+      nlohmann::json::parse(text, [](int depth, auto /*event*/, const auto& /*value*/) {
+        return depth <= kDeepest ? false : throw invalid_input("its encoder is damaged");
+      });
+}
+
 }  // namespace
 
 std::string Encoder::text() const {
@@ -86,8 +96,7 @@ Encoder Encoder::from_text(std::string_view text) {
   std::vector<EncodedColumn> columns;
   Header header;
   try {
-    // Deep values would exhaust the stack if they were copied, which ordered_json does. A callback
-    // that bounds the depth makes the parser quadratic in the number of inputs.
+    check_depth(text);
     const nlohmann::json all = nlohmann::json::parse(text);
     all.at("columns").get_to(header.names);
     all.at("targets").get_to(header.targets);

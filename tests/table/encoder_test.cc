@@ -157,6 +157,7 @@ TEST(Encoder, IsRefusedHoweverDeeplyItsTextIsNested) {
   const std::string header = R"({"columns": ["a"], "targets": [], "named": true, "inputs": )";
   for (const std::string& text : {R"({"columns": )" + deep + R"(, "b": 1, "c": 2, "d": 3})",
                                   header + deep + '}',
+                                  header + R"([], "more": )" + deep + '}',
                                   header + R"([{"name": "a", "type": )" + deep + "}]}"}) {
     EXPECT_EQ(formats::error_of([&] { return Encoder::from_text(text); }),
               "its encoder is damaged");
