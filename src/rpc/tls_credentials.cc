@@ -16,6 +16,7 @@
 
 #include "base/durable_file.h"
 #include "base/error.h"
+#include "base/plain_text.h"
 
 namespace gradmill::rpc {
 namespace {
@@ -52,14 +53,14 @@ void check_access(const std::string& path, const struct stat& status) {
   if (status.st_uid != ::geteuid() && status.st_uid != 0) {
     throw invalid_input(path + ": this key belongs to another user (" +
                         std::to_string(status.st_uid) + "); run: chown " +
-                        std::to_string(::geteuid()) + " " + path);
+                        std::to_string(::geteuid()) + " " + as_argument(path));
   }
   const mode_t allowed = status.st_uid == 0 ? 0740 : 0700;
   if ((status.st_mode & 0777 & ~allowed) != 0) {
     std::array<char, 8> mode{};
     std::snprintf(mode.data(), mode.size(), "%04o", status.st_mode & 07777U);
     throw invalid_input(path + ": others can read or change this key (mode " + mode.data() +
-                        "); run: chmod 600 " + path);
+                        "); run: chmod 600 " + as_argument(path));
   }
 }
 
