@@ -393,7 +393,7 @@ void Journal::write_ahead(const std::string& job, std::unique_lock<std::mutex>& 
     lock.lock();
   }
   Entries entries = std::exchange(lines_[job].entries, {});
-  put_off_fits(entries);  // The writer is to get no record whose large files are not written.
+  put_off_fits(entries);  // These stay in the line until their turn to be written ahead.
   lock.unlock();
   const std::optional<Failure> failure =
       with_records(entries, [&](std::vector<Record>& records) { store_.write_ahead(records); });
@@ -478,6 +478,7 @@ void Journal::hold(const std::string& job, Entries entries, const Failure& failu
                .event = "store_failed",
                .message = failure.log_message + "; " + who});
   }
+  // There are no entries if all were withdrawn before the try that has failed.
   const auto behind =
       std::stable_partition(entries_.begin(), entries_.end(), [&](const Entry& entry) {
         return entries.empty() || entry.place < entries.front().place ||
