@@ -19,10 +19,12 @@ constexpr std::chrono::milliseconds kBetweenEvents{1000};
 constexpr std::chrono::milliseconds kRetry{500};
 // Jobs whose large files are written at a time: as many as run at one priority.
 constexpr std::size_t kWritersAheadMax = 16;
-// Each fit is a file that is synced: a commit has so many of one job at most.
+// Each fit is a file that is synced: the jobs share so many in a commit, but each has one.
 constexpr std::size_t kFitsInCommit = 16;
 // Whoever asks for a change waits no longer for an answer than some seconds.
 constexpr std::chrono::milliseconds kPatience{3000};
+
+bool is_fit(const Record& record) { return std::holds_alternative<FitFinished>(record); }
 
 }  // namespace
 
@@ -53,8 +55,7 @@ void Journal::add(std::uint64_t ticket, Record record, CallMade call) {
 }
 
 void Journal::push(Entry entry) {
-  const bool is_round = std::holds_alternative<RoundFinished>(entry.record) ||
-                        std::holds_alternative<FitFinished>(entry.record);
+  const bool is_round = std::holds_alternative<RoundFinished>(entry.record) || is_fit(entry.record);
   has_rounds_ = has_rounds_ || is_round;
   const bool can_wait = std::holds_alternative<JobLogged>(entry.record) ||
                         std::holds_alternative<JobStarted>(entry.record);
@@ -411,10 +412,10 @@ void Journal::release(const std::string& job, Entries entries) {
     merge(others, std::move(entries));  // They could not be committed meanwhile.
     return;
   }
-  const bool is_large = std::any_of(others.begin(), others.end(), [&](const Entry& entry) {
-    return store_.has_large_files(entry.record);
+  const bool has_files = std::any_of(others.begin(), others.end(), [&](const Entry& entry) {
+    return is_fit(entry.record) || store_.has_large_files(entry.record);
   });
-  if (!is_large) {
+  if (!has_files) {
     merge(entries, std::move(others));
     lines_.erase(job);
   }
@@ -434,8 +435,9 @@ void Journal::put_off_fits(Entries& entries) {
       jobs.insert(finished->job);
     }
   }
+  const std::size_t part = fits_of_each(jobs);
   for (const std::string& job : jobs) {
-    const std::uint64_t last = last_of_commit(job, entries);
+    const std::uint64_t last = last_of_commit(job, entries, part);
     const auto rest = std::stable_partition(entries.begin(), entries.end(), [&](const Entry& one) {
       return one.place <= last || job_of(one.record) != job;
     });
@@ -448,7 +450,18 @@ void Journal::put_off_fits(Entries& entries) {
   }
 }
 
-std::uint64_t Journal::last_of_commit(const std::string& job, const Entries& entries) const {
+std::size_t Journal::fits_of_each(std::set<std::string> jobs) const {
+  for (const auto& [job, line] : lines_) {
+    if (std::ranges::any_of(line.entries, is_fit, &Entry::record)) {
+      jobs.insert(job);
+    }
+  }
+  return kFitsInCommit / std::clamp<std::size_t>(jobs.size(), 1, kFitsInCommit);
+}
+
+std::uint64_t Journal::last_of_commit(const std::string& job,
+                                      const Entries& entries,
+                                      std::size_t part) const {
   std::uint64_t last = 0;
   std::set<std::uint32_t> fits;  // One that is needless within the same commit gets no file.
   for (const Entry& entry : entries) {
@@ -464,7 +477,7 @@ std::uint64_t Journal::last_of_commit(const std::string& job, const Entries& ent
       fits.clear();
     }
     // What found no room is tried, or withdrawn, as a whole.
-    if (fits.size() <= kFitsInCommit || troubles_.contains(job)) {
+    if (fits.size() <= part || troubles_.contains(job)) {
       last = entry.place;
     }
   }
@@ -496,9 +509,10 @@ void Journal::merge(Entries& entries, Entries others) {
   entries.insert(entries.end(),
                  std::make_move_iterator(others.begin()),
                  std::make_move_iterator(others.end()));
-  std::sort(entries.begin(), entries.end(), [](const Entry& a, const Entry& b) {
-    return a.place < b.place;
-  });
+  const auto is_before = [](const Entry& a, const Entry& b) { return a.place < b.place; };
+  if (!std::is_sorted(entries.begin(), entries.end(), is_before)) {
+    std::sort(entries.begin(), entries.end(), is_before);
+  }
 }
 
 void Journal::note_durable(const Entries& entries) {

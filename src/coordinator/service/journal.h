@@ -134,8 +134,12 @@ class Journal {
   /// Leaves of each job as many fits as are its part of one commit. The others, and what comes
   /// behind them, wait in its line.
   void put_off_fits(Entries& entries);
-  /// The place of the last record of the job that is within its part of one commit.
-  [[nodiscard]] std::uint64_t last_of_commit(const std::string& job, const Entries& entries) const;
+  /// How many fits of one job go into a commit, if these jobs have some, and those in the lines.
+  [[nodiscard]] std::size_t fits_of_each(std::set<std::string> jobs) const;
+  /// The place of the last record of the job up to which no more than `part` fits get a file.
+  [[nodiscard]] std::uint64_t last_of_commit(const std::string& job,
+                                             const Entries& entries,
+                                             std::size_t part) const;
   /// The records, which could not be written, wait in a line of their job, and so does what comes
   /// behind them.
   void hold(const std::string& job, Entries entries, const Failure& failure);

@@ -203,6 +203,26 @@ TEST_F(JournalTest, NoJobWaitsForAllFitsOfAnother) {
   EXPECT_TRUE(std::is_sorted(tickets.begin(), tickets.end()));
 }
 
+TEST_F(JournalTest, JobsShareTheFitsOfACommit) {
+  store_.held = true;
+  journal_.add(1, job_called("first"));
+  store_.has_held.wait(false);
+  for (std::uint64_t job = 1; job <= 8; ++job) {
+    journal_.add(0, job_called(std::to_string(job)));
+    for (std::uint32_t fit = 1; fit <= 20; ++fit) {
+      journal_.add(100 * job + fit, fit_of(std::to_string(job), fit));
+    }
+  }
+  journal_.add(2, job_called("b"));
+  store_.release();
+  for (std::uint64_t job = 1; job <= 8; ++job) {
+    EXPECT_TRUE(saves(100 * job + 20));
+  }
+  const std::vector<std::uint64_t> tickets = saved();
+  EXPECT_EQ(std::find(tickets.begin(), tickets.end(), 2) - tickets.begin(), 1 + 16);
+  EXPECT_EQ(tickets.size(), 2U + 8 * 20);
+}
+
 TEST_F(JournalTest, FitsGoInPartsAlsoInFrontOfLargeFiles) {
   pile_up_fits();
   store_.set_middling("a");
