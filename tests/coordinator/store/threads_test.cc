@@ -11,6 +11,7 @@
 #include <future>
 #include <memory>
 #include <mutex>
+#include <stop_token>
 #include <string>
 #include <system_error>
 #include <thread>
@@ -224,20 +225,19 @@ TEST_F(StoreThreads, GarbageIsListedWhileJobsComeAndGo) {
 TEST_F(StoreThreads, ShardsAreWrittenAheadWhileGarbageIsCollected) {
   const auto store = open_state_folder(path());
   static_cast<void>(store->load());
-  std::atomic<bool> done = false;
-  std::thread collector([&] {
-    while (!done) {
-      EXPECT_FALSE(error_of([&] { static_cast<void>(store->collect()); }));
-    }
-  });
   for (char byte = 'a'; byte <= 'p'; ++byte) {
     const JobAdded job = large(std::string(1, byte), byte);
+    // Bounded, since a thread that takes a mutex again at once can keep others from it for ever.
+    const std::jthread collector([&](const std::stop_token& stop) {
+      const auto end = std::chrono::steady_clock::now() + std::chrono::milliseconds(500);
+      while (!stop.stop_requested() && std::chrono::steady_clock::now() < end) {
+        EXPECT_FALSE(error_of([&] { static_cast<void>(store->collect()); }));
+      }
+    });
     store->put_ahead(job.blobs);
     store->commit(std::vector<Record>{job});
     EXPECT_TRUE(store->blob(job.blobs[0].ref)) << byte;
   }
-  done = true;
-  collector.join();
   EXPECT_THAT(store->collect().files, IsEmpty());
 }
 
