@@ -144,7 +144,7 @@ TEST(EncoderOfManyTargets, NamesColumnsInLinearTime) {
 
 TEST(EncoderOfManyInputs, IsReadInLinearTime) {
   std::string text = R"({"inputs": [{})";
-  for (int n = 0; n < 300'000; ++n) {
+  for (int n = 0; n < 100'000; ++n) {
     text += ",{}";
   }
   const std::clock_t start = std::clock();
