@@ -19,7 +19,7 @@ constexpr std::chrono::milliseconds kBetweenEvents{1000};
 constexpr std::chrono::milliseconds kRetry{500};
 // Jobs whose large files are written at a time: as many as run at one priority.
 constexpr std::size_t kWritersAheadMax = 16;
-// Each fit is a file that is synced: the jobs share so many in a commit, but each has one.
+// Each fit is a file that is synced. The jobs share so many in a commit; each gets at least one.
 constexpr std::size_t kFitsInCommit = 16;
 // Whoever asks for a change waits no longer for an answer than some seconds.
 constexpr std::chrono::milliseconds kPatience{3000};
