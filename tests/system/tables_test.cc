@@ -513,6 +513,22 @@ TEST_F(Tables, OneOddRowDoesNotKeepVersionsFromBeingCompared) {
               HasSubstr("measured again on"));
 }
 
+TEST_F(Tables, AVersionThatOverlooksTheRareClassDoesNotReplaceOneThatWasToFindIt) {
+  int row = 0;
+  const Spelling rare = [&](double x, double y, int) {
+    return as_numbers(x, y, x > 0.7 && ++row % 3 == 0 ? 1 : 0);
+  };
+  const std::string table = file("t.csv", 600, rare);
+  const Strings common = with(rounds(), {"--validation", file("v.csv", 400, rare)});
+  static_cast<void>(error_of(table, with(common, {"--class-weight", "balanced"})));
+  static_cast<void>(error_of(table, common));
+  for (const Strings& more : {Strings{}, Strings{"--validation", file("w.csv", 400, rare)}}) {
+    const Ended refused = cluster_.client(with({"model", "promote", "m@2"}, more));
+    EXPECT_EQ(refused.code, 2);
+    EXPECT_THAT(refused.err, HasSubstr("m@1, which is champion, goes by its balanced_accuracy"));
+  }
+}
+
 TEST_F(Tables, VersionsAreComparedOnTheSameRows) {
   // The first one makes no error on its own rows, where the label is something else.
   const Spelling by_side = [](double x, double y, int) {

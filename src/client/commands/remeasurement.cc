@@ -20,6 +20,7 @@
 #include "formats/shard_blob.h"
 #include "formats/text.h"
 #include "protocol/model_name.h"
+#include "protocol/promotion.h"
 #include "table/read_table.h"
 #include "wire/job_convert.h"
 
@@ -210,7 +211,8 @@ std::string withhold_deciding_rows(const engine::LocalModel& newer,
 }
 
 struct Contest {
-  wire::Remeasurement measured;
+  Metrics of_newer;  ///< Both have the metric of the newer one.
+  Metrics of_older;
   std::string remarks;  ///< Lines for people.
 };
 
@@ -224,16 +226,15 @@ Contest measure_both(const Rival& newer,
     found.remarks = withhold_deciding_rows(newer.model, older.model, file, rows);
   }
   const std::string& metric = newer.details.metric;
-  const auto value = [&](const engine::LocalModel& model, const table::Table& table) {
-    const Metrics metrics = model.measure(table, usable_processors(), rows.withheld);
+  const auto measure = [&](const engine::LocalModel& model, const table::Table& table) {
+    Metrics metrics = model.measure(table, usable_processors(), rows.withheld);
     if (!metrics.contains(metric)) {
       throw invalid_input("the rows give no " + metric);
     }
-    return metrics.at(metric);
+    return metrics;
   };
-  found.measured.ours = value(newer.model, rows.of_newer);
-  found.measured.theirs = value(older.model, rows.of_older);
-  found.measured.against = older.details.version;
+  found.of_newer = measure(newer.model, rows.of_newer);
+  found.of_older = measure(older.model, rows.of_older);
   return found;
 }
 
@@ -318,13 +319,26 @@ std::optional<wire::Remeasurement> remeasure(const wire::ModelDetails& ours,
     return std::nullopt;
   }
   const std::string newer = version_reference(ours.model, ours.version);
+  const std::string older = version_reference(theirs.model, theirs.version);
+  wire::Remeasurement measured;
+  measured.ours = found->of_newer.at(ours.metric);
+  measured.theirs = found->of_older.at(ours.metric);
+  measured.against = theirs.version;
   console.err << "measured again on "
               << (file.empty() ? "the validation rows of " + newer : plain_line(file)) << ": "
-              << ours.metric << ' ' << error_text(found->measured.ours) << " of " << newer << ", "
-              << error_text(found->measured.theirs) << " of "
-              << version_reference(theirs.model, theirs.version) << '\n'
+              << ours.metric << ' ' << error_text(measured.ours) << " of " << newer << ", "
+              << error_text(measured.theirs) << " of " << older << '\n'
               << found->remarks << std::flush;
-  return found->measured;
+  if (theirs.metric != ours.metric && found->of_newer.contains(theirs.metric) &&
+      found->of_older.contains(theirs.metric)) {
+    const ml::Objective objective =
+        theirs.labels.empty() ? ml::Objective::kSquaredError : ml::Objective::kCrossEntropy;
+    check_is_no_worse(metric_called(theirs.metric, objective),
+                      {newer, found->of_newer.at(theirs.metric)},
+                      {older, found->of_older.at(theirs.metric)},
+                      request.alias);
+  }
+  return measured;
 }
 
 }  // namespace gradmill::client

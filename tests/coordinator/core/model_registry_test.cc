@@ -127,6 +127,30 @@ TEST_F(ModelRegistryTest, WhatImportedFilesSayOfThemselvesDecidesNothing) {
             "");
 }
 
+TEST_F(ModelRegistryTest, AVersionDoesNotWinByChangingTheMetric) {
+  const auto add_with = [&](const std::string& metric, double error, double balanced) {
+    ModelVersion version = version_of("fraud", error);
+    version.lineage.metric = metric;
+    version.lineage.metrics = {{"balanced_accuracy", balanced}};
+    registry_.add(version);
+  };
+  const auto refusal_of = [&](const char* reference) {
+    return refusal(ErrorCode::kInvalidInput,
+                   [&] { return registry_.promote(reference, "champion", false, 9); });
+  };
+  add_with("balanced_accuracy", 0.2, 0.85);
+  add_with("", 0.1, 0.6);
+  add_with("", 0.1, 0.85);
+  add_with("balanced_accuracy", 0.3, 0.9);
+  EXPECT_EQ(refusal_of("fraud@2"),
+            "fraud@1, which is champion, goes by its balanced_accuracy (0.85), and that of fraud@2 "
+            "is lower (0.6); --force promotes it all the same");
+  EXPECT_EQ(refusal_of("fraud@3"), "") << "as good by the one, and better by the other";
+  EXPECT_EQ(refusal_of("fraud@4"),
+            "fraud@3, which is champion, goes by its error (0.1), and that of fraud@4 is higher "
+            "(0.3); --force promotes it all the same");
+}
+
 TEST_F(ModelRegistryTest, ANewAliasAsksForNothing) {
   EXPECT_EQ(registry_.promote("letters@3", "canary", false, 9).from, 0U);
   EXPECT_EQ(registry_.resolve("letters@canary").version, 3U);

@@ -6,6 +6,7 @@
 #include "base/error.h"
 #include "base/number_text.h"
 #include "protocol/model_name.h"
+#include "protocol/promotion.h"
 
 namespace gradmill::coordinator {
 namespace {
@@ -35,6 +36,15 @@ std::string error_text(const std::optional<double>& error) {
   return error ? number_text(*error) : "none";
 }
 
+/// What `of` has on record of the metric of `judge`. An imported version has no validation error,
+/// and metrics of rows that nobody here has seen.
+std::optional<double> recorded(const ModelVersion& of, const ModelVersion& judge) {
+  const std::string& metric = judge.lineage.metric;
+  return metric.empty() || !of.lineage.validation_error
+             ? of.lineage.validation_error
+             : value_of(metric_called(metric, judge.objective), of.lineage.metrics);
+}
+
 /// Throws unless `version` can stand in for the one that has the alias, and is better than that.
 void check_is_better(const ModelVersion& version,
                      const ModelVersion& before,
@@ -51,13 +61,10 @@ void check_is_better(const ModelVersion& version,
   }
   const bool is_by_error = version.lineage.metric.empty();
   const Metric& metric = metric_called(version.lineage.metric, version.objective);
-  // An imported version has no validation error, and metrics of rows that nobody here has seen.
-  const auto recorded = [&](const ModelLineage& of) {
-    return is_by_error || !of.validation_error ? of.validation_error : value_of(metric, of.metrics);
-  };
-  std::optional<double> ours = recorded(version.lineage);
-  std::optional<double> theirs = recorded(before.lineage);
-  if (measured && measured->against == before.version) {
+  std::optional<double> ours = recorded(version, version);
+  std::optional<double> theirs = recorded(before, version);
+  const bool is_measured = measured && measured->against == before.version;
+  if (is_measured) {
     ours = measured->ours;
     theirs = measured->theirs;
   } else if (ours && theirs && version.lineage.validation_rows != before.lineage.validation_rows) {
@@ -68,6 +75,12 @@ void check_is_better(const ModelVersion& version,
                         " of " + name + " (" + error_text(ours) + ") is not " +
                         (metric.higher_is_better ? "higher" : "lower") + " than that of " + other +
                         " (" + error_text(theirs) + ")" + ending);
+  }
+  ours = recorded(version, before);
+  theirs = recorded(before, before);
+  if (!is_measured && ours && theirs) {  // Who has measured both has seen to this, too.
+    const Metric& of_holder = metric_called(before.lineage.metric, before.objective);
+    check_is_no_worse(of_holder, {name, *ours}, {other, *theirs}, alias);
   }
 }
 

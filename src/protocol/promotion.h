@@ -1,0 +1,24 @@
+// What coordinator and client both ask of a version that is to take an alias from another.
+#pragma once
+
+#include <string>
+
+#include "protocol/metric.h"
+
+namespace gradmill {
+
+/// A version, and its value of some metric.
+struct VersionScore {
+  std::string version;  ///< NAME@VERSION
+  double value = 0;
+};
+
+/// Throws Error(kInvalidInput) if `challenger` is worse than `holder`, which has `alias`, by the
+/// metric that the holder was trained for. Without this rule each of two versions with different
+/// metrics could replace the other.
+void check_is_no_worse(const Metric& of_holder,
+                       const VersionScore& challenger,
+                       const VersionScore& holder,
+                       const std::string& alias);
+
+}  // namespace gradmill
