@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "ml/topology.h"
+#include "protocol/model_name.h"
 #include "protocol/specification_check.h"
 #include "wire/wire_convert.h"
 
@@ -150,6 +151,15 @@ gradmill::PredictionPlan plan_from(const PredictionPlan& plan) {
   to.labelled = plan.labelled;
   check_prediction_plan(to);
   return to;
+}
+
+std::optional<std::string> version_meant_by(const std::string& reference,
+                                            const GetJobResponse& job) {
+  const PredictionStatus& used = job.status.prediction;
+  if (used.version <= 0 || job.model != reference) {
+    return std::nullopt;
+  }
+  return version_reference(used.model, static_cast<std::uint32_t>(used.version));
 }
 
 std::uint32_t rows_max_from(std::int32_t rows_max) {

@@ -2,7 +2,9 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <span>
+#include <string>
 
 #include <wire/coordinator_types.h>
 #include <wire/node_types.h>
@@ -31,6 +33,11 @@ void fill_rows(Rows& to, std::span<const RawRows> parts);
 [[nodiscard]] PredictionPlan to_wire(const gradmill::PredictionPlan& plan);
 /// As check_prediction_plan() wants it.
 [[nodiscard]] gradmill::PredictionPlan plan_from(const PredictionPlan& plan);
+
+/// NAME@VERSION that `job` predicts with, if it was asked for by `reference`. A submission that is
+/// made again means this version, whichever has the alias by now.
+[[nodiscard]] std::optional<std::string> version_meant_by(const std::string& reference,
+                                                          const GetJobResponse& job);
 
 /// How many predictions a request wants, at most kPredictionRowsMax.
 [[nodiscard]] std::uint32_t rows_max_from(std::int32_t rows_max);

@@ -122,14 +122,14 @@ class PredictionJobTest : public testing::Test {
 TEST_F(PredictionJobTest, SubmitsRowsWithTheirLabelsAndShowsTheAccuracy) {
   write_rows("1,2,B\n3,4,Z\n5,6,A\n");
   EXPECT_EQ(submit({"--labelled", "--batch-size", "2", "--priority", "4"}), 0);
-  EXPECT_EQ(link_.calls, std::vector<std::string>{"served model letters"});
+  EXPECT_EQ(link_.calls, (std::vector<std::string>{"job j", "served model letters"}));
   EXPECT_EQ(out_.str(), "3 rows predicted in 2.50 s, accuracy 0.666667\n");
   EXPECT_TRUE(
       err_.str().starts_with("client: rows with a label that letters@3 does not know: 1 of 3"))
       << err_.str();
   EXPECT_EQ(link_.submitted_id, "j");
   EXPECT_EQ(link_.submit_options.priority.level, 4);
-  EXPECT_EQ(link_.submit_options.model, "");
+  EXPECT_EQ(link_.submit_options.model, "letters");
   const PredictionPlan& plan = *link_.specification.prediction();
   EXPECT_EQ(plan.model.version, 3U);
   EXPECT_EQ(plan.model.file, link_.served.file);

@@ -276,6 +276,16 @@ TEST_F(PredictionJobs, ChangeTheirBatchesWhileTheyRun) {
   EXPECT_NE(late.err.find("job j had already ended"), std::string::npos) << late.err;
 }
 
+TEST_F(PredictionJobs, SubmittedAgainAreTheSameThoughTheChampionIsAnother) {
+  ASSERT_EQ(cluster_.client(words("j", "letters.csv", {})).code, 0);
+  ASSERT_EQ(cluster_.train(with(short_job(), {"--seed", "99"})).code, 0);
+  ASSERT_EQ(cluster_.client({"model", "promote", "letters@2", "--force"}).code, 0);
+  const Ended again = cluster_.client(words("j", "letters.csv", {"--output", folder_.path("p")}));
+  EXPECT_EQ(again.code, 0) << again.err;
+  EXPECT_NE(again.err.find("job j was there already, with letters@1"), std::string::npos);
+  EXPECT_EQ(bytes_in(folder_.path("p")), expected_);
+}
+
 TEST_F(PredictionJobs, RunSideBySide) {
   start_long("one");
   start_long("two");

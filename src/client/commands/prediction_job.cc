@@ -22,6 +22,7 @@
 #include "protocol/specification_check.h"
 #include "wire/description.h"
 #include "wire/json.h"
+#include "wire/prediction_convert.h"
 #include "wire/status_convert.h"
 
 namespace gradmill::client {
@@ -38,6 +39,17 @@ int save(const PredictFileRequest& request, CoordinatorClient& link, const Conso
   return write_predictions(output, find_job(link, request.job), link, quiet);
 }
 
+/// The version of the job of this id, if that is there and was asked for by the same name.
+std::optional<std::string> earlier_version(const PredictFileRequest& request,
+                                           CoordinatorClient& link) try {
+  return wire::version_meant_by(request.model, find_job(link, request.job));
+} catch (const Error& error) {
+  if (error.code() != ErrorCode::kNotFound) {
+    throw;
+  }
+  return std::nullopt;
+}
+
 }  // namespace
 
 int run(const PredictFileRequest& request, CoordinatorClient& link, const Console& console) {
@@ -45,12 +57,17 @@ int run(const PredictFileRequest& request, CoordinatorClient& link, const Consol
   check_is_no_part_of("--output", request.output, request.file);
   check_job_id(request.job);
   // One version for all rows, whatever becomes of the alias meanwhile.
-  const ServedModel model = use_served_model(link, request.model, console);
+  const std::optional<std::string> earlier = earlier_version(request, link);
+  const ServedModel model = use_served_model(link, earlier.value_or(request.model), console);
   const Submission submission = prepare(request, model, signature_of(link, model));
   if (!submission.notice.empty()) {
     console.tell(submission.notice);
   }
   submit(link, request.job, submission);
+  if (earlier && earlier != request.model) {
+    console.tell(
+        "job ", request.job, " was there already, with ", *earlier, "; another --id predicts anew");
+  }
   if (!request.wait) {
     show_submitted(request.job, request.format, console);
     return program::kSucceeded;

@@ -14,8 +14,9 @@ Submission prepare(const PredictFileRequest& request,
   const table::Table table = read_rows_for(signature, {request.file}, &incomplete);
   engine::PredictionJob job = engine::make_prediction_job(
       table, incomplete, signature, {model, request.batch_rows.value_or(0), request.labelled});
-  Submission submission = {
-      std::move(job.specification), std::move(job.blobs), {.priority = request.priority}};
+  Submission submission = {std::move(job.specification),
+                           std::move(job.blobs),
+                           {.model = request.model, .priority = request.priority}};
   submission.notice = request.labelled ? "" : label_notice(signature, table);
   for (const std::string& note : job.notes) {
     submission.notice += (submission.notice.empty() ? "" : "; ") + note;

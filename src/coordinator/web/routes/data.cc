@@ -10,6 +10,7 @@
 #include "ml/hyperparameters.h"
 #include "protocol/model_name.h"
 #include "protocol/specification_check.h"
+#include "wire/prediction_convert.h"
 #include "wire/schema_convert.h"
 
 namespace gradmill::coordinator::web {
@@ -168,14 +169,10 @@ wire::JobAccepted train_data(Call& call, const wire::TrainDataRequest& request) 
   return accepted;
 }
 
-/// A request that is made again means the version that its alias stood for the first time,
-/// whichever has the alias by now.
+/// What the request names, or the version that this stood for when it was first made.
 std::string reference_for(const Call& call, const wire::PredictDataRequest& request) try {
   const wire::GetJobResponse first = call.backend.coordinator.jobs().details(request.job_id);
-  const wire::PredictionStatus& used = first.status.prediction;
-  return used.version > 0 && first.model == request.model
-             ? version_reference(used.model, static_cast<std::uint32_t>(used.version))
-             : request.model;
+  return wire::version_meant_by(request.model, first).value_or(request.model);
 } catch (const Error&) {
   return request.model;
 }
