@@ -65,9 +65,10 @@ class JobStore {
   [[nodiscard]] virtual bool tidy() = 0;
   /// Throws if there is no room for those blobs that are not there yet, and `more` bytes.
   virtual void check_room(std::span<const BlobRef> blobs, std::uint64_t more) = 0;
-  /// Writes the blobs of a job that is about to be added, if they are many or large, so that the
-  /// commit, which all others wait for, is short. They stay for as long as somebody keeps the
-  /// result; then tidy() removes those that no job has. Throws if there is no room.
+  /// Writes the blobs of a job that is about to be added, if with those of others that wait for
+  /// their commit they are many or large, so that the commit, which all wait for, is short. The
+  /// result is to be kept until then; once it is gone, tidy() removes those that no job has. Throws
+  /// if there is no room.
   virtual std::shared_ptr<void> put_ahead(std::span<const Blob> blobs) = 0;
   /// Keeps bytes outside of memory for as long as somebody has what it returns; no crash leaves
   /// anything of them. Throws if there is no room that records to come could do without.

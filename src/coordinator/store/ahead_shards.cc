@@ -16,6 +16,30 @@
 
 namespace gradmill::coordinator {
 
+std::shared_ptr<void> AheadShards::leave_to_commit(std::span<const Blob> blobs,
+                                                   std::uint64_t bytes_max) {
+  constexpr std::size_t kFewFiles = 16;
+  Load own{.files = blobs.size()};
+  for (const Blob& blob : blobs) {
+    own.bytes += blob.ref.bytes;
+  }
+  Load all = own;
+  const std::lock_guard lock(mutex_);
+  std::erase_if(left_to_commits_, [](const auto& load) { return load.expired(); });
+  for (const auto& other : left_to_commits_) {
+    if (const auto load = other.lock()) {
+      all.files += load->files;
+      all.bytes += load->bytes;
+    }
+  }
+  if (all.files > kFewFiles || all.bytes >= bytes_max) {
+    return nullptr;
+  }
+  auto left = std::make_shared<Load>(own);
+  left_to_commits_.emplace_back(left);
+  return left;
+}
+
 std::shared_ptr<void> AheadShards::write(std::span<const Blob> blobs) {
   auto digests = std::make_shared<std::vector<Digest>>();
   for (const Blob& blob : blobs) {

@@ -2,6 +2,8 @@
 #pragma once
 
 #include <condition_variable>
+#include <cstddef>
+#include <cstdint>
 #include <functional>
 #include <memory>
 #include <mutex>
@@ -28,6 +30,10 @@ class AheadShards {
   AheadShards(const StatePaths& paths, FileSystem& files, std::mutex& writing, Note note)
       : paths_(paths), files_(files), writing_(writing), note_(std::move(note)) {}
 
+  /// Null unless these, with all that are left to commits already, are a few files and less than
+  /// `bytes_max`. They count among those for as long as the caller keeps the result.
+  [[nodiscard]] std::shared_ptr<void> leave_to_commit(std::span<const Blob> blobs,
+                                                      std::uint64_t bytes_max);
   /// They are awaited() for as long as the caller keeps the result. Throws
   /// std::system_error if there is no room. What cannot be written for another reason is
   /// left to the commit, which writes it or says what is wrong.
@@ -39,6 +45,11 @@ class AheadShards {
   [[nodiscard]] bool has_let_go();
 
  private:
+  struct Load {
+    std::size_t files = 0;
+    std::uint64_t bytes = 0;
+  };
+
   /// Waits until nobody writes any of them. They are the caller's until the result goes.
   [[nodiscard]] std::shared_ptr<void> claim(std::span<const Blob> blobs);
   /// Writes those that are not there as they should be. False if others have gone since they were
@@ -52,8 +63,9 @@ class AheadShards {
 
   mutable std::mutex mutex_;
   std::condition_variable released_;
-  std::set<Digest> claimed_;  // guarded by mutex_, as the next one
+  std::set<Digest> claimed_;  // guarded by mutex_, as the next two
   std::vector<std::weak_ptr<const std::vector<Digest>>> awaited_;
+  std::vector<std::weak_ptr<const Load>> left_to_commits_;
 };
 
 }  // namespace gradmill::coordinator

@@ -38,9 +38,8 @@ namespace {
 
 // Beside its blobs, a job needs room for its first weights, rows and small files.
 constexpr std::uint64_t kBesideBlobs = std::uint64_t{256} << 10U;
-// Less than this, in few files, is written with the commit in no time.
+// Less than this is written with the commit in no time.
 constexpr std::uint64_t kWorthwhile = std::uint64_t{1} << 20U;
-constexpr std::size_t kFewBlobs = 16;
 
 template <class Kind>
 bool has(std::span<const Record> records) {
@@ -180,12 +179,8 @@ class StateFolderStore final : public JobStore {
   }
 
   std::shared_ptr<void> put_ahead(std::span<const Blob> blobs) override {
-    std::uint64_t bytes = 0;
-    for (const Blob& blob : blobs) {
-      bytes += blob.ref.bytes;
-    }
-    if (bytes < kWorthwhile && blobs.size() <= kFewBlobs) {
-      return nullptr;
+    if (std::shared_ptr<void> left = shards_.leave_to_commit(blobs, kWorthwhile)) {
+      return left;
     }
     require_in_place();
     try {

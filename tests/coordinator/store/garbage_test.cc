@@ -398,6 +398,21 @@ TEST_F(StoreGarbage, AShardWrittenAheadGoesUnlessItsJobComes) {
   EXPECT_THAT(store->collect().files, IsEmpty());
 }
 
+TEST_F(StoreGarbage, OfManySmallJobsAtOnceACommitWritesTheDataOfFew) {
+  const auto store = open_state_folder(path());
+  static_cast<void>(store->load());
+  const auto submit = [&](int job) {
+    const std::string name = std::to_string(job);
+    return store->put_ahead(std::vector{make_blob("rows " + name), make_blob("others " + name)});
+  };
+  std::vector<std::shared_ptr<void>> waiting(20);
+  std::ranges::generate(waiting, [&, job = 0]() mutable { return submit(job++); });
+  EXPECT_EQ(names_in(at("shards")).size(), 40U - 16U);
+  waiting.clear();
+  submit(20);
+  EXPECT_EQ(names_in(at("shards")).size(), 40U - 16U) << "one alone is left to its commit";
+}
+
 TEST_F(StoreGarbage, AShardWrittenAheadIsWrittenOnceForAllJobs) {
   FaultyFileSystem files;
   const auto store = open_state_folder(path(), "", files);
