@@ -397,6 +397,20 @@ TEST(ReadTable, NamesWhatIsWrongWithAFile) {
             "/no/such/file: cannot be read: No such file or directory");
 }
 
+TEST(ReadTable, NamesTheLineOfAZeroByte) {
+  for (const std::string end : {"\n", "\r\n", "\r"}) {
+    for (const int lines : {2, 400000}) {
+      std::string text;
+      for (int line = 0; line < lines; ++line) {
+        text += "10000,20000,30000" + end;
+      }
+      text += std::string("1,2") + '\0' + ",3" + end;
+      EXPECT_THAT(error_of([&] { return table_of(text); }),
+                  HasSubstr(": line " + std::to_string(lines + 1) + " has a zero byte"));
+    }
+  }
+}
+
 TEST(ReadTable, OfAFileCutAtAnyByteIsATableOrAnError) {
   const std::string text =
       "kind,\"size, in m\",note\r\nelm,\"1,250.5\",\"a \"\"b\"\"\"\r\nash,2,c\r\n";
