@@ -8,6 +8,20 @@ known=$(
   # Of a configuration of its own, which need not be built.
   find "$1/tests/fuzz" -name '*_fuzz.cc' -printf 'fuzz.%f\n' | sed 's/_fuzz\.cc$//'
 )
+# Each test by all that it may be called. Of a suite with parameters: INSTANCE/SUITE.CASE/PARAMETER, or
+# SUITE.CASE<TYPE.
+declare -A is_known
+while read -r name; do
+  is_known[$name]=1
+done < <(awk '{
+  for (rest = $1; ; rest = substr(rest, RSTART + 1)) {
+    for (head = rest; head != ""; ) {
+      print head
+      if (!sub(/[\/<][^\/<]*$/, "", head)) break
+    }
+    if (!match(rest, /[.\/]/)) break
+  }
+}' <<<"$known")
 failures=0
 complain() {
   echo "tests/FAULTS.md: $*" >&2
@@ -29,9 +43,7 @@ while IFS='|' read -r number what injected expected tests rest; do
     complain "case $number names no test, and no reason for having none"
   fi
   for name in $names; do
-    # Of a suite with parameters: INSTANCE/SUITE.CASE/PARAMETER, or SUITE.CASE<TYPE.
-    grep -qE "(^|[./])${name//./\\.}([/<].*)?$" <<<"$known" ||
-      complain "case $number names $name, which ctest does not know"
+    [ -n "${is_known[$name]:-}" ] || complain "case $number names $name, which ctest does not know"
   done
 done <<<"$cases"
 

@@ -176,7 +176,7 @@ TextInput::TextInput(ByteInput& bytes) : bytes_(bytes) {
       throw invalid_input(bytes_.name() + ": is no text");
     }
   }
-  if (is_binary(first_)) {
+  if (is_binary(first_) || first_.find('\0') != std::string::npos) {
     throw invalid_input(bytes_.name() + ": is no text but a binary file; " + kSaveAsCsv);
   }
 }
@@ -186,7 +186,10 @@ TextInput::~TextInput() = default;
 bool TextInput::read(std::string& text) {
   const std::size_t before = text.size();
   if (read_piece(text)) {
-    check_piece(std::string_view(text).substr(before));
+    if (text.find('\0', before) != std::string::npos) {
+      throw invalid_input(bytes_.name() +
+                          ": begins as text and goes on with zero bytes; is it damaged?");
+    }
     last_ = text.size() > before ? text.back() : last_;
     return true;
   }
@@ -195,19 +198,6 @@ bool TextInput::read(std::string& text) {
   }
   text += last_ = '\n';
   return true;
-}
-
-void TextInput::check_piece(std::string_view piece) {
-  const std::string_view sound = piece.substr(0, piece.find('\0'));
-  line_feeds_ += static_cast<std::size_t>(std::ranges::count(sound, '\n'));
-  if (line_feeds_ == 0) {
-    returns_ += static_cast<std::size_t>(std::ranges::count(sound, '\r'));
-  }
-  if (sound.size() < piece.size()) {
-    throw invalid_input(
-        bytes_.name() + ": line " + std::to_string(1 + (line_feeds_ > 0 ? line_feeds_ : returns_)) +
-        " has a zero byte, which no text has; if the file is not damaged, take that out");
-  }
 }
 
 bool TextInput::read_piece(std::string& text) {

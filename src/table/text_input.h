@@ -4,7 +4,6 @@
 #include <cstddef>
 #include <memory>
 #include <string>
-#include <string_view>
 
 #include "table/byte_input.h"
 
@@ -22,23 +21,19 @@ class TextInput {
   ~TextInput();
 
   /// Appends the next piece, some MiB at most. Returns whether there was one. All together end with
-  /// the end of a line. Throws Error(kInvalidInput) if the file cannot be read, has a zero
-  /// byte, or ends amid its packed data.
+  /// the end of a line. Throws Error(kInvalidInput) if the file cannot be read or ends amid its
+  /// packed data.
   bool read(std::string& text);
 
  private:
   class Utf16;
 
   bool read_piece(std::string& text);
-  /// Counts its lines. Throws if it has a zero byte.
-  void check_piece(std::string_view piece);
 
   ByteInput& bytes_;
   std::unique_ptr<Utf16> utf16_;  // null for UTF-8
   std::string first_;             // of the text: read to know what the file is
   char last_ = '\n';              // that was read
-  std::size_t line_feeds_ = 0;
-  std::size_t returns_ = 0;  // which end the lines of a text without line feeds
 };
 
 /// `text` as it is if that is UTF-8; else as what its bytes mean in Windows-1252, in which old
