@@ -55,13 +55,15 @@ constexpr auto kForeign = std::to_array<Foreign>({
     {"\x28\xB5\x2F\xFD", "packed with zstd", kUnpackFirst},
 });
 
-/// Whether there are more control characters than the odd one that gets into a text.
+/// Whether there are more control characters than the odd one that gets into a text, or zero bytes
+/// as in the header of a database's file.
 bool is_binary(std::string_view start) {
   const std::string_view sample = start.substr(0, 4096);
   const auto controls = std::count_if(sample.begin(), sample.end(), [](unsigned char byte) {
     return byte < '\t' || (byte > '\r' && byte < ' ');
   });
-  return controls > 1 + std::ssize(sample) / 32;
+  const std::string_view first_line = sample.substr(0, sample.find_first_of("\r\n"));
+  return controls > 1 + std::ssize(sample) / 32 || std::ranges::count(first_line, '\0') > 1;
 }
 
 bool is_arff(std::string_view start) {
@@ -176,7 +178,7 @@ TextInput::TextInput(ByteInput& bytes) : bytes_(bytes) {
       throw invalid_input(bytes_.name() + ": is no text");
     }
   }
-  if (is_binary(first_) || first_.find('\0') != std::string::npos) {
+  if (is_binary(first_)) {
     throw invalid_input(bytes_.name() + ": is no text but a binary file; " + kSaveAsCsv);
   }
 }
@@ -186,10 +188,6 @@ TextInput::~TextInput() = default;
 bool TextInput::read(std::string& text) {
   const std::size_t before = text.size();
   if (read_piece(text)) {
-    if (text.find('\0', before) != std::string::npos) {
-      throw invalid_input(bytes_.name() +
-                          ": begins as text and goes on with zero bytes; is it damaged?");
-    }
     last_ = text.size() > before ? text.back() : last_;
     return true;
   }

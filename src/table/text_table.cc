@@ -173,6 +173,12 @@ class TextReader {
     const std::size_t before = text_.size();
     while (input_.read(text_) && text_.size() <= std::min(2 * before, kRowBytesMax)) {
     }
+    if (const std::size_t zero = text_.find('\0', before); zero != std::string::npos) {
+      skip(zero);
+      throw invalid_input(
+          file_.name + ": line " + std::to_string(line_) +
+          " has a zero byte, which no text has; if the file is not damaged, take that out");
+    }
     return text_.size() > before;
   }
 

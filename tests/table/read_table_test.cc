@@ -400,8 +400,8 @@ TEST(ReadTable, NamesWhatIsWrongWithAFile) {
 TEST(ReadTable, NamesTheLineOfAZeroByte) {
   for (const std::string end : {"\n", "\r\n", "\r"}) {
     for (const int lines : {2, 400000}) {
-      std::string text;
-      for (int line = 0; line < lines; ++line) {
+      std::string text = "1,\"a\nb\",3" + end;
+      for (int line = 2; line < lines; ++line) {
         text += "10000,20000,30000" + end;
       }
       text += std::string("1,2") + '\0' + ",3" + end;
@@ -409,6 +409,8 @@ TEST(ReadTable, NamesTheLineOfAZeroByte) {
                   HasSubstr(": line " + std::to_string(lines + 1) + " has a zero byte"));
     }
   }
+  const std::string header = std::string("\3ab\0\0c\r", 7) + std::string(4000, '1');
+  EXPECT_THAT(error_of([&] { return table_of(header); }), HasSubstr("binary file"));
 }
 
 TEST(ReadTable, OfAFileCutAtAnyByteIsATableOrAnError) {
