@@ -284,6 +284,11 @@ TEST_F(PredictionJobs, SubmittedAgainAreTheSameThoughTheChampionIsAnother) {
   EXPECT_EQ(again.code, 0) << again.err;
   EXPECT_NE(again.err.find("job j was there already, with letters@1"), std::string::npos);
   EXPECT_EQ(bytes_in(folder_.path("p")), expected_);
+
+  ASSERT_EQ(cluster_.client({"model", "delete", "letters@1"}).code, 0);
+  EXPECT_NE(
+      cluster_.client(words("j", "letters.csv", {})).err.find("job output j, or use another --id"),
+      std::string::npos);
 }
 
 TEST_F(PredictionJobs, RunSideBySide) {

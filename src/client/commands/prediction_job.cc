@@ -50,6 +50,20 @@ std::optional<std::string> earlier_version(const PredictFileRequest& request,
   return std::nullopt;
 }
 
+/// Throws Error(kInvalidInput) that names the job if its version is gone.
+ServedModel model_of_job(const std::string& job,
+                         const std::string& version,
+                         CoordinatorClient& link) try {
+  return find_served_model(link, version);
+} catch (const Error& error) {
+  if (error.code() != ErrorCode::kNotFound) {
+    throw;
+  }
+  throw invalid_input("job " + job + " is there already, with " + version +
+                      ", which is deleted; see " + program_name() + " job output " + job +
+                      ", or use another --id");
+}
+
 }  // namespace
 
 int run(const PredictFileRequest& request, CoordinatorClient& link, const Console& console) {
@@ -58,7 +72,8 @@ int run(const PredictFileRequest& request, CoordinatorClient& link, const Consol
   check_job_id(request.job);
   // One version for all rows, whatever becomes of the alias meanwhile.
   const std::optional<std::string> earlier = earlier_version(request, link);
-  const ServedModel model = use_served_model(link, earlier.value_or(request.model), console);
+  const ServedModel model = earlier ? model_of_job(request.job, *earlier, link)
+                                    : use_served_model(link, request.model, console);
   const Submission submission = prepare(request, model, signature_of(link, model));
   if (!submission.notice.empty()) {
     console.tell(submission.notice);
