@@ -30,8 +30,8 @@ class AheadShards {
   AheadShards(const StatePaths& paths, FileSystem& files, std::mutex& writing, Note note)
       : paths_(paths), files_(files), writing_(writing), note_(std::move(note)) {}
 
-  /// Null unless these, with all that are left to commits already, are a few files and less than
-  /// `bytes_max`. They count among those for as long as the caller keeps the result.
+  /// Books the blobs for a commit to write, until the caller lets the result go. Null if all booked
+  /// ones would then be more than a few files, or reach `bytes_max`: these are for write().
   [[nodiscard]] std::shared_ptr<void> leave_to_commit(std::span<const Blob> blobs,
                                                       std::uint64_t bytes_max);
   /// They are awaited() for as long as the caller keeps the result. Throws
