@@ -530,7 +530,9 @@ struct PromoteModelRequest {
   2: string alias_name = "champion",  // champion, or any other
   3: bool force,        // even if its validation error is not lower than the present one's
   4: common.CallId call_id,
-  5: optional Remeasurement measured  // needed unless both were validated on the same rows
+  5: optional Remeasurement measured  // needed unless both were validated on the same rows; who
+                                      // sends it has seen that the version is no worse by the
+                                      // metric of the present one, too
 }
 
 struct PromoteModelResponse {

@@ -14,8 +14,8 @@ struct VersionScore {
 };
 
 /// Throws Error(kInvalidInput) if `challenger` is worse than `holder`, which has `alias`, by the
-/// metric that the holder was trained for. Without this rule each of two versions with different
-/// metrics could replace the other.
+/// holder's metric. Without this rule each of two versions with different metrics could replace the
+/// other. It is not for a holder with a doubt, which may owe its figure to guessing.
 void check_is_no_worse(const Metric& of_holder,
                        const VersionScore& challenger,
                        const VersionScore& holder,

@@ -320,17 +320,17 @@ std::optional<wire::Remeasurement> remeasure(const wire::ModelDetails& ours,
   }
   const std::string newer = version_reference(ours.model, ours.version);
   const std::string older = version_reference(theirs.model, theirs.version);
-  wire::Remeasurement measured;
-  measured.ours = found->of_newer.at(ours.metric);
-  measured.theirs = found->of_older.at(ours.metric);
-  measured.against = theirs.version;
-  console.err << "measured again on "
-              << (file.empty() ? "the validation rows of " + newer : plain_line(file)) << ": "
-              << ours.metric << ' ' << error_text(measured.ours) << " of " << newer << ", "
-              << error_text(measured.theirs) << " of " << older << '\n'
-              << found->remarks << std::flush;
-  if (theirs.metric != ours.metric && found->of_newer.contains(theirs.metric) &&
-      found->of_older.contains(theirs.metric)) {
+  const auto tell_of = [&](const std::string& metric) {
+    console.err << "measured again on "
+                << (file.empty() ? "the validation rows of " + newer : plain_line(file)) << ": "
+                << metric << ' ' << error_text(found->of_newer.at(metric)) << " of " << newer
+                << ", " << error_text(found->of_older.at(metric)) << " of " << older << '\n';
+  };
+  tell_of(ours.metric);
+  console.err << found->remarks << std::flush;
+  if (theirs.metric != ours.metric && theirs.doubt.empty() &&
+      found->of_newer.contains(theirs.metric) && found->of_older.contains(theirs.metric)) {
+    tell_of(theirs.metric);
     const ml::Objective objective =
         theirs.labels.empty() ? ml::Objective::kSquaredError : ml::Objective::kCrossEntropy;
     check_is_no_worse(metric_called(theirs.metric, objective),
@@ -338,6 +338,10 @@ std::optional<wire::Remeasurement> remeasure(const wire::ModelDetails& ours,
                       {older, found->of_older.at(theirs.metric)},
                       request.alias);
   }
+  wire::Remeasurement measured;
+  measured.ours = found->of_newer.at(ours.metric);
+  measured.theirs = found->of_older.at(ours.metric);
+  measured.against = theirs.version;
   return measured;
 }
 

@@ -80,7 +80,7 @@ std::optional<Request> parse_promote(const Words& words) {
   PromoteModelRequest request;
   CommandLine line(program_name() + " model promote",
                    "Points an alias at a version, if that is better on the same rows than the "
-                   "version it stands for now.");
+                   "version it stands for now; if that has another metric, also no worse by this.");
   line.positional(kModel, "NAME@VERSION or NAME@ALIAS")
       .option("--validation",
               "FILE",

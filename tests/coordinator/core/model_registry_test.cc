@@ -149,6 +149,13 @@ TEST_F(ModelRegistryTest, AVersionDoesNotWinByChangingTheMetric) {
   EXPECT_EQ(refusal_of("fraud@4"),
             "fraud@3, which is champion, goes by its error (0.1), and that of fraud@4 is higher "
             "(0.3); --force promotes it all the same");
+
+  ModelVersion guessing = version_of("fraud", 0.05);
+  guessing.lineage.metrics = {{"balanced_accuracy", 0.5}};
+  guessing.lineage.doubt = "it is no better than guessing";
+  registry_.add(guessing);
+  registry_.promote("fraud@5", "champion", true, 9);
+  EXPECT_EQ(refusal_of("fraud@4"), "");
 }
 
 TEST_F(ModelRegistryTest, ANewAliasAsksForNothing) {

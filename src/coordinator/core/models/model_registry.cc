@@ -45,7 +45,8 @@ std::optional<double> recorded(const ModelVersion& of, const ModelVersion& judge
              : value_of(metric_called(metric, judge.objective), of.lineage.metrics);
 }
 
-/// Throws unless `version` can stand in for the one that has the alias, and is better than that.
+/// Throws unless `version` can stand in for the one that has the alias, is better than that by its
+/// own metric, and no worse by the other one's.
 void check_is_better(const ModelVersion& version,
                      const ModelVersion& before,
                      const std::string& alias,
@@ -78,7 +79,8 @@ void check_is_better(const ModelVersion& version,
   }
   ours = recorded(version, before);
   theirs = recorded(before, before);
-  if (!is_measured && ours && theirs) {  // Who has measured both has seen to this, too.
+  // Of a measurement only one metric arrives here: whoever sends it has compared the other.
+  if (!is_measured && ours && theirs && before.lineage.doubt.empty()) {
     const Metric& of_holder = metric_called(before.lineage.metric, before.objective);
     check_is_no_worse(of_holder, {name, *ours}, {other, *theirs}, alias);
   }

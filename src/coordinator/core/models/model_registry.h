@@ -74,8 +74,9 @@ class ModelRegistry {
                                                         std::int64_t ended_ms) const;
 
   /// Points the alias at this version if the alias is new, or if the version is better on
-  /// the same rows than the one it points at now, by their records or as `measured`; always if
-  /// `force`. If it points there already, that is where the move comes from.
+  /// the same rows than the one it points at now, by their records or as `measured`, and by their
+  /// records no worse by that one's metric; always if `force`. If it points there already, that is
+  /// where the move comes from.
   AliasMove promote(std::string_view reference,
                     const std::string& alias,
                     bool force,
