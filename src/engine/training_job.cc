@@ -13,6 +13,7 @@
 #include "base/error.h"
 #include "base/freed_memory.h"
 #include "base/number.h"
+#include "base/number_text.h"
 #include "engine/budget.h"
 #include "engine/far_values.h"
 #include "engine/recipe.h"
@@ -54,16 +55,26 @@ std::vector<std::string> with_targets_last(const table::Header& header) {
   return names;
 }
 
-/// Training squares targets and adds that up.
-void check_targets(const ml::Shard& truth, const std::vector<std::string>& names) {
+/// Training squares targets and adds that up. `truth` is that of `rows`.
+void check_targets(const ml::Shard& truth,
+                   const Rows& rows,
+                   const std::vector<std::string>& names) {
   for (std::size_t k = 0; k < truth.amounts; ++k) {
+    const std::string column = "column " + formats::in_quotes(names[k]);
     double largest = 0;
-    for (std::size_t n = k; n < truth.targets.size(); n += truth.amounts) {
-      largest = std::max(largest, std::abs(truth.targets[n]));
+    for (std::size_t n = 0; n < rows.size(); ++n) {
+      const double target = truth.targets[n * truth.amounts + k];
+      if (std::abs(target) > 1e100) {
+        throw invalid_input(column + " has " + number_text(target) + " in row " +
+                            std::to_string(rows[n] + 1) +
+                            ", and no target may be beyond 1e100; if that is a code for a gap, "
+                            "take it out, else give the targets in another unit");
+      }
+      largest = std::max(largest, std::abs(target));
     }
-    if (largest > 1e100 || (largest > 0 && largest < 1e-100)) {
-      throw invalid_input("the largest target in column " + formats::in_quotes(names[k]) +
-                          " is not between 1e-100 and 1e100; give them in another unit");
+    if (largest > 0 && largest < 1e-100) {
+      throw invalid_input("the largest target in " + column +
+                          " is below 1e-100; give them in another unit");
     }
   }
 }
@@ -339,7 +350,8 @@ class JobMaker {
                                            : shard_count(rows_.size() + held_out_.size(),
                                                          signature_.encoder.features()));
     }
-    check_targets(signature_.truth(data_.training, rows_), signature_.encoder.header().targets);
+    check_targets(
+        signature_.truth(data_.training, rows_), rows_, signature_.encoder.header().targets);
   }
 
   /// The names of the targets, and of the columns that make features.

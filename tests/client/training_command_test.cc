@@ -120,7 +120,7 @@ TEST_F(TrainingCommandTest, TheWholeRecipeIsSubmitted) {
   EXPECT_EQ(out_.str(), "final validation error: 0.250000\n");
 }
 
-TEST_F(TrainingCommandTest, TargetsWhoseSquaresVanishAreRefused) {
+TEST_F(TrainingCommandTest, TargetsWhoseSquaresVanishOrOverflowAreRefused) {
   request_.rule.objective = ml::Objective::kSquaredError;
   request_.columns.task = table::Task::kRegression;
   request_.amounts = 2;
@@ -128,8 +128,11 @@ TEST_F(TrainingCommandTest, TargetsWhoseSquaresVanishAreRefused) {
   write("train_2.txt", "1,1,-3e-200\n");
   write("validate_1.txt", "1,1,1\n");
   EXPECT_EQ(refusal(),
-            "the largest target in column '3' is not between 1e-100 and 1e100; give them in "
-            "another unit");
+            "the largest target in column '3' is below 1e-100; give them in another unit");
+  write("train_2.txt", "1,1,-1.5e308\n");
+  EXPECT_EQ(refusal(),
+            "column '3' has -1.5e+308 in row 3, and no target may be beyond 1e100; if that is a "
+            "code for a gap, take it out, else give the targets in another unit");
   write("train_2.txt", "1,1,0.5\n");
   EXPECT_EQ(refusal(), "accepted");
   write("train_1.txt", "1,0,0\n");
