@@ -402,6 +402,15 @@ TEST_F(WorkerTest, ATaskThatItsCoordinatorNoLongerAsksForGivesWay) {
   EXPECT_EQ(run_until_free(worker, kFence, other).state, TaskState::kDone);
 }
 
+TEST_F(WorkerTest, ATaskOfASilentCoordinatorGivesWayToThatOfAnother) {
+  Worker worker({.lease = seconds(600), .orphaned_after = milliseconds(20)}, load(0));
+  const Fence another{.coordinator = "another", .epoch = 1};
+  worker.put_blob(kFence, shard_);
+  worker.put_blob(another, shard_);
+  ASSERT_EQ(worker.run(kFence, endless(1), milliseconds(1)).state, TaskState::kRunning);
+  EXPECT_EQ(run_until_free(worker, another, request(1)).state, TaskState::kDone);
+}
+
 TEST_F(WorkerTest, KnowsWhenACoordinatorWasHeardAndItsOwnAge) {
   Worker worker({}, load(0));
   EXPECT_EQ(worker.last_heard(kFence.coordinator), TimePoint{});

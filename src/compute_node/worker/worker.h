@@ -47,7 +47,7 @@ struct WorkerOptions {
   std::uint64_t result_bytes_max = std::uint64_t{1} << 28U;
   /// A coordinator that is not heard of for this long loses its tasks.
   std::chrono::milliseconds lease{30'000};
-  /// A coordinator that is heard of for this long without asking for a task has forgotten it.
+  /// A coordinator that does not ask for a task for this long has forgotten it, or is gone.
   std::chrono::milliseconds orphaned_after{5000};
   TaskFaults faults{};
 };

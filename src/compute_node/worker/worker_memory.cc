@@ -68,6 +68,7 @@ void Worker::free_slot_of_orphan(const Fence& offering) {
   if (busy_ < options_.slots) {
     return;
   }
+  const TimePoint now = Clock::now();
   std::uint32_t running = 0;
   const NodeTask* orphan = nullptr;
   for (const auto& [key, task] : tasks_) {
@@ -77,7 +78,7 @@ void Worker::free_slot_of_orphan(const Fence& offering) {
     ++running;
     const std::string& coordinator = std::get<0>(key);
     if ((coordinator == offering.coordinator && task->epoch != offering.epoch) ||
-        fences_.last_heard(coordinator) - task->asked_at > options_.orphaned_after) {
+        now - task->asked_at > options_.orphaned_after) {
       orphan = task.get();
     }
   }
