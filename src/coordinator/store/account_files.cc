@@ -14,6 +14,7 @@
 #include "base/utc_time.h"
 #include "coordinator/store/files/file_batch.h"
 #include "coordinator/store/files/file_identity.h"
+#include "coordinator/store/files/folder_lock.h"
 #include "coordinator/store/files/room_reserve.h"
 #include "coordinator/store/files/sealed_file.h"
 #include "coordinator/store/job_files.h"
@@ -23,7 +24,8 @@ namespace {
 
 class AccountFile final : public AccountStore {
  public:
-  AccountFile(std::string folder, FileSystem& files) : folder_(std::move(folder)), files_(files) {}
+  AccountFile(const std::string& state, FileSystem& files)
+      : state_(state), folder_(state + "/users"), files_(files) {}
 
   std::string load() override {
     // What merely cannot be seen must not open the page to all.
@@ -43,6 +45,7 @@ class AccountFile final : public AccountStore {
   }
 
   void save(std::string_view text) override try {
+    state_.require_in_place();
     // On a full disk somebody must sign in to make room, and whoever filled it may have to go.
     const std::string reserve = folder_ + "/reserve";
     if (is_real_folder(folder_)) {
@@ -72,6 +75,7 @@ class AccountFile final : public AccountStore {
     batch.apply();
   }
 
+  const HeldFolder state_;
   const std::string folder_;
   FileSystem& files_;
   const std::string path_ = folder_ + "/accounts";
@@ -79,7 +83,7 @@ class AccountFile final : public AccountStore {
 
 class AuditFiles final : public AuditStore {
  public:
-  explicit AuditFiles(std::string folder) : folder_(std::move(folder)) {
+  explicit AuditFiles(const std::string& state) : state_(state), folder_(state + "/users") {
     for (const std::string& name : names_below(folder_)) {
       if (const std::string path = folder_ + '/' + name;
           name.starts_with("audit.") && is_log(path)) {
@@ -95,6 +99,7 @@ class AuditFiles final : public AuditStore {
 
   void append(std::string_view line) override try {
     const std::lock_guard lock(mutex_);
+    state_.require_in_place();
     FileSystem& files = real_file_system();
     files.make_folder(folder_);
     require_own(newer_);
@@ -150,6 +155,7 @@ class AuditFiles final : public AuditStore {
     }
   }
 
+  const HeldFolder state_;
   const std::string folder_;
   const std::string newer_ = folder_ + "/audit.log";
   const std::string older_ = folder_ + "/audit.1.log";
@@ -160,11 +166,11 @@ class AuditFiles final : public AuditStore {
 
 std::unique_ptr<AccountStore> open_account_file(const std::string& state_folder,
                                                 FileSystem& files) {
-  return std::make_unique<AccountFile>(state_folder + "/users", files);
+  return std::make_unique<AccountFile>(state_folder, files);
 }
 
 std::unique_ptr<AuditStore> open_audit_files(const std::string& state_folder) {
-  return std::make_unique<AuditFiles>(state_folder + "/users");
+  return std::make_unique<AuditFiles>(state_folder);
 }
 
 }  // namespace gradmill::coordinator

@@ -13,6 +13,7 @@
 #include "base/random_id.h"
 #include "coordinator/store/files/file_batch.h"
 #include "coordinator/store/files/file_identity.h"
+#include "coordinator/store/files/folder_lock.h"
 #include "coordinator/store/files/own_file.h"
 
 namespace gradmill::coordinator {
@@ -41,7 +42,8 @@ std::optional<OpenTable> open_own_table(const std::string& path) {
 
 class TableFiles final : public TableStore {
  public:
-  TableFiles(std::string folder, FileSystem& files) : folder_(std::move(folder)), files_(files) {
+  TableFiles(const std::string& state, FileSystem& files)
+      : state_(state), folder_(state + "/tables"), files_(files) {
     for (const std::string& name : names_below(folder_)) {
       if (name.ends_with(kTemporarySuffix) && is_own_file(path_of(name))) {
         try_remove(files_, path_of(name));
@@ -53,6 +55,7 @@ class TableFiles final : public TableStore {
                   const std::function<void(const Write&)>& fill,
                   const std::function<void(OpenTable)>& check) override {
     constexpr std::size_t kTablesMax = 10'000;
+    state_.require_in_place();
     const std::string temporary = path_of(random_id(2 * Digest::kBytes).append(kTemporarySuffix));
     try {
       files_.make_folder(folder_);
@@ -133,6 +136,7 @@ class TableFiles final : public TableStore {
   }
 
   [[nodiscard]] OpenTable at(const std::string& id) const {
+    state_.require_in_place();
     std::optional<OpenTable> table = find(id);
     if (!table) {
       throw Error(ErrorCode::kNotFound, "there is no uploaded table " + quoted_value(id, 64));
@@ -161,6 +165,7 @@ class TableFiles final : public TableStore {
     return sum.finish();
   }
 
+  const HeldFolder state_;
   const std::string folder_;
   FileSystem& files_;
   std::mutex naming_;  // Two may upload the same table at once.
@@ -169,7 +174,7 @@ class TableFiles final : public TableStore {
 }  // namespace
 
 std::unique_ptr<TableStore> open_table_files(const std::string& state_folder, FileSystem& files) {
-  return std::make_unique<TableFiles>(state_folder + "/tables", files);
+  return std::make_unique<TableFiles>(state_folder, files);
 }
 
 }  // namespace gradmill::coordinator

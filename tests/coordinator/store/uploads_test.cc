@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/error.h"
+#include "coordinator/store/account_files.h"
 #include "coordinator/store/support.h"
 #include "coordinator/store/table_files.h"
 
@@ -25,6 +26,29 @@ TEST_F(StoreUploads, WhoHasOpenedATableReadsItAgainThoughItIsDeleted) {
     EXPECT_EQ(uploads.bytes_for_turn(file), stored.bytes);
     EXPECT_EQ(uploads.read(file).rows(), 2U);
   }
+}
+
+TEST_F(StoreUploads, NeitherTablesNorUsersGoToAFolderThatHasTakenThePlaceOfOurs) {
+  const auto add_to = [](TableStore& tables, const std::string& name) {
+    return tables.add(
+        name, [](const auto& write) { write("1,2\n"); }, [](const OpenTable&) {});
+  };
+  const auto store = open_state_folder(path());
+  const auto tables = open_table_files(path());
+  const auto accounts = open_account_file(path());
+  const auto audit = open_audit_files(path());
+  accounts->save("ours");
+  std::filesystem::remove_all(path());
+  const auto successor = open_state_folder(path());
+  open_account_file(path())->save("theirs");
+  const StoredTable theirs = add_to(*open_table_files(path()), "theirs.csv");
+
+  EXPECT_THROW(accounts->save("ours again"), Error);
+  EXPECT_THROW(audit->append("{}"), Error);
+  EXPECT_THROW(add_to(*tables, "ours.csv"), Error);
+  EXPECT_THROW(tables->remove(theirs.id), Error);
+  EXPECT_EQ(open_account_file(path())->load(), "theirs");
+  EXPECT_EQ(open_table_files(path())->list().size(), 1U);
 }
 
 TEST_F(StoreUploads, ATableBeyondTheLimitIsRefusedBeforeItWaitsForATurn) {

@@ -14,7 +14,6 @@
 #include <sys/stat.h>
 
 #include "base/error.h"
-#include "coordinator/store/files/file_identity.h"
 
 namespace gradmill::coordinator {
 namespace {
@@ -151,5 +150,15 @@ void FolderLock::hold_also(const std::vector<std::string>& names) {
 }
 
 bool FolderLock::is_in_place() const { return identity_of(file_) == identity_of(fd_); }
+
+HeldFolder::HeldFolder(const std::string& folder)
+    : lock_file_(folder + "/lock"), lock_(identity_of(lock_file_)) {}
+
+void HeldFolder::require_in_place() const {
+  if (identity_of(lock_file_) != lock_) {
+    throw Error(ErrorCode::kFailed,
+                "the state folder is gone, or was replaced: restart the coordinator");
+  }
+}
 
 }  // namespace gradmill::coordinator

@@ -1,10 +1,12 @@
 // One process a state folder.
 #pragma once
 
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "base/descriptor.h"
+#include "coordinator/store/files/file_identity.h"
 
 namespace gradmill::coordinator {
 
@@ -39,6 +41,20 @@ class FolderLock {
   std::vector<Descriptor> held_;
   std::string file_;
   int fd_ = -1;
+};
+
+/// For what writes by name into a state folder that a FolderLock of this process holds: the name
+/// may come to stand for the folder of another coordinator. Thread-safe.
+class HeldFolder {
+ public:
+  explicit HeldFolder(const std::string& folder);
+
+  /// Throws Error(kFailed) unless the name still stands for the folder that is held.
+  void require_in_place() const;
+
+ private:
+  std::string lock_file_;
+  std::optional<FileIdentity> lock_;  // No other file gets it, since the FolderLock keeps it open.
 };
 
 }  // namespace gradmill::coordinator
