@@ -403,12 +403,23 @@ TEST_F(WorkerTest, ATaskThatItsCoordinatorNoLongerAsksForGivesWay) {
 }
 
 TEST_F(WorkerTest, ATaskOfASilentCoordinatorGivesWayToThatOfAnother) {
-  Worker worker({.lease = seconds(600), .orphaned_after = milliseconds(20)}, load(0));
+  Worker worker({.lease = seconds(600), .orphaned_for_others_after = milliseconds(20)}, load(0));
   const Fence another{.coordinator = "another", .epoch = 1};
   worker.put_blob(kFence, shard_);
   worker.put_blob(another, shard_);
   ASSERT_EQ(worker.run(kFence, endless(1), milliseconds(1)).state, TaskState::kRunning);
   EXPECT_EQ(run_until_free(worker, another, request(1)).state, TaskState::kDone);
+}
+
+TEST_F(WorkerTest, ATaskWhosePollWasLostDoesNotGiveWayToAnotherCoordinator) {
+  Worker worker({.orphaned_after = milliseconds(0)}, load(0));
+  const Fence another{.coordinator = "another", .epoch = 1};
+  worker.put_blob(kFence, shard_);
+  worker.put_blob(another, shard_);
+  ASSERT_EQ(worker.run(kFence, endless(1), milliseconds(1)).state, TaskState::kRunning);
+  static_cast<void>(worker.heartbeat(kFence, {"j"}));
+  EXPECT_EQ(worker.run(another, request(1), milliseconds(0)).state, TaskState::kBusy);
+  EXPECT_EQ(worker.poll(kFence, endless(1).task, milliseconds(0)).state, TaskState::kRunning);
 }
 
 TEST_F(WorkerTest, KnowsWhenACoordinatorWasHeardAndItsOwnAge) {

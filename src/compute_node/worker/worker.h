@@ -49,6 +49,10 @@ struct WorkerOptions {
   std::chrono::milliseconds lease{30'000};
   /// A coordinator that does not ask for a task for this long has forgotten it, or is gone.
   std::chrono::milliseconds orphaned_after{5000};
+  /// The same if another coordinator wants the slot, which knows nothing of the task. After one
+  /// lost call the owner may take 11 s to ask again: its deadline, the node's time aside, and a new
+  /// connection.
+  std::chrono::milliseconds orphaned_for_others_after{15'000};
   TaskFaults faults{};
 };
 

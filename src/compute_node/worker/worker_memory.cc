@@ -76,9 +76,10 @@ void Worker::free_slot_of_orphan(const Fence& offering) {
       continue;
     }
     ++running;
-    const std::string& coordinator = std::get<0>(key);
-    if ((coordinator == offering.coordinator && task->epoch != offering.epoch) ||
-        now - task->asked_at > options_.orphaned_after) {
+    const auto unasked = now - task->asked_at;
+    if (std::get<0>(key) == offering.coordinator
+            ? task->epoch != offering.epoch || unasked > options_.orphaned_after
+            : unasked > options_.orphaned_for_others_after) {
       orphan = task.get();
     }
   }
