@@ -188,11 +188,15 @@ TEST(Connection, BoundsACallWhoseRequestNobodyReads) {
 
 TEST(Connection, ALargeCallOverASlowNetworkHasTimeWhileItsBytesGo) {
   const std::string text(7 << 20, 'x');
+  // Made beforehand: with a sanitizer that takes seconds, which would be a silence of the peer.
+  const std::size_t call = hello_call(text).size();
+  const std::string answer = hello_answer(text);
   RawListener listener;
   const std::jthread server([&] {
     RawPeer peer = listener.accept();
-    peer.receive_slowly(hello_call(text).size());
-    peer.send_slowly(hello_answer(text), 64 << 10);
+    const std::string received = peer.receive_slowly(call);
+    peer.send_slowly(answer, 64 << 10);
+    EXPECT_EQ(received.size(), call);
   });
   NodeConnection connection(listener.address());
   EXPECT_EQ(failure_of(connection, text, milliseconds(1000)).message, "no failure");

@@ -156,11 +156,12 @@ TEST(Server, GivesALargeMessageTimeWhileItsBytesGoAndNoLonger) {
   strict.frame_deadline = milliseconds(1000);
   Server server(strict, make_handlers(world));
   server.start();
-  RawPeer peer(address_of(server));
+  // Made beforehand: with a sanitizer that takes seconds, which would be a silence of the peer.
   const std::string text(7 << 20, 'x');
   const std::string call = hello_call(text);
-  ASSERT_TRUE(peer.send_slowly(call, 64 << 10));
   const std::size_t answer = hello_answer(text).size();
+  RawPeer peer(address_of(server));
+  ASSERT_TRUE(peer.send_slowly(call, 64 << 10));
   EXPECT_EQ(peer.receive_slowly(answer).size(), answer);
   ASSERT_TRUE(peer.send(std::string_view(call).substr(0, call.size() - 1)));
   EXPECT_TRUE(peer.closed_within(kAmple / 2)) << "what has come is no credit for a silence";

@@ -185,6 +185,7 @@ std::string RawPeer::receive_slowly(std::size_t bytes) {
   // Else the kernel would take megabytes at once.
   ::setsockopt(fd_.get(), SOL_SOCKET, SO_RCVBUF, &kPart, sizeof kPart);
   std::string received;
+  received.reserve(bytes);  // To grow by megabytes would be a pause.
   while (received.size() < bytes) {
     std::this_thread::sleep_for(milliseconds(20));
     const std::string part = receive(std::min<std::size_t>(kPart, bytes - received.size()), kAmple);
