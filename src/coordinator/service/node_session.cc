@@ -14,6 +14,11 @@ constexpr std::chrono::milliseconds kConnectRetry{250};
 // A node may ask for no more slots than this: each is a thread here.
 constexpr std::uint32_t kSlotsMax = 64;
 
+/// Whether both are offers of one task.
+bool is_same_task(const TaskId& one, const TaskId& other) {
+  return one.job == other.job && one.round == other.round && one.shard == other.shard;
+}
+
 }  // namespace
 
 NodeSession::NodeSession(NodeId node,
@@ -175,16 +180,34 @@ void NodeSession::distrust_idle_links() {
   }
 }
 
-void NodeSession::clear(Slot& slot, const TaskId& next) {
-  if (!slot.astray) {
+std::optional<TaskId> NodeSession::astray_in_the_way() const {
+  const auto is_unwanted = [this](const TaskId& astray) {
+    return std::ranges::none_of(wanted_,
+                                [&](const TaskId& one) { return is_same_task(one, astray); });
+  };
+  const auto unwanted = static_cast<std::size_t>(std::ranges::count_if(astray_, is_unwanted));
+  if (unwanted == 0 || wanted_.size() + unwanted <= slots_.size()) {
+    return std::nullopt;
+  }
+  return *std::ranges::find_if(astray_, is_unwanted);
+}
+
+void NodeSession::make_room(NodeLink& link, const TaskId& next) {
+  std::unique_lock lock(mutex_);
+  std::erase_if(astray_, [&](const TaskId& one) { return is_same_task(one, next); });
+  const std::optional<TaskId> in_the_way = astray_in_the_way();
+  if (!in_the_way) {
     return;
   }
-  TaskId same = next;
-  same.offer = slot.astray->offer;
-  if (same != *slot.astray) {
-    slot.link->cancel_task(*slot.astray);
+  std::erase(astray_, *in_the_way);
+  lock.unlock();
+  try {
+    link.cancel_task(*in_the_way);
+  } catch (...) {
+    lock.lock();
+    astray_.insert(astray_.begin(), *in_the_way);
+    throw;
   }
-  slot.astray.reset();
 }
 
 TaskOutcome NodeSession::run(Slot& slot, const TaskOffer& offer) {
@@ -200,6 +223,7 @@ TaskOutcome NodeSession::run(Slot& slot, const TaskOffer& offer) {
       .blob = [&](const Digest& digest) { return events_.blob(digest); },
   };
   TaskOutcome outcome = TaskLost{LossReason::kCancelled, std::nullopt};
+  bool is_sent = false;
   try {
     renew(slot);
     if (!hooks.wanted()) {
@@ -207,7 +231,8 @@ TaskOutcome NodeSession::run(Slot& slot, const TaskOffer& offer) {
       slot.is_calling = false;
       return outcome;
     }
-    clear(slot, task);
+    make_room(*slot.link, task);
+    is_sent = true;
     outcome = run_task(*slot.link, offer, sent_, hooks);
   } catch (const std::exception&) {
     outcome = loss_by_exception();
@@ -218,8 +243,8 @@ TaskOutcome NodeSession::run(Slot& slot, const TaskOffer& offer) {
       *lost = {LossReason::kCancelled, std::nullopt};
     }
     const bool is_left_there = lost->fault || lost->reason == LossReason::kOutOfMemory;
-    if (!slot.astray && (slot.cut || is_left_there)) {
-      slot.astray = task;
+    if (is_sent && (slot.cut || is_left_there)) {
+      astray_.push_back(task);
     }
     if (lost->reason == LossReason::kConnectionLost) {
       distrust_idle_links();

@@ -72,7 +72,6 @@ class NodeSession {
     std::unique_ptr<NodeLink> link;
     bool cut = false;  // The link is interrupted or distrusted, which it is for good.
     bool is_calling = false;
-    std::optional<TaskId> astray;  // What the node may still be at, for all that we know.
     std::thread thread;
   };
 
@@ -86,8 +85,12 @@ class NodeSession {
   /// What broke one connection may have left the others silent, and each would take its deadline to
   /// show it. With the lock.
   void distrust_idle_links();
-  /// Ends what the slot left on the node, unless that is what it is to do next.
-  static void clear(Slot& slot, const TaskId& next);
+  /// Ends a task that is astray if `next` would else find no slot on the node. The others may be
+  /// offered again, and then go on where they are.
+  void make_room(NodeLink& link, const TaskId& next);
+  /// The task that has been astray longest and is not offered again, if the node is too full for
+  /// those that are. With the lock.
+  [[nodiscard]] std::optional<TaskId> astray_in_the_way() const;
   [[nodiscard]] TaskOutcome run(Slot& slot, const TaskOffer& offer);
   void open_slots(std::uint32_t slots);
 
@@ -107,7 +110,8 @@ class NodeSession {
   bool stopping_ = false;            // guarded by mutex_, as all below
   bool check_now_ = false;           // a call failed: do not wait for the next beat
   std::deque<TaskOffer> offers_;
-  std::set<TaskId> wanted_;  // offers taken or waiting that nobody has cancelled
+  std::set<TaskId> wanted_;     // offers taken or waiting that nobody has cancelled
+  std::vector<TaskId> astray_;  // calls were lost, and the node may still be at them; oldest first
   std::deque<Slot> slots_;
   LinkBytes past_bytes_;  // of links that were replaced
 };

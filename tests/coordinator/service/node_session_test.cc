@@ -79,6 +79,13 @@ class Scene final : public NodeEvents {
   [[nodiscard]] bool has_calls(int calls) {
     return wait([&] { return calls_ == calls; });
   }
+  /// Waits for the ends of so many offers, whatever became of them.
+  [[nodiscard]] bool have_ended(std::size_t offers) {
+    const bool have = wait([&] { return ended_.size() == offers; });
+    const std::lock_guard lock(mutex_);
+    ended_.clear();
+    return have;
+  }
   /// What became of the offer that ended next.
   [[nodiscard]] std::optional<TaskOutcome> outcome_of(const TaskId& task) {
     if (!wait([this] { return !ended_.empty(); })) {
@@ -197,6 +204,43 @@ TEST_F(NodeSessionOfSlots, ConnectionsFromBeforeAnOutageAreNotTriedOneByOne) {
     lost += std::holds_alternative<TaskLost>(*outcome) ? 1 : 0;
   }
   EXPECT_EQ(lost, 1);
+}
+
+/// All slots of the node are at work on shards 0 to 7, and the calls about them are lost.
+class NodeSessionAfterLostCalls : public NodeSessionOfSlots {
+ protected:
+  void SetUp() override {
+    NodeSessionOfSlots::SetUp();
+    scene_.be_silent(true);
+    for (std::uint32_t shard = 0; shard < 8; ++shard) {
+      offer(1, shard);
+    }
+    ASSERT_TRUE(scene_.has_calls(8));
+    session_.end_calls();
+    ASSERT_TRUE(scene_.have_ended(8));
+  }
+};
+
+TEST_F(NodeSessionAfterLostCalls, TasksGoOnThereInWhateverOrderTheyComeBack) {
+  scene_.be_silent(false);
+  for (const std::uint32_t shard : {5U, 2U, 7U, 0U, 3U, 6U, 1U, 4U}) {
+    ASSERT_TRUE(scene_.outcome_of(offer(2, shard)));
+  }
+  EXPECT_EQ(scene_.cancelled(), std::vector<TaskId>{});
+}
+
+TEST_F(NodeSessionAfterLostCalls, OtherTasksTakeNoMoreSlotsOfThemThanTheyNeed) {
+  scene_.be_silent(false);
+  for (std::uint32_t shard = 8; shard < 40; ++shard) {
+    ASSERT_TRUE(scene_.outcome_of(offer(1, shard)));
+  }
+  EXPECT_EQ(scene_.cancelled().size(), 1U) << "one after the other";
+  scene_.be_silent(true);
+  for (std::uint32_t shard = 40; shard < 43; ++shard) {
+    offer(1, shard);
+  }
+  ASSERT_TRUE(scene_.has_calls(8 + 32 + 3));
+  EXPECT_EQ(scene_.cancelled().size(), 3U) << "side by side";
 }
 
 TEST_F(NodeSessionTest, ATaskFailsWhoseBlobsTheNodeHasNoMemoryToReceive) {
