@@ -10,10 +10,33 @@
 #include "ml/parallel.h"
 
 namespace gradmill::engine {
+namespace {
+
+/// Puts the class and its probability that `likeliest` has for each row into `all`, which has the
+/// probabilities of all classes.
+void take_likeliest(const Predictions& likeliest,
+                    const PredictionLayout& layout,
+                    Predictions& all) {
+  const PredictionsView said = likeliest.view({});
+  for (std::size_t row = 0; row < likeliest.classes.size() / layout.class_bytes(); ++row) {
+    const std::optional<RowPrediction> one = said.at(row);
+    if (one && all.view(layout).at(row)) {
+      likeliest.classes.copy(&all.classes[row * layout.class_bytes()],
+                             layout.class_bytes(),
+                             row * layout.class_bytes());
+      std::memcpy(&all.values[row * layout.value_bytes() + one->index * sizeof(float)],
+                  &one->probability,
+                  sizeof(float));
+    }
+  }
+}
+
+}  // namespace
 
 LocalModel::LocalModel(formats::ModelFile file, const std::string& name)
     : signature_(Signature::of(file, name)) {
   ml::Network network = formats::network_of(std::move(file));
+  nodes_tell_likeliest_ = layout_of(network).output_bytes() == 0;
   network.tells_all = true;
   const std::vector<double>& deviations = network.standardization.deviation;
   for (std::size_t n = network.topology.features(); n < deviations.size(); ++n) {
@@ -34,6 +57,9 @@ Predictions LocalModel::predict(const table::Table& table,
         table, rows.subspan(n * kAtOnce, std::min(kAtOnce, rows.size() - n * kAtOnce)));
     ml::Predictor predictor(network_);
     parts[n] = gradmill::predict(predictor, raw_rows(features), layout_);
+    if (nodes_tell_likeliest_) {
+      take_likeliest(gradmill::predict(predictor, raw_rows(features), {}), layout_, parts[n]);
+    }
   });
   Predictions all;
   for (const Predictions& part : parts) {

@@ -45,6 +45,9 @@ class LocalModel {
   Signature signature_;
   double deviation_ = 0;
   PredictionLayout layout_;
+  // Of such a model nodes tell one class and its probability, by a faster way that rounds
+  // otherwise.
+  bool nodes_tell_likeliest_ = false;
   std::shared_ptr<const ml::PreparedNetwork> network_;
 };
 

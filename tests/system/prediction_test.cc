@@ -64,6 +64,25 @@ TEST_F(Predictions, AreThoseThatValidationCounted) {
   EXPECT_EQ(static_cast<double>(wrong) / static_cast<double>(row), error_);
 }
 
+TEST_F(Predictions, OfTheExportedFileHaveTheBitsOfTheNodes) {
+  const Folder folder;
+  const std::string model = folder.path("letters.safetensors");
+  ASSERT_EQ(cluster_.client({"model", "export", "letters", "--output", model}).code, 0);
+  const auto predictions_of = [&](const std::string& name) {
+    return cluster_.ask({"predict", name, "--labelled", kValidation}).at("predictions");
+  };
+  const json of_nodes = predictions_of("letters");
+  const json of_file = predictions_of(model);
+  ASSERT_EQ(of_file.size(), of_nodes.size());
+  std::size_t different = 0;
+  for (std::size_t row = 0; row < of_nodes.size(); ++row) {
+    for (const char* const key : {"class", "probability"}) {
+      different += of_file[row].at(key) == of_nodes[row].at(key) ? 0U : 1U;
+    }
+  }
+  EXPECT_EQ(different, 0U);
+}
+
 TEST_F(Predictions, GoOnWithoutANodeThatDies) {
   const std::string expected = predict({"--file", kValidation, "--labelled"}).out;
   std::vector<std::unique_ptr<Process>> clients;
