@@ -119,6 +119,19 @@ TEST_F(PlanTest, AnnouncesAgainAfterThreeSecondsWithoutAHeartbeat) {
   EXPECT_EQ(told_, (std::vector<std::string>{"joined a:1", "coordinator_quiet a:1", "joined a:1"}));
 }
 
+TEST_F(PlanTest, ANodeThatDidNotRunAnnouncesAgainAndBlamesNoCoordinator) {
+  ASSERT_EQ(announced(), 0U);
+  accept("c");
+  beat();
+  static_cast<void>(next());
+  now_ += seconds(12);
+  ASSERT_EQ(announced(milliseconds(0)), 0U) << "it may have been forgotten";
+  accept("c");
+  beat();
+  static_cast<void>(next());
+  EXPECT_EQ(told_, std::vector<std::string>{"joined a:1"});
+}
+
 TEST_F(PlanTest, SaysOnceThatAnAcknowledgementWasNotFollowedByHeartbeats) {
   for (int n = 0; n < 10; ++n) {
     ASSERT_EQ(announced(), 0U);

@@ -16,6 +16,8 @@ constexpr int kQuietBeats = 3;
 constexpr milliseconds kQuietMin{3000};
 // How often to look for the first heartbeat after an acknowledgement.
 constexpr milliseconds kLook{250};
+// A node that looks later than this was stopped or suspended, and could not have heard anything.
+constexpr milliseconds kOversleep{1000};
 
 std::string without(const std::string& prefix, const std::string& text) {
   return text.starts_with(prefix) ? text.substr(prefix.size()) : text;
@@ -46,7 +48,7 @@ JoinPlan::Step JoinPlan::next(TimePoint now, TimePoint heard) {
     step.until = joined ? quiet_at : std::min(quiet_at, now + kLook);
     return step;
   }
-  if (!step.news) {
+  if (!step.news && now - quiet_at <= kOversleep) {
     step.news =
         coordinator.told == Told::kJoined
             ? tell(Told::kQuiet,
