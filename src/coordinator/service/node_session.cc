@@ -19,6 +19,12 @@ bool is_same_task(const TaskId& one, const TaskId& other) {
   return one.job == other.job && one.round == other.round && one.shard == other.shard;
 }
 
+bool found_no_room(const TaskOutcome& outcome) {
+  const auto* const lost = std::get_if<TaskLost>(&outcome);
+  return lost != nullptr &&
+         (lost->reason == LossReason::kBusy || lost->reason == LossReason::kWorksForOthers);
+}
+
 }  // namespace
 
 NodeSession::NodeSession(NodeId node,
@@ -180,32 +186,36 @@ void NodeSession::distrust_idle_links() {
   }
 }
 
-std::optional<TaskId> NodeSession::astray_in_the_way() const {
-  const auto is_unwanted = [this](const TaskId& astray) {
-    return std::ranges::none_of(wanted_,
-                                [&](const TaskId& one) { return is_same_task(one, astray); });
-  };
-  const auto unwanted = static_cast<std::size_t>(std::ranges::count_if(astray_, is_unwanted));
-  if (unwanted == 0 || wanted_.size() + unwanted <= slots_.size()) {
-    return std::nullopt;
-  }
-  return *std::ranges::find_if(astray_, is_unwanted);
+std::vector<TaskId> NodeSession::unwanted_astray() const {
+  std::vector<TaskId> unwanted = astray_;
+  std::erase_if(unwanted, [this](const TaskId& astray) {
+    return std::ranges::any_of(wanted_,
+                               [&](const TaskId& one) { return is_same_task(one, astray); });
+  });
+  return unwanted;
 }
 
 void NodeSession::make_room(NodeLink& link, const TaskId& next) {
   std::unique_lock lock(mutex_);
-  std::erase_if(astray_, [&](const TaskId& one) { return is_same_task(one, next); });
-  const std::optional<TaskId> in_the_way = astray_in_the_way();
-  if (!in_the_way) {
+  const bool goes_on =
+      std::erase_if(astray_, [&](const TaskId& one) { return is_same_task(one, next); }) > 0;
+  if (!goes_on && wanted_.size() + unwanted_astray().size() > slots_.size()) {
+    end_one_astray(link, std::move(lock));
+  }
+}
+
+void NodeSession::end_one_astray(NodeLink& link, std::unique_lock<std::mutex> lock) {
+  const std::vector<TaskId> unwanted = unwanted_astray();
+  if (unwanted.empty()) {
     return;
   }
-  std::erase(astray_, *in_the_way);
+  std::erase(astray_, unwanted.front());
   lock.unlock();
   try {
-    link.cancel_task(*in_the_way);
+    link.cancel_task(unwanted.front());
   } catch (...) {
     lock.lock();
-    astray_.insert(astray_.begin(), *in_the_way);
+    astray_.insert(astray_.begin(), unwanted.front());
     throw;
   }
 }
@@ -234,6 +244,9 @@ TaskOutcome NodeSession::run(Slot& slot, const TaskOffer& offer) {
     make_room(*slot.link, task);
     is_sent = true;
     outcome = run_task(*slot.link, offer, sent_, hooks);
+    if (found_no_room(outcome)) {  // Other coordinators have slots, or blobs are awaited there.
+      end_one_astray(*slot.link, std::unique_lock(mutex_));
+    }
   } catch (const std::exception&) {
     outcome = loss_by_exception();
   }

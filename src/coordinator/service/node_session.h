@@ -88,9 +88,10 @@ class NodeSession {
   /// Ends a task that is astray if `next` would else find no slot on the node. The others may be
   /// offered again, and then go on where they are.
   void make_room(NodeLink& link, const TaskId& next);
-  /// The task that has been astray longest and is not offered again, if the node is too full for
-  /// those that are. With the lock.
-  [[nodiscard]] std::optional<TaskId> astray_in_the_way() const;
+  /// Ends the oldest of unwanted_astray(), if there is one. Gives up the lock for the call.
+  void end_one_astray(NodeLink& link, std::unique_lock<std::mutex> lock);
+  /// Those that are astray and not offered again. With the lock.
+  [[nodiscard]] std::vector<TaskId> unwanted_astray() const;
   [[nodiscard]] TaskOutcome run(Slot& slot, const TaskOffer& offer);
   void open_slots(std::uint32_t slots);
 

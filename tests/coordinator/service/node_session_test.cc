@@ -1,6 +1,7 @@
 // What a node's session does when calls to the node are in vain.
 #include "coordinator/service/node_session.h"
 
+#include <algorithm>
 #include <atomic>
 #include <chrono>
 #include <condition_variable>
@@ -68,6 +69,7 @@ class Scene final : public NodeEvents {
     return cancelled_;
   }
   std::atomic<std::uint32_t> slots = 1;
+  std::atomic<bool> is_busy = false;
   std::atomic<bool> lacks_memory = false;  ///< For the shard that it asks for.
   std::atomic<int> outages = 0;            ///< Each breaks the connections that there are.
 
@@ -135,7 +137,7 @@ class SceneLink final : public NodeLink {
     }
     TaskAnswer answer;
     answer.task = offer.id;
-    answer.state = TaskState::kRefused;
+    answer.state = scene_.is_busy ? TaskState::kBusy : TaskState::kRefused;
     if (scene_.lacks_memory) {
       answer.state = TaskState::kMissing;
       answer.missing = {sha256("shard")};
@@ -241,6 +243,16 @@ TEST_F(NodeSessionAfterLostCalls, OtherTasksTakeNoMoreSlotsOfThemThanTheyNeed) {
   }
   ASSERT_TRUE(scene_.has_calls(8 + 32 + 3));
   EXPECT_EQ(scene_.cancelled().size(), 3U) << "side by side";
+}
+
+TEST_F(NodeSessionAfterLostCalls, OneEndsWheneverTheNodeHasNoRoomThoughSlotsSeemFree) {
+  scene_.be_silent(false);
+  ASSERT_TRUE(scene_.outcome_of(offer(2, 0)));
+  scene_.is_busy = true;
+  for (std::uint32_t shard = 8; shard < 20; ++shard) {
+    ASSERT_TRUE(scene_.outcome_of(offer(1, shard)));
+    EXPECT_EQ(scene_.cancelled().size(), std::min(shard - 7, 7U));
+  }
 }
 
 TEST_F(NodeSessionTest, ATaskFailsWhoseBlobsTheNodeHasNoMemoryToReceive) {
