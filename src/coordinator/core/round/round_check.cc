@@ -35,8 +35,6 @@ void Round::check_invariants() const {
     GRADMILL_CHECK(task.leases.size() <= 1 ||
                    (task.leases.size() == 2 && task.leases[0].node != task.leases[1].node));
     GRADMILL_CHECK(!task.retry_at || !task.refused_by.empty());
-    GRADMILL_CHECK(pending == pending_.contains(shard));
-    GRADMILL_CHECK(is_restricted(task) == restricted_.contains(shard));
     const bool has_result = task.result.delta.bytes != nullptr || task.result.stored != nullptr;
     GRADMILL_CHECK((task.place == Place::kDone) == has_result);
   }
@@ -44,6 +42,12 @@ void Round::check_invariants() const {
   GRADMILL_CHECK(out == out_ && offered == leases_.size());
   GRADMILL_CHECK(taken == taken_ && accepted == accepted_);
   GRADMILL_CHECK(restricted == restricted_.size());
+  for (const std::uint32_t shard : pending_) {
+    GRADMILL_CHECK(has(shard) && task(shard).place == Place::kPending);
+  }
+  for (const std::uint32_t shard : restricted_) {
+    GRADMILL_CHECK(has(shard) && is_restricted(task(shard)));
+  }
   GRADMILL_CHECK(std::ranges::is_sorted(leases_, {}, &Aging::offered_at));
 }
 
