@@ -18,6 +18,7 @@
 #include "rpc/connect.h"
 #include "rpc/connection.h"
 #include "rpc/server.h"
+#include "sanitized.h"
 #include "wire/NodeService.h"
 
 namespace gradmill::rpc::test {
@@ -27,11 +28,6 @@ using NodeConnection = Connection<wire::NodeServiceClient>;
 
 inline constexpr milliseconds kShort{150};
 inline constexpr milliseconds kAmple{10'000};
-#if defined(__SANITIZE_ADDRESS__) || defined(__SANITIZE_THREAD__)
-inline constexpr bool kSanitized = true;
-#else
-inline constexpr bool kSanitized = false;
-#endif
 
 /// A handler waits at it; the test sees that, and opens it.
 class Gate {

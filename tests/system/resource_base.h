@@ -7,17 +7,12 @@
 
 #include <gtest/gtest.h>
 
+#include "sanitized.h"
 #include "system/cluster.h"
 #include "system/raw_peer.h"
 
 namespace gradmill::system_test {
 
-#if defined(__SANITIZE_ADDRESS__)
-// Needs address space without limit, and keeps what is freed.
-inline constexpr bool kSanitized = true;
-#else
-inline constexpr bool kSanitized = false;
-#endif
 inline constexpr std::int64_t kGrowthMax = 16 << 20;
 
 /// What a server uses before something happens to it, and shall use afterwards.

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <deque>
 #include <map>
+#include <memory>
 #include <optional>
 #include <set>
 #include <string>
@@ -225,7 +226,8 @@ class Cluster {
   std::uint64_t ticks_ = 0;
   std::uint64_t events_ = 0;
   std::uint64_t events_per_check_ = 1;
-  std::deque<Save> saves_;  // not durable yet
+  std::map<std::shared_ptr<const JobSpecification>, Digest> digests_;  // One is made of all shards.
+  std::deque<Save> saves_;                                             // not durable yet
   std::uint64_t last_ticket_ = 0;
   std::vector<Record> records_;
   std::vector<Note> notes_;

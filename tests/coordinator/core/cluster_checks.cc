@@ -74,7 +74,11 @@ void Cluster::note(const SendOffer& action) {
     EXPECT_TRUE(!same || offer.node != action.node) << "two wanted offers of one task on a node";
   }
   EXPECT_TRUE(state(id.job) == JobState::kRunning || state(id.job) == JobState::kRecovering);
-  EXPECT_EQ(action.offer.job_digest, job_digest(*action.offer.job));
+  const auto [known, is_new] = digests_.try_emplace(action.offer.job);
+  if (is_new) {
+    known->second = job_digest(*action.offer.job);
+  }
+  EXPECT_EQ(action.offer.job_digest, known->second);
   EXPECT_EQ(action.offer.rows.has_value(), action.offer.job->prediction() != nullptr);
   if (!action.offer.rows) {
     check_training(action.offer);

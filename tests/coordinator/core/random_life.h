@@ -14,15 +14,12 @@
 #include "coordinator/core/drive.h"
 #include "coordinator/core/policy/uniform_index.h"
 #include "coordinator/core/scheduler/scheduler.h"
+#include "sanitized.h"
 #include "sweep.h"
 
 namespace gradmill::coordinator {
 
-#if defined(__SANITIZE_ADDRESS__) || defined(__SANITIZE_THREAD__)
-inline constexpr std::uint64_t kSeeds = 100;
-#else
-inline const std::uint64_t kSeeds = 2000 / sweep_stride();
-#endif
+inline const std::uint64_t kSeeds = kSanitized ? 100 : 2000 / sweep_stride();
 
 inline std::array<char, 64> seed_note{};
 

@@ -42,7 +42,7 @@ class DurabilityTest : public ServiceTest {
   JobSpecification many_rounds() const {
     JobSpecification many = specification_;
     many.training().rounds = 300;
-    many.training().rule.epochs = 200;
+    many.training().rule.epochs = kEpochsOfShortTask;
     many.training().rule.min_loss_change = 0;
     many.training().server = {ml::ServerOptimizer::kMomentum, 0.5, 0.5};
     return many;

@@ -23,7 +23,7 @@ class PausedJobs : public ServiceTest {
   PausedJobs() {
     std::uint64_t bytes = 0;
     specification_.training().rounds = 300;
-    specification_.training().rule.epochs = 200;
+    specification_.training().rule.epochs = kEpochsOfShortTask;
     specification_.training().rule.min_loss_change = 0;
     other_ = specification_;
     other_.shards.clear();

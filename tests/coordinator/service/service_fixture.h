@@ -20,6 +20,7 @@
 #include "coordinator/service/coordinator.h"
 #include "coordinator/service/memory_store.h"
 #include "formats/shard_blob.h"
+#include "sanitized.h"
 #include "wire/status_convert.h"
 #include "wire/wire_convert.h"
 
@@ -159,6 +160,9 @@ inline BlobRef result_of(const wire::JobStatus& job) {
   return {wire::digest_from(job.parameters_sha256, "the weights"),
           static_cast<std::uint64_t>(job.parameters_bytes)};
 }
+
+/// So many keep a task of ServiceTest at work for about a millisecond.
+inline constexpr std::uint32_t kEpochsOfShortTask = kSanitized ? 8 : 200;
 
 class ServiceTest : public testing::Test {
  protected:

@@ -17,16 +17,13 @@
 #include "coordinator/core/record.h"
 #include "coordinator/ports/job_store.h"
 #include "coordinator/store/files/file_system.h"
+#include "sanitized.h"
 #include "sweep.h"
 
 namespace gradmill::coordinator {
 
 /// Of the damages that tests try, every such one: with a sanitizer each takes ten times as long.
-#ifdef __SANITIZE_ADDRESS__
-inline constexpr std::size_t kDamageStride = 5;
-#else
-inline const std::size_t kDamageStride = sweep_stride();
-#endif
+inline const std::size_t kDamageStride = kSanitized ? 5 : sweep_stride();
 
 /// A state folder of its own for each test, removed after it.
 class StateFolder : public testing::Test {
