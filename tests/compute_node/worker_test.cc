@@ -219,6 +219,38 @@ TEST_F(WorkerTest, AnOfferThatWasTurnedAwayAndWentElsewhereLeavesItsRoomToOthers
   EXPECT_EQ(answer.state, TaskState::kMissing);
 }
 
+TEST_F(WorkerTest, AnOfferOfAnEarlierStartLeavesItsRoomToTheLaterOne) {
+  Worker worker({.cache_bytes = 0}, load(0));
+  TaskRequest large = request(1);
+  large.shard.bytes = worker.inbox().bytes_max();
+  ASSERT_EQ(worker.run(kFence, large, seconds(1)).state, TaskState::kMissing);
+  const Fence restarted{kFence.coordinator, kFence.epoch + 1};
+  large.task.job = "urgent";
+  EXPECT_EQ(worker.run(restarted, large, seconds(1)).state, TaskState::kMissing);
+  large.task.job = "third";
+  EXPECT_EQ(worker.run(restarted, large, seconds(1)).state, TaskState::kBusy);
+}
+
+TEST_F(WorkerTest, AnOfferOfASilentCoordinatorLeavesItsRoomBeforeItsLeaseEnds) {
+  Worker worker({.cache_bytes = 0,
+                 .lease = std::chrono::hours(1),
+                 .orphaned_for_others_after = milliseconds(100)},
+                load(0));
+  TaskRequest large = request(1);
+  large.shard.bytes = worker.inbox().bytes_max();
+  ASSERT_EQ(worker.run(kFence, large, seconds(1)).state, TaskState::kMissing);
+  EXPECT_NE(run_until_free(worker, {"other", 1}, large).state, TaskState::kBusy);
+}
+
+TEST_F(WorkerTest, AResultOfASilentCoordinatorLeavesItsRoomBeforeItsLeaseEnds) {
+  Worker worker({.result_bytes_max = 1,
+                 .lease = std::chrono::hours(1),
+                 .orphaned_for_others_after = milliseconds(100)},
+                load(0));
+  ASSERT_EQ(run(worker, request(1)).state, TaskState::kDone);
+  EXPECT_NE(run_until_free(worker, {"other", 1}, request(1)).state, TaskState::kBusy);
+}
+
 TEST_F(WorkerTest, AnOfferOfARoundThatIsOverTakesNoRoom) {
   Worker worker({.cache_bytes = 0}, load(0));
   for (const std::uint32_t round : {1U, 2U}) {

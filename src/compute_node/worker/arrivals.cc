@@ -34,7 +34,9 @@ bool Arrivals::add(const std::shared_ptr<NodeTask>& task) {
   if (!has_room_for(task->request)) {
     std::erase_if(tasks_, [&](const auto& one) {
       const std::optional<TimePoint> since = one.second->turned_away_at;
-      return since && task->asked_at - *since > SlotTurns::kAsksAgain;
+      const bool is_of_earlier_start =
+          std::get<0>(one.first) == std::get<0>(task->key) && one.second->epoch != task->epoch;
+      return is_of_earlier_start || (since && task->asked_at - *since > SlotTurns::kAsksAgain);
     });
     if (!has_room_for(task->request)) {
       return false;

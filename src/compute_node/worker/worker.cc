@@ -84,6 +84,7 @@ TaskAnswer Worker::run(const Fence& fence, TaskRequest request, std::chrono::mil
     return *answer;
   }
   const std::shared_ptr<NodeTask> task = begin(key, std::move(request));
+  task->epoch = fence.epoch;
   TaskAnswer missing = answer_of(id, TaskState::kMissing);
   missing.missing = task->work->gather();
   if (!missing.missing.empty() && !arrivals_.add(task)) {
@@ -101,7 +102,6 @@ TaskAnswer Worker::run(const Fence& fence, TaskRequest request, std::chrono::mil
         Clock::now());
     return missing;
   }
-  task->epoch = fence.epoch;
   tasks_[key] = task;
   queue_.push_back(task);
   ++busy_;

@@ -103,11 +103,13 @@ bool Worker::has_room_for_results() {
     return true;
   }
   // Some may be of tasks that were done elsewhere when a connection was lost, and some wait only
-  // for the next offer on theirs.
-  const TimePoint wanted_since = Clock::now() - options_.lease;
+  // for the next offer on theirs. Those of a silent coordinator give way as its tasks do.
+  const TimePoint now = Clock::now();
   std::erase_if(tasks_, [&](const auto& one) {
     const NodeTask& task = *one.second;
-    return task.ended && (task.is_fetched || task.asked_at < wanted_since);
+    const auto silence = now - fences_.last_heard(std::get<0>(one.first));
+    return task.ended && (task.is_fetched || now - task.asked_at > options_.lease ||
+                          silence > options_.orphaned_for_others_after);
   });
   return has_room();
 }
@@ -124,8 +126,12 @@ void Worker::watch_leases() {
         changed_.notify_all();
       }
     }
-    std::erase_if(arrivals_.tasks(),
-                  [&](const auto& one) { return now - one.second->asked_at > options_.lease; });
+    // What has come for them stays in the inbox as long as there is room.
+    std::erase_if(arrivals_.tasks(), [&](const auto& one) {
+      const auto silence = now - fences_.last_heard(std::get<0>(one.first));
+      return now - one.second->asked_at > options_.lease ||
+             silence > options_.orphaned_for_others_after;
+    });
     inbox_.drop_if([&](const BlobUser& user, TimePoint used) {
       const TimePoint wanted = user.job.empty() ? used : fences_.last_heard(user.coordinator);
       return now - wanted > options_.lease;
