@@ -295,11 +295,13 @@ TEST_F(Tables, NoOutputReplacesWhatItsCommandReads) {
   std::filesystem::copy(folder_.path("m.safetensors"), model);
   folder_.write("X.npy", "features");
   folder_.write("y.npy", "labels");
+  folder_.write("foreign.safetensors", "as another program saves it");
   const Strings job = {"job", "submit", "predict", "--model", "m", "--data", folder_.path()};
   for (const Strings& words :
        {with(job, {"--output", table}),
         with(job, {"--output", model}),
         Strings{"predict", "m", folder_.path("X.npy"), "--output", folder_.path("y.npy")},
+        train(table, with(rounds(), {"--timing", folder_.path("foreign.safetensors")})),
         train(table, with(rounds(), {"--timing", model}))}) {
     const std::string before = bytes_in(words.back());
     EXPECT_THAT(cluster_.client(words).err, HasSubstr("to another file")) << json(words);

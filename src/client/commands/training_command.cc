@@ -63,8 +63,9 @@ void check_outputs(const TrainRequest& request, const engine::DataFiles& data) {
   }
   check_is_another("--timing", request.timing, request.init_from, "the model to start from");
   check_is_another("--timing", request.timing, request.output, "what --output names");
-  if (exchange::is_own_model(request.timing)) {
-    throw invalid_input("--timing: '" + request.timing + "' is a model; write to another file");
+  if (exchange::names_format(request.timing) || exchange::is_own_model(request.timing)) {
+    throw invalid_input("--timing: '" + request.timing +
+                        "' is a model, or named as one; write to another file");
   }
 }
 
