@@ -1,9 +1,5 @@
-# Hours of a simulated clock, in which a thread sanitizer has nothing to find.
-if(NOT GRADMILL_TESTS STREQUAL "threads")
-  set(of_one_thread sharing_test.cc)
-endif()
 gradmill_test(compute_node_test unit
   SOURCES blob_inbox_test.cc fault_calls_test.cc join_plan_test.cc joiner_test.cc
-          load_simulation_test.cc model_cache_test.cc node_handler_test.cc
-          thrift_join_link_test.cc worker_test.cc ${of_one_thread}
+          load_simulation_test.cc model_cache_test.cc node_handler_test.cc sharing_test.cc
+          thrift_join_link_test.cc worker_test.cc
   LINK gradmill_node)

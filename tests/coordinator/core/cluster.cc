@@ -8,7 +8,6 @@
 #include <gtest/gtest.h>
 
 #include "ml/kernel/kernels.h"
-#include "sanitized.h"
 
 namespace gradmill::coordinator {
 std::string weights_of(const std::string& job, std::uint32_t round) {
@@ -396,10 +395,7 @@ void Cluster::absorb(const Actions& actions) {
   for (const Action& action : actions) {
     std::visit([this](const auto& one) { note(one); }, action);
   }
-  // A sanitizer has seen all of the check after some events, and would then spend nine tenths of a
-  // long test in it. Without one, the same events are checked each.
-  const bool is_thinned = kSanitized && events_ > 300;
-  if (++events_ % (events_per_check_ * (is_thinned ? 31 : 1)) == 0) {
+  if (++events_ % events_per_check_ == 0) {
     scheduler_.check_invariants();
   }
   if (!saves_held_ && !saves_.empty()) {

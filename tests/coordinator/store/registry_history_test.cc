@@ -143,7 +143,7 @@ class RegistryHistory : public StateFolder {
 
 TEST_F(RegistryHistory, SurvivesRestartsAndTheLossOfTheDatabase) {
   bool was_cut = false;
-  for (std::uint32_t seed = 1; seed <= 2; seed += kSanitized ? 2 : sweep_stride()) {
+  for (std::uint32_t seed = 1; seed <= 2; seed += sweep_stride()) {
     std::filesystem::remove_all(path());
     Commands commands(seed);
     ModelRegistry registry;
