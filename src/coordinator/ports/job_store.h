@@ -101,9 +101,9 @@ class JobStore {
   /// The sequence of the event before the last `count` of the job; 0 if it has no more than these.
   [[nodiscard]] virtual std::uint64_t before_last_events(const std::string& job,
                                                          std::uint32_t count) = 0;
-  /// Reads those files whose first bytes do not tell whether the store wrote them, so that
-  /// collect() knows them, and notes the jobs that have no garbage, so that it passes them over
-  /// while they stay. Takes as long as that takes, while others commit.
+  /// Lists the data that no job needs, which is all of it that collect() looks at, and notes the
+  /// jobs that have no garbage, so that it passes them over while they stay. Takes as long as that
+  /// takes, while others commit.
   virtual void identify_garbage() = 0;
   /// Removes some of the files that no stored job needs, which takes no longer than a commit:
   /// nothing is left once it names none.

@@ -170,6 +170,9 @@ void JobRemoval::collect(std::span<const Chosen> old,
       }
     });
   }
+  if (!garbage.jobs.empty() && Clock::now() < end) {
+    store_.identify_garbage();  // The data of these jobs.
+  }
   bool has_more = true;
   while (has_more && Clock::now() < end) {
     has_more = remove_files();

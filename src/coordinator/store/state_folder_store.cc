@@ -293,11 +293,12 @@ class StateFolderStore final : public JobStore {
   void identify_garbage() override {
     errors_.translated([&] {
       const Needed needed = needed_between_commits({});
-      auto found = identify_shards(paths_, needed);
+      ListedShards listed = list_shards(paths_, needed);
       std::set<std::string> clean = find_clean_jobs(paths_, needed);
       const std::lock_guard writing(writing_);
       clean_jobs_ = std::move(clean);
-      identified_.merge(found);
+      listed_shards_.swap(listed);
+      listed_shards_.merge(listed);  // Another collection may have begun later and been quicker.
     });
   }
 
@@ -307,7 +308,8 @@ class StateFolderStore final : public JobStore {
       Needed needed = needed_now({});
       std::ranges::set_intersection(
           clean_jobs_, needed.jobs, std::inserter(needed.clean, needed.clean.end()));
-      std::vector<UnneededFile> unneeded = find_unneeded(paths_, needed, true);
+      std::vector<UnneededFile> unneeded =
+          take_some_unneeded(paths_, index_, needed, listed_shards_);
       spare_ahead(unneeded);
       forget_ahead(unneeded);  // First: some may be gone though the removal fails.
       remove_unneeded(paths_, files_, unneeded);
@@ -319,10 +321,9 @@ class StateFolderStore final : public JobStore {
 
   [[nodiscard]] Garbage list_garbage(std::span<const std::string> jobs) override {
     return errors_.translated([&] {
-      std::vector<UnneededFile> unneeded =
-          find_unneeded(paths_, needed_between_commits(jobs), false);
+      std::vector<UnneededFile> unneeded = find_unneeded(paths_, needed_between_commits(jobs));
       const std::lock_guard writing(writing_);
-      spare_committed(paths_, needed_now(jobs), unneeded);
+      spare_committed(paths_, needed_with_shards(jobs), unneeded);
       spare_ahead(unneeded);
       return garbage_of(unneeded);
     });
@@ -549,17 +550,28 @@ class StateFolderStore final : public JobStore {
     }
   }
 
-  /// Under `writing_`. But for the jobs `without`.
+  /// Under `writing_`. But for the jobs `without`, and the shards of stored jobs.
   [[nodiscard]] Needed needed_now(std::span<const std::string> without) {
     GRADMILL_CHECK(loaded_);
     require_in_place();
     Needed needed = needed_by(index_, without);
     spare_strays(strays_.find(index_.folders()).value(), needed);
     needed.submitted = shards_.awaited();
-    needed.known_shards.insert(identified_.begin(), identified_.end());
     needed.files = find_moved_databases(paths_);
     for (const std::string& old : before_) {
       needed.files.erase(old);
+    }
+    return needed;
+  }
+
+  /// Under `writing_`, for a time that grows with the number of shards.
+  [[nodiscard]] Needed needed_with_shards(std::span<const std::string> without) {
+    Needed needed = needed_now(without);
+    add_shards(index_, without, needed);
+    for (const auto& [name, bytes] : listed_shards_) {
+      if (bytes) {
+        needed.known_shards.emplace(name, *bytes);
+      }
     }
     return needed;
   }
@@ -570,7 +582,7 @@ class StateFolderStore final : public JobStore {
     reading.unlock();
     static_cast<void>(strays_.find(stored));  // Reads them while others commit.
     const std::lock_guard writing(writing_);
-    return needed_now(without);
+    return needed_with_shards(without);
   }
 
   /// To be called after the search, since a file that was found has been known for longer.
@@ -600,8 +612,8 @@ class StateFolderStore final : public JobStore {
   std::set<std::uint64_t> left_behind_;  // Removed jobs of which there may be rows, by number.
   bool names_removed_models_ = false;    // The table meta does.
   std::set<std::string> before_;         // Databases that an earlier start moved aside.
-  std::map<std::string, std::uint64_t> identified_;  // As Needed::known_shards has them.
-  std::set<std::string> clean_jobs_;                 // As the last identify_garbage() found them.
+  ListedShards listed_shards_;        // By identify_garbage(), until collect() has looked at them.
+  std::set<std::string> clean_jobs_;  // As the last identify_garbage() found them.
 
   std::mutex reading_;
   // Changed under both locks; its generations and what jobs left are `writing_`'s alone.

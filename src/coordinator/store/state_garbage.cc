@@ -77,24 +77,28 @@ std::vector<std::string> unneeded_shards(const StatePaths& paths, const Needed& 
   return names;
 }
 
-/// Whether the store wrote the shard, as far as that shows without reading all of it.
-bool is_known(const StatePaths& paths, const Needed& needed, const std::string& name) {
-  const std::string path = paths.shards() + "/" + name;
+std::optional<std::uint64_t> known_bytes(const Needed& needed, const std::string& name) {
   const auto known = needed.known_shards.find(name);
-  return (known != needed.known_shards.end() && is_file_of(path, known->second)) ||
-         is_own_file(path);
+  return known == needed.known_shards.end() ? std::nullopt : std::optional(known->second);
 }
 
-void find_shards(const StatePaths& paths,
-                 const Needed& needed,
-                 bool some,
-                 std::vector<UnneededFile>& files) {
-  for (const std::string& name : unneeded_shards(paths, needed)) {
-    if (is_known(paths, needed, name)) {
+/// Whether the store wrote the shard, as far as that shows without reading all of it.
+bool is_own_shard(const std::string& path, std::optional<std::uint64_t> known_bytes) {
+  return (known_bytes && is_file_of(path, *known_bytes)) || is_own_file(path);
+}
+
+void take_some_shards(const StatePaths& paths,
+                      const StoreIndex& index,
+                      const Needed& needed,
+                      ListedShards& listed,
+                      std::vector<UnneededFile>& files) {
+  while (!listed.empty() && !is_enough(files)) {
+    const auto shard = listed.extract(listed.begin());
+    const std::string& name = shard.key();
+    const std::optional<Digest> digest = digest_in(name);
+    const bool stays = (digest && index.uses.contains(*digest)) || is_needed_shard(needed, name);
+    if (!stays && is_own_shard(paths.shards() + "/" + name, shard.mapped())) {
       add(files, paths, "shards/" + name);
-      if (some && is_enough(files)) {
-        return;
-      }
     }
   }
 }
@@ -139,6 +143,13 @@ void find_in_jobs(const StatePaths& paths,
   }
 }
 
+std::vector<UnneededFile> by_name(std::vector<UnneededFile> files) {
+  std::sort(files.begin(), files.end(), [](const UnneededFile& a, const UnneededFile& b) {
+    return a.name < b.name;
+  });
+  return files;
+}
+
 }  // namespace
 
 Needed needed_by(const StoreIndex& index, std::span<const std::string> without) {
@@ -153,25 +164,29 @@ Needed needed_by(const StoreIndex& index, std::span<const std::string> without) 
     needed.models.insert(std::to_string(number));
     needed.models.insert(aliases_name(key.first));
   }
+  const std::set<std::string_view> removed(without.begin(), without.end());
+  for (const auto& [job, entry] : index.jobs) {
+    (removed.contains(job) ? needed.removed : needed.jobs)
+        .insert(name_of_folder(*entry.definition));
+  }
+  return needed;
+}
+
+void add_shards(const StoreIndex& index, std::span<const std::string> without, Needed& needed) {
   for (const auto& [digest, bytes] : index.left_shards) {
     needed.known_shards[digest.hex()] = bytes;
   }
   const std::set<std::string_view> removed(without.begin(), without.end());
   for (const auto& [job, entry] : index.jobs) {
-    const std::vector<BlobRef> blobs = entry.definition->specification->stored_blobs();
-    if (removed.contains(job)) {
-      needed.removed.insert(name_of_folder(*entry.definition));
-      for (const BlobRef& ref : blobs) {
+    const bool goes = removed.contains(job);
+    for (const BlobRef& ref : entry.definition->specification->stored_blobs()) {
+      if (goes) {
         needed.known_shards[ref.digest.hex()] = ref.bytes;
+      } else {
+        needed.shards.insert(ref.digest);
       }
-      continue;
-    }
-    needed.jobs.insert(name_of_folder(*entry.definition));
-    for (const BlobRef& ref : blobs) {
-      needed.shards.insert(ref.digest);
     }
   }
-  return needed;
 }
 
 void spare_strays(const StrayJobs::List& strays, Needed& needed) {
@@ -185,18 +200,31 @@ void spare_strays(const StrayJobs::List& strays, Needed& needed) {
   }
 }
 
-std::vector<UnneededFile> find_unneeded(const StatePaths& paths, const Needed& needed, bool some) {
+std::vector<UnneededFile> find_unneeded(const StatePaths& paths, const Needed& needed) {
   std::vector<UnneededFile> files;
   find_in_root(paths, needed, files);
-  find_shards(paths, needed, some, files);
-  if (!some || !is_enough(files)) {
-    find_models(paths, needed, some, files);
-    find_in_jobs(paths, needed, some, files);
+  for (const std::string& name : unneeded_shards(paths, needed)) {
+    if (is_own_shard(paths.shards() + "/" + name, known_bytes(needed, name))) {
+      add(files, paths, "shards/" + name);
+    }
   }
-  std::sort(files.begin(), files.end(), [](const UnneededFile& a, const UnneededFile& b) {
-    return a.name < b.name;
-  });
-  return files;
+  find_models(paths, needed, /*some=*/false, files);
+  find_in_jobs(paths, needed, /*some=*/false, files);
+  return by_name(std::move(files));
+}
+
+std::vector<UnneededFile> take_some_unneeded(const StatePaths& paths,
+                                             const StoreIndex& index,
+                                             const Needed& needed,
+                                             ListedShards& listed) {
+  std::vector<UnneededFile> files;
+  find_in_root(paths, needed, files);
+  take_some_shards(paths, index, needed, listed, files);
+  if (!is_enough(files)) {
+    find_models(paths, needed, /*some=*/true, files);
+    find_in_jobs(paths, needed, /*some=*/true, files);
+  }
+  return by_name(std::move(files));
 }
 
 std::vector<UnneededFile> find_in_folders(const StatePaths& paths,
@@ -227,20 +255,21 @@ void spare_committed(const StatePaths& paths,
   });
 }
 
-std::map<std::string, std::uint64_t> identify_shards(const StatePaths& paths,
-                                                     const Needed& needed) {
-  std::map<std::string, std::uint64_t> found;
+ListedShards list_shards(const StatePaths& paths, const Needed& needed) {
+  ListedShards listed;
   for (const std::string& name : unneeded_shards(paths, needed)) {
     const std::string path = paths.shards() + "/" + name;
-    if (!is_known(paths, needed, name) && is_called_by_content(path)) {
+    if (const auto known = known_bytes(needed, name); is_own_shard(path, known)) {
+      listed[name] = known;
+    } else if (is_called_by_content(path)) {
       std::error_code failure;
       const std::uintmax_t bytes = std::filesystem::file_size(path, failure);
       if (!failure) {  // Else it has just gone.
-        found[name] = bytes;
+        listed[name] = bytes;
       }
     }
   }
-  return found;
+  return listed;
 }
 
 std::set<std::string> find_clean_jobs(const StatePaths& paths, const Needed& needed) {

@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <set>
 #include <span>
 #include <string>
@@ -36,20 +37,34 @@ struct Needed {
   std::set<std::string> files;   ///< By name; copies of the database that are kept.
 };
 
-/// What the models of `index` need, and its jobs but those in `without`; no copies of the database.
-/// Shards that these alone have, and those that earlier jobs left, are known.
+/// Shards that the store wrote and that were not needed when they were listed, by names of files:
+/// their bytes, if it takes more than their beginning to know them.
+using ListedShards = std::map<std::string, std::optional<std::uint64_t>>;
+
+/// What the models of `index` need, and its jobs but those in `without`; neither shards, of which
+/// there may be very many, nor copies of the database.
 [[nodiscard]] Needed needed_by(const StoreIndex& index, std::span<const std::string> without);
+
+/// Adds the shards of the same jobs. Those that the jobs in `without` have, and those that earlier
+/// jobs left, become known.
+void add_shards(const StoreIndex& index, std::span<const std::string> without, Needed& needed);
 
 /// Adds those of these jobs that `needed` does not know as removed, with their data.
 void spare_strays(const StrayJobs::List& strays, Needed& needed);
 
 /// All that is not needed, by name: shards, models, files of jobs, temporary files and databases
 /// that were moved aside; but nothing that the store did not write, and no whole job or model that
-/// is not in `needed.removed`. With `some`, as many as can be removed in a moment, and of a job's
-/// folder that is not hidden all or none. Throws std::system_error.
+/// is not in `needed.removed`. Throws std::system_error.
 [[nodiscard]] std::vector<UnneededFile> find_unneeded(const StatePaths& paths,
-                                                      const Needed& needed,
-                                                      bool some);
+                                                      const Needed& needed);
+
+/// As many of the same as can be removed in a moment, and of a job's folder that is not hidden all
+/// or none. Of the shards it looks at `listed` alone, takes out those that it has looked at, and
+/// spares those of the jobs in `index` whether `needed` has them or not. Throws std::system_error.
+[[nodiscard]] std::vector<UnneededFile> take_some_unneeded(const StatePaths& paths,
+                                                           const StoreIndex& index,
+                                                           const Needed& needed,
+                                                           ListedShards& listed);
 
 /// What the store wrote into these folders of jobs, given by their paths. Throws std::system_error.
 [[nodiscard]] std::vector<UnneededFile> find_in_folders(const StatePaths& paths,
@@ -61,10 +76,10 @@ void spare_committed(const StatePaths& paths,
                      const Needed& needed,
                      std::vector<UnneededFile>& found);
 
-/// Finds those shards that are neither needed nor known, nor tell by their first bytes whose they
-/// are, but are called by their content: the store's. Reads all of them. Throws std::system_error.
-[[nodiscard]] std::map<std::string, std::uint64_t> identify_shards(const StatePaths& paths,
-                                                                   const Needed& needed);
+/// Lists the store's shards that are not needed. One that is not known and does not tell by its
+/// first bytes whose it is gets read: it is the store's if it is called by its content. Throws
+/// std::system_error.
+[[nodiscard]] ListedShards list_shards(const StatePaths& paths, const Needed& needed);
 
 /// Those of `needed.jobs` that have nothing to remove. Throws std::system_error.
 [[nodiscard]] std::set<std::string> find_clean_jobs(const StatePaths& paths, const Needed& needed);

@@ -167,7 +167,7 @@ TEST_F(StoreAhead, WhatIsNotCommittedGoesOnceNobodyHoldsIt) {
   open();
   std::optional<Record> record = wide("a");
   store_->write_ahead({&*record, 1});
-  EXPECT_THAT(store_->collect().files, IsEmpty()) << "its commit may come";
+  EXPECT_THAT(collect(*store_).files, IsEmpty()) << "its commit may come";
   EXPECT_THAT(left_over(), SizeIs(1));
   record.reset();
   store_->commit(std::vector<Record>{added("b")});
@@ -209,7 +209,7 @@ TEST_F(StoreAhead, EachFolderMayBeADiskOfItsOwn) {
   open();
   for (const Record& record : std::vector<Record>{wide("a"), wide_round("a", 1), wide_model()}) {
     store_->write_ahead({&record, 1});
-    EXPECT_THAT(store_->collect().files, IsEmpty());
+    EXPECT_THAT(collect(*store_).files, IsEmpty());
     store_->commit({&record, 1});
   }
   EXPECT_TRUE(store_->model(wide_model().version));

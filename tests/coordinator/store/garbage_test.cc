@@ -47,7 +47,8 @@ TEST_F(StoreGarbage, NothingOfStoredJobsIsGarbage) {
   commit({added("a"), finished("a", 1), ended("a"), added("b")});
   const auto store = open_state_folder(path());
   static_cast<void>(store->load());
-  const Garbage garbage = store->collect();
+  EXPECT_THAT(store->collect().files, IsEmpty());
+  const Garbage garbage = collect(*store);
   EXPECT_THAT(garbage.files, IsEmpty());
   EXPECT_EQ(garbage.bytes, 0U);
 }
@@ -106,7 +107,7 @@ TEST_F(StoreGarbage, WhatIsToldAsRemovedIsWhatADryRunNames) {
   const Garbage expected = store->list_garbage(jobs);
   Garbage told = store->files_of(jobs);
   store->commit(std::vector<Record>{JobRemoved{"a"}});
-  const Garbage data = store->collect();
+  const Garbage data = collect(*store);
   told.files.insert(told.files.end(), data.files.begin(), data.files.end());
   EXPECT_THAT(told.files, testing::UnorderedElementsAreArray(expected.files));
   EXPECT_EQ(told.bytes + data.bytes, expected.bytes);
@@ -135,8 +136,8 @@ TEST_F(StoreGarbage, ALargeFolderOfAJobGoesInPartsAndIsNoJobMeanwhile) {
   EXPECT_THAT(names_in(at("jobs")), IsEmpty());
 
   remove_large(*store);
-  EXPECT_LT(store->collect().bytes, std::uint64_t{100} << 20U);
-  EXPECT_GT(store->collect().bytes, std::uint64_t{40} << 20U);
+  EXPECT_LT(collect(*store).bytes, std::uint64_t{100} << 20U);
+  EXPECT_GT(collect(*store).bytes, std::uint64_t{40} << 20U);
   EXPECT_THAT(names_in(at("jobs")), IsEmpty());
 
   remove_large(*store);
@@ -164,9 +165,9 @@ TEST_F(StoreGarbage, ShardsOfRemovedJobsGoOnceNoOtherJobHasThem) {
   const auto store = open_state_folder(path());
   static_cast<void>(store->load());
   store->commit(std::vector<Record>{JobRemoved{"a"}});
-  EXPECT_THAT(store->collect().files, IsEmpty());
+  EXPECT_THAT(collect(*store).files, IsEmpty());
   store->commit(std::vector<Record>{JobRemoved{"b"}});
-  EXPECT_EQ(store->collect().files.size(), 4U);
+  EXPECT_EQ(collect(*store).files.size(), 4U);
   EXPECT_THAT(names_in(at("shards")), IsEmpty());
   EXPECT_THAT(names_in(at("jobs")), IsEmpty());
 }
@@ -274,7 +275,7 @@ TEST_F(StoreGarbage, GcRemovesWhatADeletionFailedToRemoveAtAnyStep) {
     has_failed = files.failed();
     files.fail(FaultyFileSystem::Fault::kNone, 0);
     store->commit(removals);
-    static_cast<void>(store->collect());
+    collect(*store);
     for (const char* folder : {"jobs", "models", "shards"}) {
       for (const auto& entry : std::filesystem::recursive_directory_iterator(at(folder))) {
         ASSERT_TRUE(entry.is_directory()) << step << entry.path();
@@ -372,6 +373,7 @@ TEST_F(StoreGarbage, LargeFilesAreNotReadWhileCommitsWait) {
   const std::uint64_t before = bytes_read();
   const Garbage found = store->list_garbage(jobs);
   store->commit(std::vector<Record>{JobRemoved{"a"}});
+  store->identify_garbage();
   while (!store->collect().files.empty()) {
   }
   EXPECT_LT(bytes_read() - before, kBytes);
@@ -387,15 +389,15 @@ TEST_F(StoreGarbage, AShardWrittenAheadGoesUnlessItsJobComes) {
   const BlobRef& shard = job.blobs[0].ref;
   store->put_ahead(job.blobs);
   EXPECT_EQ(names_in(at("shards")).size(), 1U);
-  EXPECT_EQ(store->collect().bytes, shard.bytes);
+  EXPECT_EQ(collect(*store).bytes, shard.bytes);
   store->commit(std::vector<Record>{job});
   EXPECT_TRUE(store->blob(shard)) << "the commit brings what is gone";
   store->commit(std::vector<Record>{JobRemoved{"a"}});
-  static_cast<void>(store->collect());
+  collect(*store);
   store->put_ahead(job.blobs);
   store->commit(std::vector<Record>{job});
   EXPECT_TRUE(store->blob(shard));
-  EXPECT_THAT(store->collect().files, IsEmpty());
+  EXPECT_THAT(collect(*store).files, IsEmpty());
 }
 
 TEST_F(StoreGarbage, OfManySmallJobsAtOnceACommitWritesTheDataOfFew) {
@@ -445,9 +447,9 @@ TEST_F(StoreGarbage, TheDataOfAJobThatIsBeingSubmittedAreNone) {
   };
   std::shared_ptr<void> written = store->put_ahead(job.blobs);
   EXPECT_THAT(store->list_garbage({}).files, IsEmpty());
-  EXPECT_THAT(store->collect().files, IsEmpty());
+  EXPECT_THAT(collect(*store).files, IsEmpty());
   written.reset();
-  EXPECT_EQ(store->collect().files.size(), 1U);
+  EXPECT_EQ(collect(*store).files.size(), 1U);
 }
 
 TEST_F(StoreGarbage, WhatAFailedCollectionTookIsWrittenAgain) {
@@ -458,7 +460,7 @@ TEST_F(StoreGarbage, WhatAFailedCollectionTookIsWrittenAgain) {
   store->put_ahead(job.blobs);
   put(at("models/99.gradmill.new"), "G");
   files.fail(FaultyFileSystem::Fault::kThrow, 2);
-  EXPECT_TRUE(error_of([&] { static_cast<void>(store->collect()); }));
+  EXPECT_TRUE(error_of([&] { collect(*store); }));
   EXPECT_THAT(names_in(at("shards")), IsEmpty());
   store->commit(std::vector<Record>{job});
   EXPECT_TRUE(store->blob(job.blobs[0].ref));
@@ -478,7 +480,7 @@ TEST_F(StoreGarbage, AShardThatWasNotWrittenWholeIsGarbageAtMost) {
   }
   const auto store = open_state_folder(path());
   static_cast<void>(store->load());
-  EXPECT_EQ(store->collect().bytes, job.blobs[0].ref.bytes);
+  EXPECT_EQ(collect(*store).bytes, job.blobs[0].ref.bytes);
   EXPECT_THAT(names_in(at("shards")), IsEmpty());
 }
 
@@ -560,7 +562,7 @@ TEST_F(StoreGarbage, LeftoversGo) {
   put(job_folder("a") + "/weights-1.gradmill.new", "GMS");
   put(job_folder("a") + "/weights-2.gradmill.new", "somebody's");
   put(job_folder("a") + "/weights-2.gradmill.new-1", "GM");
-  const Garbage garbage = store->collect();
+  const Garbage garbage = collect(*store);
   EXPECT_THAT(
       garbage.files,
       ElementsAre("jobs/1-a/weights-1.gradmill.new", "jobs/1-a/weights-2.gradmill.new-1", shard));
@@ -581,8 +583,7 @@ TEST_F(StoreGarbage, LeftoversOfEarlierProgramsGoIfTheirContentIsOurs) {
   put(job_folder("a") + "/state.new", "");
   const auto store = open_state_folder(path());
   static_cast<void>(store->load());
-  store->identify_garbage();
-  static_cast<void>(store->collect());
+  collect(*store);
   EXPECT_EQ(names_in(at("shards")).size(), 4U + 1U);
   EXPECT_TRUE(std::filesystem::exists(at(part + ".ahead.new")));
   EXPECT_THAT(names_in(job_folder("a")), ElementsAre("job", "state.new", "weights-0"));
@@ -597,10 +598,42 @@ TEST_F(StoreGarbage, ManyFilesGoSomeAtATime) {
   const auto store = open_state_folder(path());
   static_cast<void>(store->load());
   EXPECT_EQ(store->list_garbage({}).files.size(), kFiles);
-  const std::size_t first = store->collect().files.size();
+  const std::size_t first = collect(*store).files.size();
   EXPECT_LT(first, kFiles);
   EXPECT_EQ(store->collect().files.size(), kFiles - first);
+  EXPECT_THAT(collect(*store).files, IsEmpty());
+}
+
+TEST_F(StoreGarbage, ShardsAreListedWhileOthersCommit) {
+  commit({added("a")});
+  constexpr std::size_t kFiles = 300;
+  constexpr std::size_t kBytes = 8;
+  for (std::size_t n = 0; n < kFiles; ++n) {
+    put(at("shards/" + sha256(std::to_string(n)).hex()), std::string(kBytes, 'x'));
+  }
+  const auto store = open_state_folder(path());
+  static_cast<void>(store->load());
+  store->identify_garbage();
+  const std::uint64_t before = bytes_read();
   EXPECT_THAT(store->collect().files, IsEmpty());
+  EXPECT_LT(bytes_read() - before, kFiles * kBytes / 2);
+}
+
+TEST_F(StoreGarbage, AListedShardStaysIfItIsWantedOrSomebodysByNow) {
+  const auto store = open_state_folder(path());
+  static_cast<void>(store->load());
+  const JobAdded stored = large("a", 'a');
+  const JobAdded submitted = large("b", 'b');
+  const JobAdded replaced = large("c", 'c');
+  const JobAdded unwanted = large("d", 'd');
+  for (const JobAdded& job : {stored, submitted, replaced, unwanted}) {
+    store->put_ahead(job.blobs);
+  }
+  store->identify_garbage();
+  store->commit(std::vector<Record>{stored});
+  const std::shared_ptr<void> written = store->put_ahead(submitted.blobs);
+  put(shard_path(replaced.blobs[0]), "somebody's");
+  EXPECT_THAT(store->collect().files, ElementsAre("shards/" + unwanted.blobs[0].ref.digest.hex()));
 }
 
 TEST_F(StoreGarbage, DamagedDatabasesGoAtTheStartAfterTheNext) {
@@ -611,11 +644,11 @@ TEST_F(StoreGarbage, DamagedDatabasesGoAtTheStartAfterTheNext) {
   {
     const auto store = open_state_folder(path());
     EXPECT_EQ(store->load().notes.size(), 1U);
-    EXPECT_THAT(store->collect().files, IsEmpty());
+    EXPECT_THAT(collect(*store).files, IsEmpty());
   }
   const auto store = open_state_folder(path());
   static_cast<void>(store->load());
-  EXPECT_THAT(store->collect().files, ElementsAre("gradmill.db.damaged-1"));
+  EXPECT_THAT(collect(*store).files, ElementsAre("gradmill.db.damaged-1"));
 }
 
 }  // namespace

@@ -51,7 +51,7 @@ TEST_F(StoreModels, OutliveTheirJobAndItsGarbage) {
   commit({JobRemoved{"a"}});
   const auto store = open_state_folder(path());
   const StoredState state = store->load();
-  static_cast<void>(store->collect());
+  collect(*store);
   ASSERT_EQ(state.models.size(), 3U);
   EXPECT_TRUE(store->model(state.models[0]));
 }
@@ -76,7 +76,7 @@ TEST_F(StoreModels, LargeFilesOfVersionsGoOneAtATime) {
   }
   store->commit(std::vector<Record>{ModelRemoved{"large"}});
   EXPECT_EQ(large_files(), 3) << "others wait for the commit";
-  static_cast<void>(store->collect());
+  collect(*store);
   EXPECT_EQ(large_files(), 2) << "and for each part of a collection";
   while (store->tidy()) {
   }
@@ -118,7 +118,7 @@ TEST_F(StoreModels, LeftoversAreGarbage) {
   static_cast<void>(store->load());
   put(at("models/99.gradmill.new"), "G");
   EXPECT_THAT(store->list_garbage({}).files, ElementsAre("models/99.gradmill.new"));
-  EXPECT_EQ(store->collect().bytes, 1U);
+  EXPECT_EQ(collect(*store).bytes, 1U);
   EXPECT_THAT(store->list_garbage({}).files, IsEmpty());
 }
 

@@ -37,7 +37,7 @@ class StoreMovedIn : public StateFolder {
       while (store->tidy()) {
       }
       if (collects) {
-        static_cast<void>(store->collect());
+        collect(*store);
       }
     }
     return notes;
@@ -220,7 +220,7 @@ TEST_F(StoreMovedIn, WhatIsMadeDeletedAndPutBackWithoutAStartOutlivesGc) {
   for (const std::string folder : {"/jobs", "/models", "/shards"}) {
     fs::copy(beside("backup") + folder, path() + folder, fs::copy_options::recursive);
   }
-  EXPECT_THAT(store->collect().files, IsEmpty());
+  EXPECT_THAT(collect(*store).files, IsEmpty());
   const std::string aliases = "/models/" + names_in(at("models")).back();
   store->commit(std::vector<Record>{registered("m", 1), aliased("m", 1)});
   EXPECT_EQ(content(path() + aliases + ".left-alone-1"), content(beside("backup") + aliases));

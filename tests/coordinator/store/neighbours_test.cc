@@ -146,7 +146,7 @@ TEST_F(StoreNeighbours, ALinkToTheFolderIsFollowed) {
   static_cast<void>(store->load());
   EXPECT_EQ(mode_of(target), 0700U);
   put(at("members.gradmill.new"), "GM");
-  EXPECT_THAT(store->collect().files, testing::ElementsAre("members.gradmill.new"));
+  EXPECT_THAT(collect(*store).files, testing::ElementsAre("members.gradmill.new"));
 }
 
 TEST_F(StoreNeighbours, TheFirstStartOfAnEarlierProgramMayHaveDied) {
@@ -247,7 +247,7 @@ TEST_F(StoreNeighbours, FilesOfOthersOutliveJobsGarbageDamageAndRecovery) {
     EXPECT_EQ(state.jobs.size(), start == 0 ? 2U : 1U);
     store->commit(std::vector<Record>{added("new"), finished("new", 1), registered("n", 1)});
     store->commit(std::vector<Record>{JobRemoved{"old"}, JobRemoved{"new"}, ModelRemoved{"n"}});
-    static_cast<void>(store->collect());
+    collect(*store);
     EXPECT_EQ(left_of(precious, all_in(path())), precious) << "start " << start;
     if (start == 1) {
       put(at("gradmill.db"), "no database");
@@ -357,7 +357,7 @@ TEST_F(StoreNeighbours, NoLinkToASingleFileIsFollowed) {
     EXPECT_EQ(store->model(state.models.at(0)), std::nullopt);
     store->commit(std::vector<Record>{finished("a", 1), added("b"), ModelRemoved{"m"}});
     store->commit(std::vector<Record>{JobRemoved{"a"}, JobRemoved{"b"}});
-    static_cast<void>(store->collect());
+    collect(*store);
   }
   static_cast<void>(open_state_folder(path())->load());
   EXPECT_EQ(all_in(outside), before);

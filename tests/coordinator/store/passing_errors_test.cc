@@ -98,8 +98,7 @@ TEST_F(PassingError, AtAStartCostsNothing) {
     static_cast<void>(error_of([&] {
       const auto store = open_state_folder(path());
       static_cast<void>(store->load());
-      store->identify_garbage();
-      static_cast<void>(store->collect());
+      collect(*store);
     }));
     if (std::exchange(looks_left, 0) > 0) {
       break;

@@ -164,7 +164,7 @@ TEST_F(StorePredictions, AreNoGarbageButOfJobsThatGo) {
                           "jobs/2-b/predictions-20",
                           "jobs/2-b/state",
                           "jobs/2-b/weights-0"));
-  EXPECT_THAT(store->collect().files, IsEmpty());
+  EXPECT_THAT(collect(*store).files, IsEmpty());
   EXPECT_TRUE(store->predictions("b", 0));
 }
 
@@ -404,7 +404,7 @@ TEST_F(StorePredictions, JobsShareOneFileOfTheirModelWhichGoesWithTheLast) {
   const auto store = open_state_folder(path());
   static_cast<void>(store->load());
   for (const char* const job : {"b", "a"}) {
-    EXPECT_THAT(store->collect().files, IsEmpty());
+    EXPECT_THAT(collect(*store).files, IsEmpty());
     EXPECT_EQ(content(file), *model.bytes);
     store->commit(std::vector<Record>{JobRemoved{job}});
     while (store->tidy()) {

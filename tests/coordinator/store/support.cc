@@ -87,6 +87,11 @@ std::vector<std::string> names_in(const std::string& folder) {
   return names;
 }
 
+Garbage collect(JobStore& store) {
+  store.identify_garbage();
+  return store.collect();
+}
+
 JobSpecification specification(std::uint64_t seed) {
   JobSpecification job;
   job.training().rule.topology.units = {2, 3, 2};

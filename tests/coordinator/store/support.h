@@ -50,6 +50,8 @@ void put(const std::string& file, std::string_view content);
 /// Copies a folder as it lies, replacing `to`.
 void copy_folder(const std::string& from, const std::string& to);
 [[nodiscard]] std::vector<std::string> names_in(const std::string& folder);
+/// Looks for garbage and removes the first of it, as `client gc` does.
+Garbage collect(JobStore& store);
 
 [[nodiscard]] JobSpecification specification(std::uint64_t seed = 1);
 [[nodiscard]] std::vector<Blob> blobs();

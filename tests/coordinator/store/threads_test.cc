@@ -231,14 +231,14 @@ TEST_F(StoreThreads, ShardsAreWrittenAheadWhileGarbageIsCollected) {
     const std::jthread collector([&](const std::stop_token& stop) {
       const auto end = std::chrono::steady_clock::now() + std::chrono::milliseconds(500);
       while (!stop.stop_requested() && std::chrono::steady_clock::now() < end) {
-        EXPECT_FALSE(error_of([&] { static_cast<void>(store->collect()); }));
+        EXPECT_FALSE(error_of([&] { collect(*store); }));
       }
     });
     store->put_ahead(job.blobs);
     store->commit(std::vector<Record>{job});
     EXPECT_TRUE(store->blob(job.blobs[0].ref)) << byte;
   }
-  EXPECT_THAT(store->collect().files, IsEmpty());
+  EXPECT_THAT(collect(*store).files, IsEmpty());
 }
 
 TEST_F(StoreThreads, TheDataOfAJobWaitForThoseOfNoOther) {
@@ -290,7 +290,7 @@ TEST_F(StoreThreads, LargeFilesAreWrittenAheadWhileOthersAreCommitted) {
     }
   });
   for (std::size_t next = 0; next < models.size();) {
-    EXPECT_THAT(store->collect().files, IsEmpty());
+    EXPECT_THAT(collect(*store).files, IsEmpty());
     if (next < written) {
       store->commit({&models[next++], 1});
     }
