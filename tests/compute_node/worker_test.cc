@@ -251,6 +251,17 @@ TEST_F(WorkerTest, AResultOfASilentCoordinatorLeavesItsRoomBeforeItsLeaseEnds) {
   EXPECT_NE(run_until_free(worker, {"other", 1}, request(1)).state, TaskState::kBusy);
 }
 
+TEST_F(WorkerTest, AResultOfAnEarlierStartLeavesItsRoomToTheLaterOne) {
+  Worker worker({.result_bytes_max = 1, .lease = std::chrono::hours(1)}, load(0));
+  ASSERT_EQ(run(worker, request(1)).state, TaskState::kDone);
+  const Fence restarted{kFence.coordinator, kFence.epoch + 1};
+  TaskRequest other = request(2);
+  other.task.job = "urgent";
+  EXPECT_EQ(worker.run(restarted, other, seconds(10)).state, TaskState::kDone);
+  other.task.job = "third";
+  EXPECT_EQ(worker.run(restarted, other, seconds(10)).state, TaskState::kBusy);
+}
+
 TEST_F(WorkerTest, AnOfferOfARoundThatIsOverTakesNoRoom) {
   Worker worker({.cache_bytes = 0}, load(0));
   for (const std::uint32_t round : {1U, 2U}) {

@@ -46,6 +46,11 @@ TimePoint FenceTable::last_heard(const std::string& coordinator) const {
   return found == entries_.end() ? TimePoint{} : found->second.heard;
 }
 
+bool FenceTable::is_over(const Fence& fence) const {
+  const auto found = entries_.find(fence.coordinator);
+  return found != entries_.end() && found->second.epoch != fence.epoch;
+}
+
 bool FenceTable::all_told(TimePoint since) const {
   return std::all_of(entries_.begin(), entries_.end(), [&](const auto& entry) {
     return entry.second.told || entry.second.heard < since;

@@ -22,6 +22,8 @@ class FenceTable {
   void admit(const Fence& fence, TimePoint now);
   /// When the coordinator was last heard of; the epoch of the clock if never.
   [[nodiscard]] TimePoint last_heard(const std::string& coordinator) const;
+  /// Whether another start of the coordinator has been heard of since that of `fence`.
+  [[nodiscard]] bool is_over(const Fence& fence) const;
   /// Notes that the coordinator of `fence` has been told that the node leaves.
   void tell(const Fence& fence) { entries_[fence.coordinator].told = true; }
   /// Whether all coordinators heard of since then have been told.

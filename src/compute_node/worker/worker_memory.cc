@@ -111,7 +111,17 @@ bool Worker::has_room_for_results() {
     return task.ended && (task.is_fetched || now - task.asked_at > options_.lease ||
                           silence > options_.orphaned_for_others_after);
   });
-  return has_room();
+  // A later start may still take over those of an earlier one, so no more go than have to.
+  while (!has_room()) {
+    const auto orphan = std::ranges::find_if(tasks_, [this](const auto& one) {
+      return one.second->ended && fences_.is_over({std::get<0>(one.first), one.second->epoch});
+    });
+    if (orphan == tasks_.end()) {
+      return false;
+    }
+    tasks_.erase(orphan);
+  }
+  return true;
 }
 
 void Worker::watch_leases() {
