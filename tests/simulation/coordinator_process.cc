@@ -72,6 +72,8 @@ void CoordinatorProcess::boot() {
     const NodeId node = *scheduler_.nodes().find(stored.address);
     if (stored.taken_out) {
       members_.removed(node, stored.incarnation);
+    } else if (scheduler_.nodes().at(node).source != NodeSource::kListed) {
+      members_.named(node, stored.incarnation);
     }
   }
   for (const StoredNode& stored : site_.disk.nodes()) {
@@ -247,11 +249,17 @@ void CoordinatorProcess::add_node(const Node& node) {
 void CoordinatorProcess::announce_node(const Node& node) {
   const std::optional<NodeId> known = scheduler_.nodes().find(node.address());
   if (known && scheduler_.nodes().at(*known).removed &&
+      !scheduler_.nodes().at(*known).removed_incarnation.empty() &&
       scheduler_.nodes().at(*known).removed_incarnation != node.incarnation_text()) {
     members_.readmitted(*known);
   }
   tell("announce_node", [&](TimePoint now) {
-    return scheduler_.announce_node(node.address(), node.incarnation_text(), now);
+    Actions actions = scheduler_.announce_node(node.address(), node.incarnation_text(), now);
+    const std::optional<NodeId> id = scheduler_.nodes().find(node.address());
+    if (id && node.traits().source != NodeSource::kListed) {
+      members_.named(*id, node.incarnation_text());
+    }
+    return actions;
   });
 }
 

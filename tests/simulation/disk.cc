@@ -134,7 +134,8 @@ void Disk::keep(const JobRemoved& record) {
 void Disk::keep(const JobLogged& /*record*/) {}
 
 void Disk::keep(const NodeAdded& record) {
-  nodes_[record.address] = {.address = record.address, .source = record.source};
+  nodes_[record.address] = {
+      .address = record.address, .source = record.source, .incarnation = record.incarnation};
 }
 
 void Disk::keep(const NodeTakenOut& record) {

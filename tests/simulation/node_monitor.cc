@@ -22,7 +22,16 @@ void NodeMonitor::heard(NodeId node, const coordinator::Heartbeat& beat, TimePoi
 
 void NodeMonitor::gone(NodeId node) { nodes_[node].heard_at.reset(); }
 
+void NodeMonitor::named(NodeId node, const std::string& incarnation) {
+  if (Book& book = nodes_[node]; book.named.empty() && !book.removed) {
+    book.named = incarnation;
+  }
+}
+
 void NodeMonitor::removed(NodeId node) {
+  if (nodes_[node].incarnation.empty()) {
+    nodes_[node].incarnation = nodes_[node].named;
+  }
   const std::string incarnation = nodes_[node].incarnation;
   for (auto& [name, book] : nodes_) {
     if (name == node || (!incarnation.empty() && book.incarnation == incarnation)) {
@@ -88,9 +97,12 @@ void NodeMonitor::check_members(const coordinator::NodeRegistry& known,
   std::set<NodeId> found;
   for (const coordinator::StoredNode& one : stored) {
     const std::optional<NodeId> id = known.find(one.address);
-    const bool agrees = id && known.at(*id).removed == one.taken_out &&
-                        (!one.taken_out || known.at(*id).removed_incarnation == one.incarnation);
-    if (!agrees) {
+    const auto is_same_process = [&](const coordinator::Node& node) {
+      return node.removed
+                 ? node.removed_incarnation == one.incarnation
+                 : node.source == NodeSource::kListed || node.hello.incarnation == one.incarnation;
+    };
+    if (!id || known.at(*id).removed != one.taken_out || !is_same_process(known.at(*id))) {
       throw Violation("members_durable", one.address.text() + " is durable in another way");
     }
     found.insert(*id);

@@ -32,6 +32,8 @@ class NodeMonitor {
   void removed(coordinator::NodeId node);
   /// The node was stored as taken out, while `incarnation` was its process.
   void removed(coordinator::NodeId node, const std::string& incarnation);
+  /// The node has not answered, but was stored with this process, or that has announced itself.
+  void named(coordinator::NodeId node, const std::string& incarnation);
   /// A client asked for it by this name.
   void wanted(coordinator::NodeId node) { nodes_[node].wanted = true; }
   /// It is back by this name.
@@ -58,6 +60,7 @@ class NodeMonitor {
   struct Book {
     std::optional<TimePoint> heard_at;  ///< None also: nobody listens there.
     std::string incarnation;
+    std::string named;  // Its process until it answers.
     bool leaving = false;
     bool removed = false;
     bool wanted = false;  ///< Since its process was taken out.

@@ -5,6 +5,7 @@
 
 #include <wire/NodeService.h>
 
+#include "base/plain_text.h"
 #include "rpc/blob_transfer.h"
 #include "rpc/connection.h"
 #include "wire/fault_convert.h"
@@ -194,6 +195,9 @@ class ThriftNodeLink final : public NodeLink {
     wire::check_version(response.protocol_version, "the node");
     if (std::max(response.incarnation.size(), response.kernel_id.size()) > kNameBytesMax) {
       throw Error(ErrorCode::kUnreachable, "names itself at too great a length");
+    }
+    if (has_controls(response.incarnation)) {  // It is stored as text.
+      throw Error(ErrorCode::kUnreachable, "names itself by something that is no text");
     }
     hello_ = {.incarnation = response.incarnation,
               .kernel_id = response.kernel_id,

@@ -191,10 +191,11 @@ struct JobLogged {
   JobEvent event;
 };
 
-/// A node that is in no list became a member, or is no longer one.
+/// A node that is in no list became a member or has another process, or is no longer one.
 struct NodeAdded {
   Address address;
   NodeSource source = NodeSource::kJoined;
+  std::string incarnation{};  ///< Of the process that was last heard of, if any.
 };
 struct NodeRemoved {
   Address address;
@@ -306,7 +307,7 @@ struct StoredNode {
   Address address;
   NodeSource source = NodeSource::kJoined;
   bool taken_out = false;     ///< By hand; then its source is void.
-  std::string incarnation{};  ///< Of the process that was.
+  std::string incarnation{};  ///< Of the process that was taken out, or else last heard of.
 };
 
 }  // namespace gradmill::coordinator

@@ -42,7 +42,8 @@ StoredMembers members_of(std::string_view text) {
 
 std::string standing_of(const StoredNode& node) {
   if (!node.taken_out) {
-    return std::string(name_of(node.source));
+    return std::string(name_of(node.source)) + (node.incarnation.empty() ? "" : " ") +
+           node.incarnation;
   }
   return std::string(kTakenOut) + node.incarnation;
 }
@@ -56,9 +57,11 @@ StoredNode node_of(const Address& address, std::string_view standing) {
   if (standing.starts_with(kNameTakenOut)) {
     return {.address = address};
   }
+  const std::size_t blank = standing.find(' ');
+  const std::string incarnation(blank == std::string_view::npos ? "" : standing.substr(blank + 1));
   for (const NodeSource source : {NodeSource::kListed, NodeSource::kJoined, NodeSource::kAdded}) {
-    if (name_of(source) == standing) {
-      return {.address = address, .source = source};
+    if (name_of(source) == standing.substr(0, blank)) {
+      return {.address = address, .source = source, .incarnation = incarnation};
     }
   }
   throw Damage("no standing of a node");

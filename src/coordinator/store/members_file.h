@@ -23,7 +23,7 @@ struct StoredMembers {
 };
 
 /// What is stored of a member beside its address, as a text: its source, or that it was taken out
-/// by hand, and as which incarnation.
+/// by hand, and its incarnation.
 [[nodiscard]] std::string standing_of(const StoredNode& node);
 /// The member whose standing that is. Throws Damage.
 [[nodiscard]] StoredNode node_of(const Address& address, std::string_view standing);

@@ -27,6 +27,7 @@ struct Script {
   wire::Role::type role = wire::Role::NODE;
   bool silent = false;
   std::int64_t uptime_ms = 0;
+  std::string incarnation;
   std::mutex mutex;
   std::condition_variable ended;
   bool over = false;
@@ -39,6 +40,7 @@ class Handler final : public wire::NodeServiceNull {
     response.protocol_version = wire::g_common_constants.PROTOCOL_VERSION;
     response.role = script_.role;
     response.slots = 1;
+    response.incarnation = script_.incarnation;
   }
   void heartbeat(wire::HeartbeatResponse& response,
                  const wire::HeartbeatRequest& /*request*/) override {
@@ -119,6 +121,13 @@ TEST_F(ThriftNodeLinkTest, RefusesAnUptimeThatNoClientWouldRead) {
   for (const std::int64_t wrong : {std::int64_t{-1}, std::numeric_limits<std::int64_t>::max()}) {
     script_.uptime_ms = wrong;
     EXPECT_EQ(trouble(), "its uptime cannot be");
+  }
+}
+
+TEST_F(ThriftNodeLinkTest, RefusesAnIncarnationThatCouldNotBeStored) {
+  for (const std::string& wrong : {std::string("a\0b", 3), std::string("\xff")}) {
+    script_.incarnation = wrong;
+    EXPECT_EQ(trouble(), "names itself by something that is no text");
   }
 }
 

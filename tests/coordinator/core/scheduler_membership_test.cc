@@ -1,4 +1,5 @@
 // Nodes that join, leave, fall silent, fail, are forgotten and come back.
+#include <algorithm>
 #include <chrono>
 #include <set>
 #include <string>
@@ -140,11 +141,74 @@ TEST(MembershipOfJoined, ANodeTakenOutStaysOutHoweverLongItsProcessIsSilent) {
   EXPECT_EQ(scheduler.nodes().members(), 0U) << "its process does not come back";
 }
 
+TEST(MembershipOfJoined, ARestartKnowsWhichProcessIsTakenOutBeforeItAnswers) {
+  const TimePoint now = TimePoint{} + 1h;
+  const Address address{"node", 1};
+  Scheduler first({}, make_policy("random", 1));
+  static_cast<void>(first.announce_node(address, "earlier", now));
+  StoredNode stored{address};
+  for (const Action& action : first.heartbeat(0, {.hello = {"a", ml::kernel_id(), 1}}, now)) {
+    if (const auto* const save = std::get_if<Save>(&action)) {
+      stored.incarnation = std::get<NodeAdded>(save->record).incarnation;
+    }
+  }
+  for (const std::string process : {"a", "b"}) {
+    Scheduler restarted({}, make_policy("random", 1));
+    static_cast<void>(restarted.restore({}, {stored}, now));
+    static_cast<void>(restarted.remove_node(0, now));
+    const auto stays_out = [&] {
+      static_cast<void>(restarted.announce_node(address, process, now));
+      return restarted.nodes().at(0).removed;
+    };
+    EXPECT_EQ(stays_out(), process == "a");
+    static_cast<void>(restarted.heartbeat(0, {.hello = {process, ml::kernel_id(), 1}}, now));
+    EXPECT_EQ(stays_out(), process == "a");
+  }
+}
+
+TEST(MembershipOfJoined, ANodeThatNeverAnsweredIsTakenOutAsTheProcessThatAnnouncedIt) {
+  Scheduler scheduler({}, make_policy("random", 1));
+  const TimePoint now = TimePoint{} + 1h;
+  const Address address{"node", 1};
+  static_cast<void>(scheduler.announce_node(address, "a", now));
+  static_cast<void>(scheduler.remove_node(0, now));
+  static_cast<void>(scheduler.announce_node(address, "a", now));
+  EXPECT_TRUE(scheduler.nodes().at(0).removed);
+  static_cast<void>(scheduler.announce_node(address, "b", now));
+  EXPECT_FALSE(scheduler.nodes().at(0).removed);
+}
+
+TEST(MembershipOfJoined, AnotherKernelIsToldOfAlsoIfItsProcessIsKnown) {
+  Scheduler scheduler({}, make_policy("random", 1));
+  const TimePoint now = TimePoint{} + 1h;
+  static_cast<void>(scheduler.announce_node({"node", 1}, "a", now));
+  for (const std::ptrdiff_t notes : {1, 0}) {
+    const Actions actions = scheduler.heartbeat(0, {.hello = {"a", "another kernel", 1}}, now);
+    EXPECT_EQ(std::ranges::count_if(
+                  actions, [](const Action& one) { return std::holds_alternative<Note>(one); }),
+              notes);
+  }
+}
+
+TEST(MembershipOfJoined, ANodeTakenOutUnheardIsTheFirstProcessThatAnswers) {
+  Scheduler scheduler({}, make_policy("random", 1));
+  const TimePoint now = TimePoint{} + 1h;
+  const Address address{"node", 1};
+  static_cast<void>(scheduler.add_node(address, NodeSource::kListed, now));
+  static_cast<void>(scheduler.remove_node(0, now));
+  static_cast<void>(scheduler.announce_node(address, "a", now));
+  EXPECT_TRUE(scheduler.nodes().at(0).removed);
+  static_cast<void>(scheduler.heartbeat(0, {.hello = {"a", ml::kernel_id(), 1}}, now));
+  static_cast<void>(scheduler.announce_node(address, "b", now));
+  EXPECT_FALSE(scheduler.nodes().at(0).removed);
+}
+
 TEST(MembershipOfJoined, ANodeIsWhatARestartWouldMakeOfIt) {
   Scheduler scheduler({}, make_policy("random", 1));
   const TimePoint now = TimePoint{} + 1h;
   const Address address{"node", 1};
   static_cast<void>(scheduler.add_node(address, NodeSource::kAdded, now));
+  static_cast<void>(scheduler.heartbeat(0, {.hello = {"a", ml::kernel_id(), 1}}, now));
   static_cast<void>(scheduler.remove_node(0, now));
   const auto source = [&] { return scheduler.nodes().at(0).source; };
   EXPECT_EQ(source(), NodeSource::kJoined) << "nothing else is stored of one that is taken out";

@@ -221,7 +221,8 @@ void MemoryStore::keep(const JobLogged& record) { events_[record.job].push_back(
 
 void MemoryStore::keep(const NodeAdded& record) {
   keep(NodeRemoved{record.address});
-  nodes_.push_back({record.address, record.source});
+  nodes_.push_back(
+      {.address = record.address, .source = record.source, .incarnation = record.incarnation});
 }
 
 void MemoryStore::keep(const NodeTakenOut& record) {

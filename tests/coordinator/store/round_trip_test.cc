@@ -194,7 +194,7 @@ TEST_F(StoreRoundTrip, KeepsEventsInOrder) {
 
 TEST_F(StoreRoundTrip, KeepsMembers) {
   commit({NodeAdded{{"one", 1}, NodeSource::kJoined},
-          NodeAdded{{"two", 2}, NodeSource::kAdded},
+          NodeAdded{{"two", 2}, NodeSource::kAdded, "a process"},
           NodeAdded{{"three", 3}, NodeSource::kAdded},
           NodeAdded{{"::1", 4}, NodeSource::kAdded},
           NodeAdded{{"::1", 5}, NodeSource::kAdded},
@@ -204,7 +204,9 @@ TEST_F(StoreRoundTrip, KeepsMembers) {
   ASSERT_EQ(state.nodes.size(), 3U);
   EXPECT_EQ(state.nodes[0].address, (Address{"::1", 4}));
   EXPECT_EQ(state.nodes[1].address.text(), "three:3");
+  EXPECT_EQ(state.nodes[1].incarnation, "");
   EXPECT_EQ(state.nodes[2].source, NodeSource::kAdded);
+  EXPECT_EQ(state.nodes[2].incarnation, "a process");
 }
 
 TEST_F(StoreRoundTrip, KeepsTheModeOfScheduling) {

@@ -214,11 +214,6 @@ void NodeRegistry::remove(NodeId id, TimePoint now) {
   refresh(id);
 }
 
-void NodeRegistry::remove(NodeId id, const std::string& incarnation, TimePoint now) {
-  set_incarnation(id, incarnation);
-  remove(id, now);
-}
-
 void NodeRegistry::readmit(NodeId id, NodeSource source, TimePoint now) {
   Node& node = nodes_.at(id);
   node.removed = false;

@@ -217,9 +217,9 @@ class NodeRegistry {
   /// Takes the node out by hand, by this name alone, or takes that back. It stays a member at least
   /// until its process has ended: however long that was silent, it does not come back by itself.
   void remove(NodeId id, TimePoint now);
-  /// Takes the node out as it was stored: `incarnation` is the process that was taken out.
-  void remove(NodeId id, const std::string& incarnation, TimePoint now);
   void readmit(NodeId id, NodeSource source, TimePoint now);
+  /// Notes which process answers at the node's address, or did before a restart; none if empty.
+  void set_incarnation(NodeId id, const std::string& incarnation);
   /// A client asks for the node by this name.
   void want(NodeId id, TimePoint now) { nodes_.at(id).added_at = now; }
 
@@ -281,7 +281,6 @@ class NodeRegistry {
   [[nodiscard]] NodeId counted_among(const std::set<NodeId>& names) const;
   /// Says of a node why it does without tasks while it has another name.
   [[nodiscard]] std::string other_name_in_words(const Node& node) const;
-  void set_incarnation(NodeId id, const std::string& incarnation);
   /// Keeps the counts and sets that follow from the node; to be called after every change of it.
   void refresh(NodeId id);
   /// The part of that which keeps `serving_`.

@@ -56,8 +56,12 @@ Actions Scheduler::restore(std::vector<StoredJob> jobs,
       actions.emplace_back(WatchNode{nodes_.add(node.address, node.source, now), node.address});
     }
     const NodeId id = *nodes_.find(node.address);
+    // Of a listed node, later processes were not saved.
+    if (node.taken_out || nodes_.at(id).source != NodeSource::kListed) {
+      nodes_.set_incarnation(id, node.incarnation);
+    }
     if (node.taken_out) {
-      nodes_.remove(id, node.incarnation, now);
+      nodes_.remove(id, now);
     } else if (node.source == NodeSource::kAdded) {
       nodes_.want(id, now);
     }

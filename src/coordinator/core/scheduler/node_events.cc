@@ -24,6 +24,10 @@ std::string event_about(const Node& node) {
              : "node_" + std::string(name_of(node.state));
 }
 
+/// Whether the node's process is saved with it. The node may be taken out after a restart, before
+/// it answers again, and only another process may then come back by itself.
+bool keeps_process(const Node& node) { return !node.removed && node.source != NodeSource::kListed; }
+
 }  // namespace
 
 Actions Scheduler::add_node(const Address& address, NodeSource source, TimePoint now) {
@@ -33,12 +37,7 @@ Actions Scheduler::add_node(const Address& address, NodeSource source, TimePoint
     nodes_.want(*known, now);
   }
   if (!known) {
-    const NodeId node = nodes_.add(address, source, now);
-    actions.emplace_back(WatchNode{node, address});
-    if (source != NodeSource::kListed) {
-      life_.save(NodeAdded{address, source}, actions);
-      actions.emplace_back(node_note(nodes_.at(node), "node_joined", "is a member now"));
-    }
+    admit(address, source, now, actions);
   } else if (nodes_.at(*known).removed && source == NodeSource::kAdded) {
     for (const NodeId name : nodes_.names_of(*known)) {
       if (nodes_.at(name).removed) {
@@ -53,20 +52,40 @@ Actions Scheduler::add_node(const Address& address, NodeSource source, TimePoint
 Actions Scheduler::announce_node(const Address& address,
                                  const std::string& incarnation,
                                  TimePoint now) {
+  Actions actions;
   const std::optional<NodeId> known = nodes_.find(address);
-  const bool taken_out = known && nodes_.at(*known).removed;
-  if (taken_out && nodes_.at(*known).removed_incarnation != incarnation) {
-    Actions actions;
-    readmit(*known, NodeSource::kJoined, now, actions);
-    dispatch(now, actions);
-    return actions;
+  const NodeId id = known ? *known : admit(address, NodeSource::kJoined, now, actions);
+  const Node& node = nodes_.at(id);
+  // Where nobody knows which process was taken out, it may well be this one.
+  if (node.removed && !node.removed_incarnation.empty() &&
+      node.removed_incarnation != incarnation) {
+    readmit(id, NodeSource::kJoined, now, actions);
+  } else if (node.hello.incarnation.empty() && keeps_process(node)) {
+    nodes_.set_incarnation(id, incarnation);  // It may never answer at this address.
+    life_.save(NodeAdded{address, node.source, incarnation}, actions);
   }
-  return add_node(address, NodeSource::kJoined, now);
+  dispatch(now, actions);
+  return actions;
+}
+
+NodeId Scheduler::admit(const Address& address,
+                        NodeSource source,
+                        TimePoint now,
+                        Actions& actions) {
+  const NodeId node = nodes_.add(address, source, now);
+  actions.emplace_back(WatchNode{node, address});
+  if (source != NodeSource::kListed) {
+    life_.save(NodeAdded{address, source}, actions);
+    actions.emplace_back(node_note(nodes_.at(node), "node_joined", "is a member now"));
+  }
+  return node;
 }
 
 void Scheduler::readmit(NodeId node, NodeSource source, TimePoint now, Actions& actions) {
   nodes_.readmit(node, source, now);
-  life_.save(NodeAdded{nodes_.at(node).address, source}, actions);
+  const Node& back = nodes_.at(node);
+  life_.save(NodeAdded{back.address, source, keeps_process(back) ? back.hello.incarnation : ""},
+             actions);
 }
 
 Actions Scheduler::remove_node(NodeId node, TimePoint now) {
@@ -100,9 +119,12 @@ Actions Scheduler::heartbeat(NodeId node, const Heartbeat& beat, TimePoint now) 
   const bool is_new = nodes_.at(node).hello.incarnation != beat.hello.incarnation;
   const Node& known = nodes_.at(node);
   const bool is_out_unheard = known.removed && known.removed_incarnation.empty();
+  const bool is_first = !known.removed && !known.heard_at;
   nodes_.up(node, beat, now);
   if (is_out_unheard) {
     life_.save(NodeTakenOut{known.address, known.removed_incarnation}, actions);
+  } else if (is_new && keeps_process(known)) {
+    life_.save(NodeAdded{known.address, known.source, beat.hello.incarnation}, actions);
   }
   for (const NodeId name : nodes_.names_of(node)) {
     if (nodes_.is_out_by_another_name(name) && !planted("other-name-stays")) {
@@ -112,7 +134,7 @@ Actions Scheduler::heartbeat(NodeId node, const Heartbeat& beat, TimePoint now) 
       }
     }
   }
-  if (known.state != before || is_new) {
+  if (known.state != before || is_new || is_first) {
     actions.emplace_back(node_note(known, event_about(known), known.trouble));
   }
   if (known.state != NodeState::kAlive) {

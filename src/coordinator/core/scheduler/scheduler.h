@@ -195,6 +195,7 @@ class Scheduler {
 
   /// The running job whose current round `task` belongs to, if it is an offer that is out.
   Job* holder_of(const TaskId& task);
+  NodeId admit(const Address& address, NodeSource source, TimePoint now, Actions& actions);
   void readmit(NodeId node, NodeSource source, TimePoint now, Actions& actions);
   /// By this name alone.
   void take_out(NodeId node, TimePoint now, Actions& actions);

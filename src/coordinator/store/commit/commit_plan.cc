@@ -200,7 +200,7 @@ StoredMembers& CommitPlan::members() {
 }
 
 void CommitPlan::apply(const NodeAdded& record) {
-  keep({.address = record.address, .source = record.source});
+  keep({.address = record.address, .source = record.source, .incarnation = record.incarnation});
 }
 
 void CommitPlan::apply(const NodeTakenOut& record) {
