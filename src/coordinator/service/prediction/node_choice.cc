@@ -65,13 +65,14 @@ std::optional<NodeId> NodeChoice::choose(const BlobRef& model,
   };
   std::optional<NodeId> best;
   // A full node is worth waiting for if all with room have failed.
-  std::tuple<bool, bool, bool, bool, std::uint64_t, std::uint64_t> least;
+  std::tuple<bool, bool, bool, bool, bool, std::uint64_t, std::uint64_t> least;
   for (const auto& [id, node] : nodes_) {
     if (!node.serves) {
       continue;
     }
-    const std::tuple cost(std::find(left_out.begin(), left_out.end(), id) != left_out.end(),
-                          node.aside_until > now || node.refused.contains(model.digest),
+    const std::tuple cost(node.refused.contains(model.digest),
+                          std::find(left_out.begin(), left_out.end(), id) != left_out.end(),
+                          node.aside_until > now,
                           is_full(node),
                           !node.models.contains(model.digest),
                           node.rows,

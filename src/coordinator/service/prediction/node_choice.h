@@ -35,7 +35,8 @@ class NodeChoice {
   /// A node with room for a call: one that holds the model if there is any, of these the one with
   /// the fewest rows in progress, then the one that was given the fewest so far. While others
   /// serve, with room or without, it is none that is set aside, none that refused the model and
-  /// none of `left_out`. A node has no room for a model that it lacks and cannot be sent now.
+  /// none of `left_out`; one that refused comes last, since a failure may pass. A node has no room
+  /// for a model that it lacks and cannot be sent now.
   [[nodiscard]] std::optional<NodeId> choose(const BlobRef& model,
                                              TimePoint now,
                                              std::span<const NodeId> left_out = {}) const;

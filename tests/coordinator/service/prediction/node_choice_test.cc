@@ -141,6 +141,17 @@ TEST(NodeChoice, WhoRefusesAModelIsTheLastResortForThatOneAlone) {
   EXPECT_EQ(choice.choose(kModel, kStart), 0U);
 }
 
+TEST(NodeChoice, ANodeThatHasFailedIsTriedAgainBeforeOneThatRefusedTheModel) {
+  NodeChoice choice(1);
+  choice.serves(0, "a");
+  choice.serves(1, "b");
+  EXPECT_TRUE(choice.refuses(0, kModel));
+  EXPECT_TRUE(choice.fails(1, kModel, {}, kStart));
+  EXPECT_EQ(choice.choose(kModel, kStart), 1U);
+  EXPECT_EQ(choice.choose(kModel, kStart, std::array{NodeId{1}}), 1U);
+  EXPECT_EQ(choice.choose(kOther, kStart), 0U);
+}
+
 TEST(NodeChoice, ANodeIsSentOneModelAtATime) {
   NodeChoice choice(2);
   choice.serves(0, "a");
