@@ -1,6 +1,7 @@
 // Who wants to know which nodes answer.
 #pragma once
 
+#include <cstddef>
 #include <string>
 
 #include "base/address.h"
@@ -19,6 +20,8 @@ class NodeListener {
   virtual void node_silent(NodeId node) = 0;
   /// It has failed, left or been taken out.
   virtual void node_gone(NodeId node) = 0;
+  /// So many nodes answer or may soon be back. Also told when it has not changed.
+  virtual void nodes_hoped_for(std::size_t count) = 0;
 };
 
 }  // namespace gradmill::coordinator

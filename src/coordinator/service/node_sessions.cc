@@ -99,6 +99,9 @@ void NodeSessions::tell_of_changed_nodes() {
       tell_of_node(id);
     }
   }
+  if (listener_ != nullptr) {
+    listener_->nodes_hoped_for(scheduler_->nodes_hoped_for(TimePoint::clock::now()));
+  }
 }
 
 }  // namespace gradmill::coordinator

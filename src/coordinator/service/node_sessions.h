@@ -41,7 +41,7 @@ class NodeSessions {
   void tell_of_nodes(NodeListener& listener) { listener_ = &listener; }
   /// Tells the listener of a node.
   void tell_of_node(NodeId id);
-  /// Tells it of all that have another state than it knows.
+  /// Tells it of all that have another state than it knows, and how many may serve.
   void tell_of_changed_nodes();
 
  private:

@@ -158,6 +158,10 @@ class Scheduler {
   /// Which jobs run, wait, or have ended.
   [[nodiscard]] const JobTable& jobs() const { return jobs_; }
   [[nodiscard]] const NodeRegistry& nodes() const { return nodes_; }
+  /// How many of them answer or may soon be back.
+  [[nodiscard]] std::size_t nodes_hoped_for(TimePoint now) const {
+    return nodes_.hoped_for(options_.capacity_timeout, now).size();
+  }
   /// Whose turn it is of those that run.
   [[nodiscard]] const FairShare& shares() const { return slots_.shares(); }
   /// The name of the policy.

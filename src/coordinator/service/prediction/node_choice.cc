@@ -97,6 +97,11 @@ bool NodeChoice::has_node() const {
       nodes_.begin(), nodes_.end(), [](const auto& entry) { return entry.second.serves; });
 }
 
+std::size_t NodeChoice::refusals_of(const BlobRef& model) const {
+  return static_cast<std::size_t>(std::ranges::count_if(
+      nodes_, [&](const auto& entry) { return entry.second.refused.contains(model.digest); }));
+}
+
 void NodeChoice::begin(NodeId id, std::uint64_t rows) {
   Node& node = nodes_.at(id);
   ++node.calls;

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <array>
+#include <cstddef>
 #include <cstdint>
 #include <map>
 #include <optional>
@@ -45,6 +46,8 @@ class NodeChoice {
   /// Whether there is a node that serves, with room or without.
   [[nodiscard]] bool has_node() const;
   [[nodiscard]] bool has_calls() const { return calls_ > 0; }
+  /// How many nodes have refused the model.
+  [[nodiscard]] std::size_t refusals_of(const BlobRef& model) const;
 
   void begin(NodeId node, std::uint64_t rows);
   void end(NodeId node, std::uint64_t rows);

@@ -50,15 +50,6 @@ class ModelRefused final : public Error {
   explicit ModelRefused(const Error& error) : Error(error) {}
 };
 
-/// What clients are told of an error.
-Error for_clients(const Error& error) {
-  if (dynamic_cast<const NoModelFile*>(&error) != nullptr) {
-    return error;
-  }
-  return {may_pass(error) ? ErrorCode::kUnavailable : ErrorCode::kFailed,
-          "a compute node failed to predict: " + std::string(error.what())};
-}
-
 }  // namespace
 
 /// Makes the call of a batch whose first request is `self`.
@@ -219,8 +210,8 @@ void RemotePredictor::try_again(const std::shared_ptr<Request>& self,
   const bool is_nodes_fault = dynamic_cast<const NoModelFile*>(&error) == nullptr &&
                               dynamic_cast<const OutOfResources*>(&error) == nullptr;
   const bool is_too_small = dynamic_cast<const ModelRefused*>(&error) != nullptr;
-  const Error failure = for_clients(error);
   const bool is_news = is_nodes_fault && !was_cut && note_fault(trip, error, now - self->sent);
+  const Error failure = for_clients(trip, error);
   Batch again;
   Batch ended;
   for (const std::shared_ptr<Request>& request : trip.batch) {
@@ -251,6 +242,25 @@ void RemotePredictor::try_again(const std::shared_ptr<Request>& self,
   }
   end(trip);  // Starts what waits, if it can.
   wake(ended);
+}
+
+/// What clients are told of an error.
+Error RemotePredictor::for_clients(const Trip& trip, const Error& error) {
+  if (dynamic_cast<const NoModelFile*>(&error) != nullptr) {
+    return error;
+  }
+  const std::string why = error.what();
+  if (dynamic_cast<const ModelRefused*>(&error) != nullptr) {
+    const std::lock_guard lock(mutex_);
+    if (choice_.refusals_of(trip.batch.front()->model->file) < nodes_hoped_for_) {
+      return {ErrorCode::kUnavailable,
+              "no compute node that takes the model can predict now (see client node list); "
+              "another one says: " +
+                  why};
+    }
+  }
+  return {may_pass(error) ? ErrorCode::kUnavailable : ErrorCode::kFailed,
+          "a compute node failed to predict: " + why};
 }
 
 /// The node did not answer as it should, though nobody cut the connection. Whether that is news.

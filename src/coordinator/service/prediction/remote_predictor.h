@@ -69,8 +69,8 @@ class RemotePredictor final : public NodeListener {
 
   /// What the model says of the rows, which check_rows() has seen; they stay the caller's. Throws
   /// Error: kNotFound for an unknown model, kInvalidInput for rows of another width, kUnavailable
-  /// at once if too many wait or no node serves, if no node has answered in time, and if the
-  /// caller has left while others wait.
+  /// at once if too many wait or no node serves, if no node has answered in time, if the only
+  /// nodes that may take the model are away, and if the caller has left while others wait.
   [[nodiscard]] ModelPredictions predict(const std::string& model,
                                          const RawRows& rows,
                                          PredictionCaller caller = {});
@@ -93,6 +93,7 @@ class RemotePredictor final : public NodeListener {
   void node_serves(NodeId node, const Address& address, const std::string& incarnation) override;
   void node_silent(NodeId node) override;
   void node_gone(NodeId node) override;
+  void nodes_hoped_for(std::size_t count) override { nodes_hoped_for_ = count; }
 
   /// Ends all calls; later ones throw Error(kUnavailable).
   void stop();
@@ -165,6 +166,7 @@ class RemotePredictor final : public NodeListener {
   [[nodiscard]] Blob file_of(const ServedModel& model);
   void give(const ServedModel& model, NodeLink& link);
   void try_again(const std::shared_ptr<Request>& self, const Trip& trip, const Error& error);
+  [[nodiscard]] Error for_clients(const Trip& trip, const Error& error);
   bool note_fault(const Trip& trip, const Error& error, Duration took);
 
   // predictor_nodes.cc
@@ -181,6 +183,7 @@ class RemotePredictor final : public NodeListener {
   ModelRecorders* recorders_ = nullptr;
   PredictionListener* listener_ = nullptr;
   CallerRows caller_rows_;
+  std::atomic<std::size_t> nodes_hoped_for_ = 0;
 
   std::mutex mutex_;
   NodeChoice choice_;  // guarded by mutex_, as all below

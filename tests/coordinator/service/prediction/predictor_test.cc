@@ -492,6 +492,11 @@ TEST_F(PredictorTest, TheOneNodeThatIsLargeEnoughIsFoundAmongMany) {
     serve(node);
   }
   EXPECT_EQ(ask({1}, "large"), std::vector{1});
+  predictor_->node_gone(static_cast<NodeId>(nodes_.size() - 1));
+  predictor_->nodes_hoped_for(nodes_.size());
+  EXPECT_EQ(failure({1}, "large").first, ErrorCode::kUnavailable) << "it may be back";
+  predictor_->nodes_hoped_for(nodes_.size() - 1);
+  EXPECT_EQ(failure({1}, "large").first, ErrorCode::kFailed) << "to wait is no use";
 }
 
 TEST_F(PredictorTest, AModelOnItsWayToANodeHoldsUpNobodyElse) {
