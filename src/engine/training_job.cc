@@ -20,6 +20,7 @@
 #include "engine/row_split.h"
 #include "engine/split_warnings.h"
 #include "engine/warm_start.h"
+#include "evaluation/trained_model.h"
 #include "formats/shard_blob.h"
 #include "formats/text.h"
 #include "ml/ensemble.h"
@@ -125,6 +126,7 @@ class JobMaker {
     add_blobs();
     describe();
     check_specification(job_.specification);
+    evaluation::check_model_fits_file(job_.specification);
     return std::move(job_);
   }
 

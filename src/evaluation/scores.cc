@@ -12,7 +12,6 @@ namespace {
 
 constexpr std::uint64_t kProbabilitiesKept = 1U << 20U;
 constexpr std::uint64_t kExamplesKept = 1000;
-constexpr std::size_t kClassesNamed = 1000;
 
 /// The mean of some values; not a number of none.
 struct Mean {

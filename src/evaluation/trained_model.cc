@@ -123,6 +123,29 @@ formats::ModelFile model_frame(const JobSpecification& specification, const Outc
   return model;
 }
 
+void check_model_fits_file(const JobSpecification& specification) {
+  if (specification.prediction() != nullptr) {
+    return;
+  }
+  // For the other metrics, and for the layers that a search chooses.
+  constexpr std::size_t kSpareBytes = 256U << 10U;
+  const TrainingPlan& plan = specification.training();
+  Outcome last = {.job = std::string(kSpareBytes, ' '), .round = plan.rounds};
+  if (plan.table.labels.size() <= kClassesNamed) {
+    for (const std::string& label : plan.table.labels) {
+      last.metrics[std::string(kF1Of) + label] = 0;
+    }
+  }
+  const formats::ModelFile model = model_frame(specification, last);
+  try {
+    static_cast<void>(formats::encode_model_header(model));
+  } catch (const Error&) {
+    throw invalid_input(
+        "the labels of the classes and the names and words of the columns are together too long "
+        "for a model file; shorten them, or leave out columns by --ignore");
+  }
+}
+
 Metrics metrics_in(const formats::ModelFile& model) try {
   constexpr std::size_t kBytesMax = 1U << 20U;  // An answer must hold them.
   return formats::parse_strict_json(model.said("metrics").substr(0, kBytesMax), "metrics")

@@ -36,6 +36,10 @@ struct Outcome {
 [[nodiscard]] formats::ModelFile model_frame(const JobSpecification& specification,
                                              const Outcome& outcome);
 
+/// Throws Error(kInvalidInput) if the model of a job that check_specification() has seen could not
+/// be written. Labels and encoder have bounds of their own, but a file has both, and escapes them.
+void check_model_fits_file(const JobSpecification& specification);
+
 /// Those that a model's file has; none if it has none that can be read.
 [[nodiscard]] Metrics metrics_in(const formats::ModelFile& model);
 

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <array>
+#include <cstddef>
 #include <map>
 #include <optional>
 #include <string>
@@ -14,6 +15,8 @@ namespace gradmill {
 /// Values by name, all finite. The F1 score of a class is called kF1Of and its label.
 using Metrics = std::map<std::string, double>;
 inline constexpr std::string_view kF1Of = "f1 of ";
+/// Of more classes, none has a score of its own.
+inline constexpr std::size_t kClassesNamed = 1000;
 
 /// One that can decide which round or version is the better.
 struct Metric {

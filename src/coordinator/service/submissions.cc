@@ -10,6 +10,7 @@
 #include "base/error.h"
 #include "coordinator/core/kinds/prediction.h"
 #include "coordinator/service/job_intake.h"
+#include "evaluation/trained_model.h"
 #include "ml/server_optimizer.h"
 #include "ml/topology.h"
 #include "ml/training_rule.h"
@@ -68,6 +69,7 @@ std::vector<Digest> Submissions::submit(const std::string& id,
                                         const SubmitOptions& options,
                                         const std::string& call) {
   check_specification(specification);
+  evaluation::check_model_fits_file(specification);
   check_submit_options(options, specification);
   const auto shared = std::make_shared<const JobSpecification>(specification);
   const std::vector<BlobRef> blobs = shared->blobs();

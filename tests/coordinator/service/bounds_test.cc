@@ -94,6 +94,30 @@ TEST_F(Bounds, NoJobIsTakenWhoseModelHasNoRoom) {
               testing::ThrowsMessage<Error>(HasSubstr("there are 10000 models")));
 }
 
+TEST_F(Bounds, NoJobIsTakenWhoseModelCouldNotBeWritten) {
+  start({}, store_.load());
+  const auto job_with = [&](std::uint32_t classes, char letter) {
+    JobSpecification job = *ended_job("job").specification;
+    TrainingPlan& plan = job.training();
+    plan.rule = {.topology = {{2, 2, classes}}, .eta = 1, .epochs = 1};
+    plan.validation = job.shards;
+    plan.table.encoder = std::string(kEncoderBytesMax, '"');
+    for (std::uint32_t n = 0; n < classes; ++n) {
+      plan.table.labels.push_back(std::to_string(n) + std::string(990, letter));
+    }
+    return job;
+  };
+  // Of 1000 classes, the metrics name each once more.
+  for (const auto& one : {std::pair(1000U, '\x01'), std::pair(3000U, '"')}) {
+    EXPECT_THAT(coordinator_->submissions().submit("job", job_with(one.first, 'x'), {}), SizeIs(1));
+    EXPECT_THAT(
+        [&] {
+          return coordinator_->submissions().submit("job", job_with(one.first, one.second), {});
+        },
+        testing::ThrowsMessage<Error>(HasSubstr("too long for a model file")));
+  }
+}
+
 TEST_F(Bounds, NoJobIsTakenWhoseWeightsHaveNoRoomBesideThoseOfOthers) {
   JobSpecification small = *ended_job("job").specification;
   small.training().rule = {.topology = {{2, 2, 2}}, .eta = 1, .epochs = 1};
