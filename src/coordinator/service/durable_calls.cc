@@ -97,9 +97,11 @@ void DurableCalls::save(Save action) {
       asked_about_.empty() || (std::holds_alternative<StateChanged>(action.record) &&
                                job_of(action.record) == asked_about_);
   CallMade call = is_asked_for ? std::exchange(asked_by_, {}) : CallMade{};
-  if (call.call.empty() && std::holds_alternative<StateChanged>(action.record)) {
-    if (const auto put_off = put_off_.extract(job_of(action.record));
-        put_off && recent_calls_.take_unsaved(put_off.mapped().call)) {
+  if (std::holds_alternative<StateChanged>(action.record)) {
+    const auto put_off = put_off_.extract(job_of(action.record));
+    if (put_off && !call.call.empty()) {
+      count_as_made(put_off.mapped().call);  // This one overrides it.
+    } else if (put_off && recent_calls_.take_unsaved(put_off.mapped().call)) {
       call = put_off.mapped();
     }
   }

@@ -219,6 +219,31 @@ TEST_F(SchedulerDurability, PauseKeepsTheLastValidatedRoundAndResumeGoesOnFromIt
   EXPECT_EQ(job().state, JobState::kSucceeded);
 }
 
+TEST_F(SchedulerDurability, ACommandIsSavedThoughTheOneBeforeWaitsForANode) {
+  const auto last_saved = [&] {
+    JobState state = JobState::kRunning;
+    for (const Record& record : cluster_.records()) {
+      const auto* const changed = std::get_if<StateChanged>(&record);
+      state = changed != nullptr ? changed->state : state;
+    }
+    return state;
+  };
+  cluster_.submit("job", 1, 3);
+  const TaskId running = cluster_.only();
+  cluster_.accept(running);
+  for (const auto& [command, state] : {std::pair(JobCommand::kPause, JobState::kPaused),
+                                       std::pair(JobCommand::kResume, JobState::kPending),
+                                       std::pair(JobCommand::kPause, JobState::kPaused),
+                                       std::pair(JobCommand::kCancel, JobState::kCancelled),
+                                       std::pair(JobCommand::kResume, JobState::kCancelled)}) {
+    cluster_.control("job", command);
+    EXPECT_EQ(last_saved(), state);
+    EXPECT_EQ(job().state, JobState::kRunning) << "the node has not acknowledged it";
+  }
+  cluster_.lose(running, std::nullopt);
+  EXPECT_EQ(job().state, JobState::kCancelled);
+}
+
 TEST_F(SchedulerDurability, AJobIsNotForgottenWhileAnAnswerAboutItIsOnItsWay) {
   cluster_.submit("job", 1, 2);
   cluster_.complete(cluster_.only());

@@ -209,6 +209,24 @@ TEST_F(RepeatedCalls, ThatWaitedForAnotherChangeAreKnownAfterARestart) {
             wire::JobState::PAUSED);
 }
 
+TEST_F(RepeatedCalls, ThatWereOverriddenWhileANodeWasAwaitedAreKnownAfterARestart) {
+  nodes_[0]->fault = Fault::kAnswersNoOffer;
+  submit("job", specification_);
+  nodes_[0]->has_unanswered_offer.wait(false);
+  const auto control = [&](JobCommand command, const std::string& call) {
+    return coordinator_->jobs().control("job", command, milliseconds(0), call);
+  };
+  control(JobCommand::kPause, "first");
+  ASSERT_EQ(control(JobCommand::kPause, "second").asked, "pause");
+  coordinator_->set_scheduling(SchedulingMode::kLocal);  // Returns when all before is durable.
+  control(JobCommand::kResume, "resume");
+  coordinator_->set_scheduling(SchedulingMode::kGlobal);
+  restart();
+  const wire::ControlJobResponse job = control(JobCommand::kPause, "second");
+  EXPECT_NE(job.state, wire::JobState::PAUSED);
+  EXPECT_EQ(job.asked, "");
+}
+
 TEST_F(RepeatedCalls, LeaveAJobThatOthersHaveResumedSince) {
   specification_.training().rounds = 100'000;
   submit("job", specification_);

@@ -38,6 +38,7 @@ enum class Fault {
   kFlipsABit,
   kReturnsTheRoundBefore,
   kOtherKernel,
+  kAnswersNoOffer,
 };
 
 /// A node in this process.
@@ -48,6 +49,7 @@ struct InProcessNode {
   node::Worker worker;
   std::atomic<Fault> fault;
   std::atomic<unsigned> calls{0};
+  std::atomic<bool> has_unanswered_offer = false;
 };
 
 /// Calls the worker without a wire between.
@@ -70,6 +72,11 @@ class InProcessLink final : public NodeLink {
   TaskAnswer run_task(const TaskOffer& offer,
                       const Enclosure& enclosed,
                       std::chrono::milliseconds wait) override {
+    if (node_.fault == Fault::kAnswersNoOffer) {
+      node_.has_unanswered_offer = true;
+      node_.has_unanswered_offer.notify_all();
+      interrupted_.wait(false);
+    }
     check();
     node::TaskRequest request;
     request.task = offer.id;
@@ -109,7 +116,10 @@ class InProcessLink final : public NodeLink {
     return {};
   }
   std::optional<wire::FaultState> faults() override { return {}; }
-  void interrupt() override { interrupted_ = true; }
+  void interrupt() override {
+    interrupted_ = true;
+    interrupted_.notify_all();
+  }
   [[nodiscard]] LinkBytes bytes() const override { return {}; }
 
  private:

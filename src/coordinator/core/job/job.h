@@ -104,7 +104,7 @@ struct Job {
   std::uint64_t offers_before = 0;      ///< Numbers up to this one may be those of a dropped round.
   std::optional<Transition> move;
   /// What was asked for last while that move was under way: it comes next, unless the job has
-  /// ended, or in the move's place if a version is given up for it.
+  /// ended, or in the move's place if a version is given up for it or the move waits for nodes.
   std::optional<JobCommand> next_command;
   bool cancel_asked = false;  ///< Also if another move was decided first.
   NodeTallies tallies;

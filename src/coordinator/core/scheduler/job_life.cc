@@ -29,6 +29,14 @@ Note note_of_lost_result(const std::string& job, const Retention& rule) {
   return note;
 }
 
+Transition move_for(JobCommand command) {
+  if (command == JobCommand::kCancel) {
+    return {JobState::kCancelled, {"cancelled", "the job was cancelled"}, true};
+  }
+  return command == JobCommand::kPause ? Transition{JobState::kPaused, {}, true}
+                                       : Transition{JobState::kPending, {}};
+}
+
 }  // namespace
 
 void JobLife::start(Job& job, JobState state, TimePoint now) {
@@ -90,14 +98,9 @@ void JobLife::yield(Job& job, TimePoint now, Actions& actions) {
 
 void JobLife::obey(Job& job, JobCommand command, TimePoint now, Actions& actions) {
   const bool is_paused = job.state == JobState::kPaused;
-  if (command == JobCommand::kCancel) {
-    job.cancel_asked = true;
-    begin_move(
-        job, {JobState::kCancelled, {"cancelled", "the job was cancelled"}, true}, now, actions);
-  } else if (command == JobCommand::kPause && !is_paused) {
-    begin_move(job, {JobState::kPaused, {}, true}, now, actions);
-  } else if (command == JobCommand::kResume && is_paused) {
-    begin_move(job, {JobState::kPending, {}}, now, actions);
+  job.cancel_asked |= command == JobCommand::kCancel;
+  if (command == JobCommand::kCancel || is_paused == (command == JobCommand::kResume)) {
+    begin_move(job, move_for(command), now, actions);
   }
 }
 
@@ -156,9 +159,24 @@ void JobLife::save_move(Job& job, TimePoint now, Actions& actions) {
   tickets_.await({.ticket = save(std::move(record), actions), .job = job.id, .since = now});
 }
 
+void JobLife::redirect_move(Job& job, TimePoint now, Actions& actions) {
+  if (!job.next_command || has_ended(job.move->to)) {
+    return;
+  }
+  Transition next = move_for(*job.next_command);
+  if (next.to != job.move->to) {
+    next.awaits_nodes = true;
+    job.move.reset();
+    begin_move(job, std::move(next), now, actions);
+  }
+}
+
 void JobLife::finish_move_if_settled(Job& job, TimePoint now, Actions& actions) {
-  if (!job.move || !job.move->durable ||
-      (job.move->awaits_nodes && nodes_.has_open_offers(job.id))) {
+  if (!job.move || !job.move->durable) {
+    return;
+  }
+  if (job.move->awaits_nodes && nodes_.has_open_offers(job.id)) {
+    redirect_move(job, now, actions);
     return;
   }
   const Transition move = *std::exchange(job.move, std::nullopt);

@@ -96,6 +96,9 @@ class JobLife final : public WorkHost {
 
  private:
   void yield(Job& job, TimePoint now, Actions& actions);
+  /// The job's move is durable and waits for nodes, which may take long. What was asked for since
+  /// takes its place, so that a restart does not lose it.
+  void redirect_move(Job& job, TimePoint now, Actions& actions);
 
   const SchedulerOptions& options_;
   JobTable& jobs_;
