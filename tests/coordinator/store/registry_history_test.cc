@@ -207,6 +207,14 @@ TEST_F(RegistryHistory, ThatWasCutLeavesTheBestOfThoseThatMayBeTheChampion) {
   EXPECT_THAT(state.notes, IsEmpty()) << "it is known again";
 }
 
+TEST_F(RegistryHistory, ThatWasCutLosesNothingOfAModelThatHadNoAlias) {
+  ModelAdded doubted = version(1, 0.97, 1);
+  doubted.version.lineage.doubt = "no better than guessing";
+  keep_the_history_alone(
+      {doubted}, std::vector<AliasMove>(kHistoryMax, {50, "", 2, 0, AliasChange::kDeleted}));
+  EXPECT_THAT(open_state_folder(path())->load().notes, IsEmpty());
+}
+
 TEST_F(RegistryHistory, ThatWasCutStillSaysWhereAnAliasCameFrom) {
   std::vector<AliasMove> moves(kHistoryMax, {50, "candidate", 3, 2, AliasChange::kForced});
   moves.back() = {51, "champion", 1, 3, AliasChange::kPromoted};

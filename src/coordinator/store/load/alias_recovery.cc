@@ -89,9 +89,13 @@ void mend_aliases(const std::vector<const ModelVersion*>& versions,
   for (const ModelVersion* const version : versions) {
     aliases.last_version = std::max(aliases.last_version, version->version);
   }
+  std::vector<const ModelVersion*> trusted = versions;
+  std::erase_if(trusted, [](const ModelVersion* one) { return !one->lineage.doubt.empty(); });
   if (aliases.stations.empty()) {
     aliases.stations = replayed(aliases.history);
-    if (aliases.history.size() >= kHistoryMax) {
+    // A model of doubted versions alone has no alias until somebody gives it one.
+    const bool had_alias = !trusted.empty() || !aliases.stations.empty();
+    if (had_alias && aliases.history.size() >= kHistoryMax) {
       notes.push_back("of the model " + aliases.model + " the last " + std::to_string(kHistoryMax) +
                       " changes are known: aliases that stood still since then are gone; client "
                       "model promote " +
@@ -100,8 +104,6 @@ void mend_aliases(const std::vector<const ModelVersion*>& versions,
   }
   drop_missing(versions, aliases, notes);
   const std::string champion(kChampion);
-  std::vector<const ModelVersion*> trusted = versions;
-  std::erase_if(trusted, [](const ModelVersion* one) { return !one->lineage.doubt.empty(); });
   if (aliases.stations.contains(champion) || trusted.empty()) {
     return;
   }
