@@ -104,6 +104,9 @@ void CoordinatorProcess::tell(const char* name, const Event& event) {
 void CoordinatorProcess::check(TimePoint now) {
   offers_.after_event(scheduler_);
   members_.after_event(offers_, now);
+  site_.jobs.check_turns(scheduler_, [&](const std::string& job) {
+    return !awaits_newcomer(&site_.rounds.plan_of(job));  // To start it would break room_kept.
+  });
   site_.jobs.after_event(scheduler_);
   ShareMonitor::after_event(scheduler_, now);
   NodeMonitor::check_deaths(scheduler_,

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <optional>
 #include <set>
@@ -39,12 +40,14 @@ class JobMonitor {
   void failed(const TaskId& task) { ++failures_[task.job]; }
   void ends(const coordinator::Job& job, const JobPlan& plan);
   void after_event(const coordinator::Scheduler& scheduler);
+  /// No job that gave its place up runs again before those that waited then and `may_start` now.
+  void check_turns(const coordinator::Scheduler& scheduler,
+                   const std::function<bool(const std::string& job)>& may_start);
   /// Whether a client knows that the job has ended.
   [[nodiscard]] bool has_ended(const std::string& job) const { return ended_.contains(job); }
 
  private:
   void check_command(const coordinator::Job& job) const;
-  void check_turns(const coordinator::Scheduler& scheduler);
   void check_poison(const coordinator::Job& job, const JobPlan& plan) const;
   using View = std::
       tuple<JobState, std::size_t, std::uint32_t, std::size_t, std::size_t, bool, std::uint64_t>;
