@@ -187,6 +187,26 @@ TEST(OldJobs, WhoseResultsNobodyFetchesLeaveRoomForTheNewest) {
   }
 }
 
+TEST(OldJobs, ThatWereCutShortGoBeforeWholeResultsButForTheNewest) {
+  const auto too_many = [](const std::string& states) {
+    std::vector<StoredJob> jobs;
+    for (const char state : states) {
+      const auto n = static_cast<std::int64_t>(jobs.size());
+      const JobState cut_short = state == 'c' ? JobState::kCancelled : JobState::kFailed;
+      jobs.push_back(
+          job_of(std::to_string(n), state == 's' ? JobState::kSucceeded : cut_short, kBefore + n));
+      jobs.back().checkpoint.round = 5;
+    }
+    Scheduler scheduler({.wall_ms = kBefore + kHourMs}, make_policy("random", 1));
+    static_cast<void>(scheduler.restore(jobs, {}, TimePoint{}));
+    scheduler.check_invariants();
+    return expired_jobs(scheduler, {.jobs = 10}, TimePoint{});
+  };
+  EXPECT_THAT(too_many("scfcccccccccc"), ElementsAre("1", "2", "3"));
+  EXPECT_THAT(too_many("csssssssssscc"), ElementsAre("0", "11", "1")) << "a tenth stays";
+  EXPECT_THAT(too_many("cssssssssss"), ElementsAre("0")) << "unless it is the oldest";
+}
+
 TEST(OldJobs, GoAfterThoseWhoseResultSomebodyHasOrThatHaveNone) {
   std::vector<StoredJob> jobs;
   for (const char* const id : {"first", "taken", "empty", "last"}) {

@@ -7,6 +7,7 @@
 #include <deque>
 #include <iterator>
 #include <map>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -110,21 +111,31 @@ class JobTable {
   }
   /// Ids of the jobs that have ended, the one that ended first at the front.
   [[nodiscard]] const std::deque<std::string>& ended() const { return ended_; }
-  /// The first `most` of those that are too many if `kept` are to stay: spent ones, then others,
-  /// each in the order of their ends. Spent ones have `kept` / 10 places in any case, since results
-  /// that nobody ever fetches would else leave none for any new job.
+  /// The first `most` of those that are too many if `kept` are to stay: spent ones, then those
+  /// that were cancelled or failed, then any, each in the order of their ends. The newest `kept` /
+  /// 10 of the first two kinds are spared that, since results that nobody ever fetches would else
+  /// leave no place for any new job.
   [[nodiscard]] std::vector<std::string> first_to_go(std::size_t kept, std::size_t most) const {
     const auto beyond = [](std::size_t all, std::size_t some) { return all - std::min(all, some); };
     const std::size_t too_many_spent =
         std::min(beyond(spent_.size() + unspent_.size(), kept), beyond(spent_.size(), kept / 10));
+    const std::size_t too_many_unspent = beyond(unspent_.size(), kept);
+    // Rounded up, so that what a job has just learned stays in a short history too.
+    const std::size_t too_many_cut_short =
+        std::min(too_many_unspent, beyond(cut_short_.size(), (kept + 9) / 10));
     std::vector<std::string> ids;
+    std::set<std::uint64_t> taken;
     const auto take = [&](const ByEnd& jobs, std::size_t count) {
-      for (auto job = jobs.begin(); count > 0 && ids.size() < most; ++job, --count) {
-        ids.push_back(job->second);
+      const std::size_t end = std::min(most, ids.size() + count);
+      for (auto job = jobs.begin(); ids.size() < end; ++job) {
+        if (taken.insert(job->first).second) {
+          ids.push_back(job->second);
+        }
       }
     };
     take(spent_, too_many_spent);
-    take(unspent_, beyond(unspent_.size(), kept));
+    take(cut_short_, too_many_cut_short);
+    take(unspent_, too_many_unspent - too_many_cut_short);
     return ids;
   }
   /// Of the jobs that are not spent, the one that ended after `kept` others, which must be
@@ -178,6 +189,7 @@ class JobTable {
     if (!job.is_spent) {
       job.is_spent = true;
       unspent_.erase(job.end_number);
+      cut_short_.erase(job.end_number);
       spent_.emplace(job.end_number, job.id);
     }
   }
@@ -189,6 +201,7 @@ class JobTable {
       return jobs_.at(one).ended_ms < jobs_.at(two).ended_ms;
     });
     unspent_.clear();
+    cut_short_.clear();
     for (const std::string& id : ended_) {
       count_end(jobs_.at(id));
     }
@@ -200,6 +213,7 @@ class JobTable {
     ended_.erase(place);
     spent_.erase(jobs_.at(id).end_number);
     unspent_.erase(jobs_.at(id).end_number);
+    cut_short_.erase(jobs_.at(id).end_number);
     all_.erase(std::find(all_.begin(), all_.end(), id));
     jobs_.erase(id);
   }
@@ -219,6 +233,9 @@ class JobTable {
     }
     for (const auto& [end, id] : unspent_) {
       GRADMILL_CHECK(has_ended(jobs_.at(id).state) && !jobs_.at(id).is_spent);
+    }
+    for (const auto& [end, id] : cut_short_) {
+      GRADMILL_CHECK(unspent_.contains(end) && jobs_.at(id).state != JobState::kSucceeded);
     }
     for (const std::string& id : ended_) {
       GRADMILL_CHECK(has_ended(jobs_.at(id).state) && !jobs_.at(id).round);
@@ -245,6 +262,9 @@ class JobTable {
     job.end_number = ++last_end_;
     if (!job.has_last_copy) {
       unspent_.emplace(job.end_number, job.id);
+      if (job.state != JobState::kSucceeded) {
+        cut_short_.emplace(job.end_number, job.id);
+      }
     }
   }
   void place(Job& job) {
@@ -265,7 +285,8 @@ class JobTable {
   std::deque<Job*> line_;
   std::deque<std::string> ended_;
   ByEnd spent_;
-  ByEnd unspent_;  // But for those that have a last copy.
+  ByEnd unspent_;    // But for those that have a last copy.
+  ByEnd cut_short_;  // Those of them that have not succeeded.
   std::uint64_t last_end_ = 0;
   JobNumber last_number_ = 0;
   std::uint64_t last_place_ = 0;
