@@ -53,7 +53,7 @@ bool change(client::Preset& preset, std::string_view name, const std::string& va
   } else if (name == "rounds") {
     preset.rounds = static_cast<std::uint32_t>(number);
   } else if (name == "server-eta") {
-    preset.server.eta = number;
+    preset.server.learning_rate = number;
   } else if (name == "server-momentum") {
     preset.server.momentum = number;
   } else if (const ml::Hyperparameter* const one = ml::find_hyperparameter(name)) {

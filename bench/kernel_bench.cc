@@ -61,7 +61,7 @@ ml::TrainingRule full_batch(ml::Precision precision) {
   ml::TrainingRule rule;
   rule.topology.units = {16, 24, 26};
   rule.precision = precision;
-  rule.eta = 1e-4;
+  rule.learning_rate = 1e-4;
   rule.epochs = 1;
   rule.min_loss_change = 0;
   return rule;
@@ -73,7 +73,7 @@ ml::TrainingRule mini_batch(std::vector<std::uint32_t> units,
   ml::TrainingRule rule;
   rule.topology.units = std::move(units);
   rule.optimizer = optimizer;
-  rule.eta = 1e-3;
+  rule.learning_rate = 1e-3;
   rule.batch_size = batch_size;
   rule.epochs = 1;
   return rule;

@@ -72,9 +72,9 @@ void measure(const Style& style, std::size_t rows) {
   const Table table = read_table(std::array{"/proc/self/fd/" + std::to_string(file)});
   const CpuSeconds read = cpu_seconds();
   ::close(file);
-  const Schema schema = schema_of(table, {});
+  const Schema schema = infer_schema(table, {});
   GRADMILL_CHECK(schema.rows == rows && schema.columns.size() == kColumns);
-  GRADMILL_CHECK(schema.columns[0].type == ColumnType::kNumber && schema.columns[0].gaps == 0);
+  GRADMILL_CHECK(schema.columns[0].type == ColumnType::kNumber && schema.columns[0].missing == 0);
   std::printf("%-16s %5.0f MB/s, with the kernel %5.0f MB/s; %.1f bytes a cell; schema %.2f s\n",
               style.name,
               megabytes / (read.user - start.user),

@@ -1,7 +1,7 @@
-# Completes the command lines of gradmill's programs in bash: source this. The programs themselves
-# say what may stand where; the client asks the coordinator for names.
+# Bash completion for gradmill, client, coordinator and compute_node. Source this file to enable it.
+# The programs generate the candidates; job, model and node names come from the coordinator.
 _gradmill() {
-  # bash also splits words at such as '=' and ':'; blanks alone part those that the program gets.
+  # Bash also splits words at '=' and ':'. Rejoin them, so that only blanks separate arguments.
   local line=${COMP_LINE:0:COMP_POINT} word words=()
   for word in "${COMP_WORDS[@]:0:COMP_CWORD}"; do
     if [[ ${#words[@]} -eq 0 || $line == [[:blank:]]* ]]; then
@@ -20,7 +20,7 @@ _gradmill() {
   mapfile -t COMPREPLY < <(
     "$program" --complete="$cursor" "${words[@]:1:${#words[@]}-2}" 2>/dev/null </dev/null)
   [[ ${COMPREPLY[0]-} != files ]] || compopt -o default 2>/dev/null
-  # What bash replaces begins behind the last character that it splits at.
+  # Bash replaces only the text after the last word-break character.
   COMPREPLY=("${COMPREPLY[@]:1}")
   COMPREPLY=("${COMPREPLY[@]#"${cursor%"${cursor##*[$COMP_WORDBREAKS]}"}"}")
 }

@@ -1,21 +1,22 @@
 #!/usr/bin/env bash
-# Writes docs/options.md on stdout: what the programs in a folder say of themselves by --help. A test
-# compares. usage: docs/options.sh BIN_DIR > docs/options.md
+# Generates the options reference from the programs' --help; tests/system/man_pages.sh checks it.
+# usage: docs/options.sh BIN_DIR > docs/reference/options.md
 set -euo pipefail
 
-# A help as a section; of the commands without the lines $1, which they have in common.
+# Converts help texts to Markdown sections, omitting the option lines listed in $1.
 section() {
   COMMON=$1 awk '
     BEGIN { n = split(ENVIRON["COMMON"], lines, "\n"); for (i = 1; i <= n; ++i) common[lines[i]] = 1 }
     /^usage: / {
       if (open) print "```"
+      open = 0
       usage = $0
       sub(/^usage: /, "", usage)
       sub(/ \[options\]$/, "", usage)
       is_known = usage in known  # A command may have two names.
       known[usage] = 1
       if (is_known) next
-      print "\n### " usage "\n\n```text"
+      print "\n### `" usage "`\n\n```text"
       open = 1
       getline
       next
@@ -28,22 +29,24 @@ section() {
 }
 
 cat <<'END'
-# Options
+# Command-line options
 
-This page is what the programs say by `--help`; `docs/options.sh` writes it. Durations are a number with `ms`, `s` or
-`min`. Where a port may follow, an IPv6 address has brackets, as in `[::1]:9000`. `ID` may be `latest`, the newest job.
-JSON has times in UTC, text in local time, and both number shards from 1.
+`docs/options.sh` generates this page from the programs' `--help`.
+
+A duration is a number followed by `ms`, `s` or `min`. An IPv6 address needs brackets wherever a port may follow, as in
+`[::1]:9000`. The job ID `latest` refers to the most recent job. JSON output uses UTC and text output uses local time.
+Shards are numbered from 1.
 END
-for name in client coordinator compute_node; do
+for name in gradmill client coordinator compute_node; do
   program=$1/$name
   # shellcheck source=docs/man/helps.sh
   . "$(dirname "$0")/man/helps.sh"
   printf '\n## %s\n' "$name"
-  ask --help | section ""
-  if [ $name = client ]; then
+  run_program --help | section ""
+  if [ $name = gradmill ]; then
     commands=$(helps)
     common=$(common_options <<<"$commands")
-    printf '\n## Commands of the client\n\nAll of them have these, too:\n\n```text\n%s\n```\n' "$common"
+    printf '\n### Common options\n\nEvery command below also accepts these options:\n\n```text\n%s\n```\n' "$common"
     section "$common" <<<"$commands"
   fi
 done

@@ -1,4 +1,5 @@
-// What the client prints with --format json where no answer of the coordinator says it all.
+// JSON output of the command-line client (--format json), for commands whose result is not simply a
+// response of the coordinator.
 include "common.thrift"
 
 namespace cpp gradmill.wire
@@ -13,56 +14,56 @@ struct JobDeleted {
 }
 
 struct SchedulingShown {
-  1: string scheduling  // global or local
+  1: string scheduling  // The scheduling mode: global or local.
 }
 
 struct BatchSizeSet {
   1: string job_id,
-  2: i64 batch_size  // rows
+  2: i64 batch_size  // Rows per batch.
 }
 
-/** The weights of a job are in a file. */
+/** Reports that a job's weights were written to a file. */
 struct WeightsWritten {
   1: string job_id,
-  2: string output,                     // the path
-  3: i32 round,                         // that they are the result of
-  4: optional double validation_error,  // of that round
-  5: bool exact,                        // no round went without a shard
+  2: string output,                     // Path of the output file.
+  3: i32 round,                         // The round that produced the weights.
+  4: optional double validation_error,  // Validation error after that round.
+  5: bool exact,                        // True if every round included every shard.
   6: common.Digest parameters_sha256
 }
 
-/** The predictions of a job are in a file. */
+/** Reports that the output of a prediction job was written to a file. */
 struct JobPredictionsWritten {
   1: string job_id,
   2: string kind = "prediction",
-  3: string output,             // the path
+  3: string output,             // Path of the output file.
   4: i64 rows,
-  5: i64 errors,                // rows without a prediction
-  6: optional double accuracy,  // if the rows have labels
+  5: i64 errors,                // Number of rows that could not be predicted.
+  6: optional double accuracy,  // Set only if the rows are labelled.
   7: string model,
   8: i64 version
 }
 
-/** The answers of a model to a table are in a file. */
+/** Reports that a model's predictions for a table were written to a file. */
 struct PredictionsWritten {
   1: string model,
   2: i64 version,
-  3: string output,               // the path
+  3: string output,               // Path of the output file.
   4: i64 rows,
-  5: map<string, double> metrics  // if the rows have labels
+  5: map<string, double> metrics  // Evaluation metrics by name; empty for unlabelled rows.
 }
 
-/** A version is in a file. */
+/** Reports that a model version was exported to a file. */
 struct ModelWritten {
   1: string model,
   2: i64 version,
-  3: string output,  // the path
+  3: string output,  // Path of the output file.
   4: i64 bytes
 }
 
 struct ModelDeleted {
   1: string model,
-  2: optional i64 version,  // absent: all of them
+  2: optional i64 version,  // The deleted version; unset if all versions were deleted.
   3: bool deleted = true
 }
 
@@ -73,8 +74,8 @@ struct RoundShown {
 }
 
 struct MemberShown {
-  1: i32 member,               // from 1
-  2: double validation_error,  // of the ensemble up to it
+  1: i32 member,               // Ensemble member number, starting at 1.
+  2: double validation_error,  // Validation error of the ensemble up to and including this member.
   3: double seconds
 }
 

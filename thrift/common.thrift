@@ -1,180 +1,198 @@
-// What both services share. Every call takes one Request and returns one Response, and no field is
-// ever required, so that fields can be added for ever. The first call on a connection is hello.
+// Types shared by the coordinator and node services. Every RPC takes one request struct and returns
+// one response struct. No field is required, so fields can be added without breaking older peers.
+// The first RPC on a connection must be hello.
 
 namespace cpp gradmill.wire
 
-/** Version of the protocol; raised with every change that an old peer would misread. */
+/** The protocol version. Increment it for any change that an older peer would misinterpret. */
 const i32 PROTOCOL_VERSION = 9
 
-/** Who speaks. */
+/** The kind of program at one end of a connection. */
 enum Role { UNKNOWN = 0, CLIENT = 1, COORDINATOR = 2, NODE = 3 }
 
-/** Arithmetic of a job. */
+/** The floating-point precision of a job. */
 enum Precision { UNKNOWN = 0, FLOAT = 1, DOUBLE = 2 }
 
-/** What a network learns at its outputs. */
+/** The loss function that training minimises. */
 enum Objective {
   UNKNOWN = 0,
-  CROSS_ENTROPY = 1,  // classes, by softmax
-  SQUARED_ERROR = 2   // amounts
+  CROSS_ENTROPY = 1,  // Classification, with softmax outputs.
+  SQUARED_ERROR = 2   // Regression.
 }
 
-/** Function of the hidden units. */
+/** The activation function of the hidden layers. */
 enum Activation { UNKNOWN = 0, RELU = 1, ML_PY = 2, TANH = 3, SIGMOID = 4 }
 
-/** How a node moves its weights. */
+/** The optimiser that a node uses to update the weights during a task. */
 enum Optimizer {
   UNKNOWN = 0,
-  GD = 1,        // one full-batch step an epoch, by the summed gradient
-  SGD = 2,       // a step a batch, by the mean gradient
-  MOMENTUM = 3,  // SGD with Nesterov momentum
-  ADAM = 4       // Adam with decoupled weight decay
+  GD = 1,        // Full-batch gradient descent: one step per epoch, using the summed gradient.
+  SGD = 2,       // Mini-batch gradient descent: one step per batch, using the mean gradient.
+  MOMENTUM = 3,  // SGD with Nesterov momentum.
+  ADAM = 4       // Adam with decoupled weight decay (AdamW).
 }
 
-/** Factor on eta over the whole job. */
+/** The learning rate schedule, which spans the whole job. */
 enum Schedule { UNKNOWN = 0, CONSTANT = 1, COSINE = 2, ONE_CYCLE = 3 }
 
-/** The request is wrong; sending it again will not help. */
+/** The request is invalid. Retrying it will not help. */
 exception InvalidRequest {
-  1: string message  // one line for people
+  1: string message  // A one-line, human-readable explanation.
 }
 
-/** Not now; the same request may succeed later. */
+/** The server is temporarily unable to handle the request. A retry may succeed. */
 exception Unavailable {
-  1: string message,           // one line for people
-  2: bool accepted = false,    // the change is made, and not durable yet: the same call waits on
-  3: bool lacks_memory = false // the server had no memory for this call, and may never have
+  1: string message,            // A one-line, human-readable explanation.
+  2: bool accepted = false,     // True if the change was applied but is not durable yet. Repeat the
+                                // call to continue waiting.
+  3: bool lacks_memory = false  // True if the server lacked the memory for this call. The condition
+                                // may be permanent.
 }
 
-/** There is no such job, node or blob. */
+/** The requested resource, such as a job, node or blob, does not exist. */
 exception NotFound {
-  1: string message  // one line for people
+  1: string message  // A one-line, human-readable explanation.
 }
 
-/** The caller is known, and may not do this. */
+/** The caller is authenticated but lacks permission for the operation. */
 exception NotAllowed {
-  1: string message  // one line for people: who, and what it takes
+  1: string message  // One line that names the caller and the required permission.
 }
 
-/** The server failed, or cannot do this in its present state. */
+/** The server failed, or cannot perform the operation in its current state. */
 exception Internal {
-  1: string message  // one line for people; no detail where the failure is a defect
+  1: string message  // A one-line explanation. Details are withheld if the cause is a bug.
 }
 
-/** Names a change that a client asks for, by at most 64 characters that nobody else chooses. Calls with
-    the same one are one change, which is made once: whoever gets no answer can ask again, whatever
-    others have changed since. Empty: every call is a change of its own. */
+/**
+ * An idempotency key: a unique string of at most 64 characters, chosen by the client. Calls with
+ * the same key are applied once, so a client can safely retry after a lost response, even if other
+ * clients have made changes since. An empty key disables deduplication.
+ */
 typedef string CallId
 
-/** SHA-256, 32 bytes. */
+/** A SHA-256 digest (32 bytes). */
 typedef binary Digest
 
-/** The name of a blob. */
+/** Identifies a content-addressed blob. */
 struct BlobRef {
-  1: Digest digest,  // SHA-256 of the bytes
-  2: i64 bytes       // their number
+  1: Digest digest,  // SHA-256 of the content.
+  2: i64 bytes       // Size of the content in bytes.
 }
 
-/** First call on each connection. */
+/** The handshake, which must be the first call on each connection. */
 struct HelloRequest {
-  1: i32 protocol_version,   // PROTOCOL_VERSION of the caller
-  2: Role role,              // what the caller is
-  3: string program_version  // of the caller, for logs
+  1: i32 protocol_version,   // The caller's PROTOCOL_VERSION.
+  2: Role role,              // The kind of program that is calling.
+  3: string program_version  // The caller's release version, used for logging.
 }
 
 struct HelloResponse {
-  1: i32 protocol_version,    // PROTOCOL_VERSION of the server
-  2: Role role,               // what the server is
-  3: string program_version,  // of the server, for logs
-  4: string kernel_id,        // node: kernels with equal ids give equal bits
-  5: i32 slots,               // node: tasks it trains at a time
-  7: double load_probability, // node: share of its offers that simulated load meets
-  6: string incarnation       // node: random, new with each start of the process
+  1: i32 protocol_version,     // The server's PROTOCOL_VERSION.
+  2: Role role,                // The kind of program that is responding.
+  3: string program_version,   // The server's release version, used for logging.
+  4: string kernel_id,         // Nodes only. Kernels with the same ID give bit-identical results.
+  5: i32 slots,                // Nodes only. Maximum number of concurrent tasks.
+  7: double load_probability,  // Nodes only. Probability that simulated load affects a task
+                               // attempt.
+  6: string incarnation        // Nodes only. A random ID that changes when the process restarts.
 }
 
-/** Which start of which coordinator sends a request; nodes refuse lower epochs of the same id. */
+/**
+ * A fencing token that identifies one run of a coordinator. A node rejects a request if it has seen
+ * a higher epoch from the same coordinator.
+ */
 struct Fence {
-  1: string coordinator_id,  // random, lasts as long as the coordinator's state
-  2: i64 epoch               // rises with each start of the coordinator
+  1: string coordinator_id,  // A random ID that persists with the coordinator's state.
+  2: i64 epoch               // Increases each time the coordinator starts.
 }
 
-/** A piece of a blob; pieces of one blob come in order on one connection, at most 4 MiB each. */
+/** Uploads one chunk of a blob. The chunks of a blob must be sent in order on one connection. */
 struct PutBlobRequest {
-  1: BlobRef blob,  // which blob
-  2: i64 offset,    // where this piece starts
-  3: binary data,   // the piece
-  4: Fence fence    // to nodes only
+  1: BlobRef blob,  // The blob to upload.
+  2: i64 offset,    // Byte offset of this chunk within the blob.
+  3: binary data,   // Content of the chunk, at most 4 MiB.
+  4: Fence fence    // Used only in requests to nodes.
 }
 
 struct PutBlobResponse {
-  1: Digest digest,  // echo
-  2: i64 received    // bytes of the blob received so far; equal to its size once it is stored
+  1: Digest digest,  // Copied from the request.
+  2: i64 received    // Bytes received so far. Equals the blob's size once the blob is stored.
 }
 
+/** Downloads one chunk of a blob. */
 struct GetBlobRequest {
-  1: BlobRef blob,   // which blob
-  2: i64 offset,     // where to start; the end of a job's weights says that the caller has kept them
-  3: i32 bytes_max,  // at most this many bytes, themselves at most 4 MiB
-  4: Fence fence     // to nodes only
+  1: BlobRef blob,   // The blob to download.
+  2: i64 offset,     // Byte offset to read from. Reading at the end of a job's weights acknowledges
+                     // that the caller has saved them.
+  3: i32 bytes_max,  // Maximum number of bytes to return, at most 4 MiB.
+  4: Fence fence     // Used only in requests to nodes.
 }
 
 struct GetBlobResponse {
-  1: Digest digest,  // echo
-  2: i64 offset,     // echo
-  3: binary data     // the piece
+  1: Digest digest,  // Copied from the request.
+  2: i64 offset,     // Copied from the request.
+  3: binary data     // Content of the chunk, at most 4 MiB.
 }
 
-/** How a feature travels. */
+/** The wire encoding of a feature value. */
 enum ElementType {
   UNKNOWN = 0,
-  BYTE = 1,  // a byte, for integers in 0..255
-  FLOAT = 2  // 32 bits, little endian, finite
+  BYTE = 1,  // One byte, for integers from 0 to 255.
+  FLOAT = 2  // A finite little-endian 32-bit float.
 }
 
-/** Raw features of rows, to be told the classes of. A call takes 8 MiB of them, less 4 KiB, and as much
-    of answers. */
+/**
+ * A batch of unstandardised feature rows to predict. The features of one call are limited to 8 MiB
+ * minus 4 KiB, and so are its predictions.
+ */
 struct Rows {
   1: ElementType elements,
-  2: i32 rows,       // at least 1
-  3: i32 features,   // of a row
-  4: binary values   // row by row
+  2: i32 rows,      // Number of rows, at least 1.
+  3: i32 features,  // Number of features per row.
+  4: binary values  // The feature values in row-major order.
 }
 
-/** Everything that decides the bits of a delta besides the data. */
+/** The network architecture and hyperparameters that determine a task's weight update. */
 struct TrainingRule {
-  1: list<i32> units,         // features, hidden units, outputs: classes or amounts
+  1: list<i32> units,              // Layer sizes: input features, hidden layers, then outputs
+                                   // (classes or regression targets).
   18: Objective objective,
-  2: Activation activation,   // of the hidden units
-  3: Precision precision,     // of weights, deltas and arithmetic
-  4: Optimizer optimizer,     // from a zero state in each task
-  8: i64 seed,                // of the initial weights and the order of rows
-  14: Schedule schedule,      // CONSTANT for GD
-  15: list<double> mean,      // of each column, features and then amounts; used as (x - mean) / deviation
-  16: list<double> deviation, // of each column, above 0; both lists empty: all as they are
-  17: map<string, double> numbers // hyper-parameters by the names of their options, such as eta; what is
-                                  // absent is as a rule starts, and unknown ones are refused
+  2: Activation activation,        // Activation function of the hidden layers.
+  3: Precision precision,          // Precision of the weights, deltas and arithmetic.
+  4: Optimizer optimizer,          // The optimiser. Its state is reset for each task.
+  8: i64 seed,                     // Seeds weight initialisation and row shuffling.
+  14: Schedule schedule,           // Learning rate schedule; CONSTANT for GD.
+  15: list<double> mean,           // Mean of each feature, then of each regression target. Values
+                                   // are standardised as (x - mean) / deviation.
+  16: list<double> deviation,      // Standard deviation of each column, above 0. If both lists are
+                                   // empty, values are not standardised.
+  17: map<string, double> numbers  // Numeric hyperparameters by key, such as eta (the learning
+                                   // rate). Omitted keys take their defaults; unknown keys are
+                                   // rejected.
 }
 
-/** Faults that a process injects into its own work, so that people see what survives. */
+/** Faults that a process injects into its own work to demonstrate or test fault tolerance. */
 struct FaultSettings {
-  1: double drop_requests,  // share of calls that end the connection and are not executed
-  2: double drop_replies,   // share of calls that are executed, and then end the connection
-  3: i32 delay_ms,          // before each call is executed, at most 60,000
-  4: double corrupt,        // nodes: share of results that are spoiled
-  5: double slow = 1,       // nodes: a task takes so many times as long; 1: as long as it takes
-  6: i64 crash_after        // dies as the so manyth task (coordinator: call) begins; 0: never
+  1: double drop_requests,  // Fraction of calls whose connection is closed before they execute.
+  2: double drop_replies,   // Fraction of calls whose connection is closed after they execute.
+  3: i32 delay_ms,          // Latency added before each call, at most 60,000 ms.
+  4: double corrupt,        // Nodes only. Fraction of task results to corrupt.
+  5: double slow = 1,       // Nodes only. Multiplies the duration of tasks; 1 is normal speed.
+  6: i64 crash_after        // Crash at the start of the Nth task (the Nth call, for the
+                            // coordinator); 0 disables the crash.
 }
 
-/** How often each fault was injected since the start of the process. */
+/** The number of faults of each kind injected since the process started. */
 struct FaultCounts {
-  1: i64 drop_requests,  // calls
-  2: i64 drop_replies,   // calls
-  3: i64 delay,          // calls
-  4: i64 corrupt,        // results
-  5: i64 slow            // tasks
+  1: i64 drop_requests,  // Requests dropped.
+  2: i64 drop_replies,   // Responses dropped.
+  3: i64 delay,          // Calls delayed.
+  4: i64 corrupt,        // Results corrupted.
+  5: i64 slow            // Tasks slowed down.
 }
 
 struct FaultState {
-  1: FaultSettings faults,  // as they are set now
-  2: FaultCounts injected   // by the present settings and by earlier ones
+  1: FaultSettings faults,  // The current settings.
+  2: FaultCounts injected   // Totals, including faults injected under earlier settings.
 }

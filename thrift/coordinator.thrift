@@ -1,75 +1,96 @@
-// What the coordinator does for clients.
+// The RPC interface that the coordinator provides to clients.
 
 include "common.thrift"
 
 namespace cpp gradmill.wire
 
-/** How the coordinator moves the weights by the averaged delta. */
+/** The optimiser with which the coordinator applies a round's averaged delta to the weights. */
 enum ServerOptimizer { UNKNOWN = 0, AVERAGE = 1, MOMENTUM = 2, ADAM = 3 }
 
-/** The coordinator's step at the end of a round. */
+/** Configures the coordinator's weight update at the end of each round. */
 struct ServerRule {
-  1: ServerOptimizer optimizer,  // its state lasts as long as the job
-  2: double eta,                 // above 0
-  3: double momentum             // in [0, 1): beta 1 of ADAM; 0 for AVERAGE
+  1: ServerOptimizer optimizer,  // The optimiser. Its state persists across rounds.
+  2: double eta,                 // The server learning rate, above 0.
+  3: double momentum             // Momentum in [0, 1). It is beta1 for ADAM and 0 for AVERAGE.
 }
 
-/** What a prediction job is: all of its rows get the classes that one version of a model says. */
+/** Specifies a batch prediction job, which applies one model version to all of the job's rows. */
 struct PredictionPlan {
-  1: string model,          // its name
-  2: i32 version,           // from 1
-  3: common.BlobRef file,   // the model file (safetensors)
-  4: i32 features,          // of a row
-  5: list<string> labels,   // the original label of each class
-  6: i32 batch_rows,        // rows of a task, 1 to 1000000; setBatchRows changes it
-  7: bool labelled,         // the rows' labels are true: indices of `labels`, else all are 0. From the
-                            // number of `labels` on they are the marks of src/protocol/row_mark.h
-  8: i32 amounts,           // as in ServedModelResponse
-  9: i32 probabilities      // as in ServedModelResponse
+  1: string model,         // The model name.
+  2: i32 version,          // The model version, starting at 1.
+  3: common.BlobRef file,  // The model file, in safetensors format.
+  4: i32 features,         // Number of features per row.
+  5: list<string> labels,  // The class labels, ordered by class index.
+  6: i32 batch_rows,       // Rows per task, from 1 to 1000000. setBatchRows changes it.
+  7: bool labelled,        // If true, each row carries its actual class as an index into `labels`;
+                           // indices past the end are the markers of src/protocol/row_mark.h. If
+                           // false, all row labels are 0.
+  8: i32 amounts,          // Number of regression targets; 0 for a classifier.
+  9: i32 probabilities     // Number of class probabilities returned per row, or 0 if only the
+                           // probability of the predicted class is returned.
 }
 
-/** What a training job is to do with its shards. With `members` among the numbers of its rule it
-    makes an ensemble: then it has a round for each member and each trial of a search, and one shard as often. */
+/**
+ * Specifies a training job. If `rule.numbers` contains `members`, the job trains an ensemble. It
+ * then has one round for each member and each search trial, and lists its single shard once per
+ * round.
+ */
 struct TrainingPlan {
   1: common.TrainingRule rule,
   2: ServerRule server,
   3: i32 rounds,
-  4: list<common.BlobRef> validation,          // validation shards, in order
-  5: optional common.BlobRef initial_weights,  // start from these instead of the seed's
-  6: i32 early_stop,                           // end after so many rounds without a lower error; 0: never
-  7: i32 validate_every,                       // rounds from one validation to the next
-  8: i32 quorum,                               // shards that a round must have once it is late; 0: all
-  9: i64 round_deadline_ms,                    // when a round is late; 0: never
-  10: bool keep_best,                          // the result is the best validated round, not the last
-  11: string metric,                           // that says what is best, such as auc; empty: the error
-  12: string encoder,                          // JSON: how a table became the shards; empty: as it was
-  13: list<string> labels,                     // of the classes; empty: their numbers
-  14: optional common.Digest validation_rows,  // equal for the same rows and targets, however they are encoded
-  15: optional bool lacks_far_rows             // validation rows far beyond those of training were left out
+  4: list<common.BlobRef> validation,          // The validation shards, in order.
+  5: optional common.BlobRef initial_weights,  // Starting weights, used instead of a random
+                                               // initialisation.
+  6: i32 early_stop,                           // Stop after this many rounds without improvement; 0
+                                               // disables early stopping.
+  7: i32 validate_every,                       // Number of rounds between validations.
+  8: i32 quorum,                               // Shards required to finish a round after its
+                                               // deadline; 0 requires all shards.
+  9: i64 round_deadline_ms,                    // Time after which a round may finish with a quorum;
+                                               // 0 means no deadline.
+  10: bool keep_best,                          // Return the weights of the best validated round
+                                               // instead of the last round.
+  11: string metric,                           // The model selection metric, such as auc. Defaults
+                                               // to the validation error.
+  12: string encoder,                          // The table encoder that produced the shards, as
+                                               // JSON; empty if none was used.
+  13: list<string> labels,                     // The class labels. If empty, class indices are
+                                               // used.
+  14: optional common.Digest validation_rows,  // Fingerprint of the validation rows and targets,
+                                               // independent of their encoding.
+  15: optional bool lacks_far_rows             // True if validation rows far outside the training
+                                               // range were excluded.
 }
 
-/** A job has the plan of one kind. Its digest, not its id, keys every random draw. */
+/**
+ * A job's data and either a training plan or a prediction plan. Random number generators are keyed
+ * by the digest of this specification, not by the job ID.
+ */
 struct JobSpecification {
-  1: list<common.BlobRef> shards,              // the rows of all kinds, in order
+  1: list<common.BlobRef> shards,  // The job's input shards, in order.
   2: optional TrainingPlan training,
   3: optional PredictionPlan prediction
 }
 
 struct SubmitJobRequest {
-  1: string job_id,          // the client's choice; the same id again is the same job
+  1: string job_id,         // Chosen by the client. Resubmitting an ID refers to the existing job.
   2: JobSpecification specification,
-  3: string model,           // what its result is registered as; empty: not at all. Of a prediction
-                             // job: the reference that its version was asked for by, or empty
-  4: i32 priority,           // -100 to 100: jobs of a higher one come first at each free slot
-  5: i32 weight,             // 1 to 1000: shares of slot time go by it
-  6: common.CallId call_id   // with it the job is not run again even if it is gone by the next try
+  3: string model,          // For training, the name under which to register the result; empty
+                            // skips registration. For prediction, the model reference that the user
+                            // requested, if any.
+  4: i32 priority,          // From -100 to 100. Free slots go to jobs with a higher priority first.
+  5: i32 weight,            // Fair-share weight, from 1 to 1000. Slot time is divided in proportion
+                            // to it.
+  6: common.CallId call_id  // Idempotency key. A retry does not rerun the job, even if the job has
+                            // since been deleted.
 }
 
-/** Returns once the job is durable, or the list of what is missing. */
+/** Confirms that the job is stored durably, or lists blobs that must be uploaded first. */
 struct SubmitJobResponse {
-  1: string job_id,                  // echo
-  2: list<common.Digest> missing     // blobs to put first, perhaps not yet all; if any, nothing was
-                                     // submitted
+  1: string job_id,               // Copied from the request.
+  2: list<common.Digest> missing  // Blobs to upload before resubmitting; the list may be partial.
+                                  // If it is not empty, the job was not submitted.
 }
 
 enum JobState {
@@ -77,143 +98,173 @@ enum JobState {
   CANCELLED = 7
 }
 
-/** Returns once the job has changed since `revision`, or after wait_ms; not before gather_ms, unless
-    the job has ended or `revision` is 0, so that one answer tells of many short rounds. */
+/**
+ * Long-polls a job's status. The call returns when the job has changed since `revision`, or after
+ * `wait_ms`. To batch short rounds into one response, it waits at least `gather_ms`, unless the job
+ * has ended or `revision` is 0.
+ */
 struct FollowJobRequest {
   1: string job_id,
-  2: i64 revision,       // of the last response, 0 at first
-  3: i32 wait_ms,        // at most 1000; 0 counts in all calls if many wait already: ask again then
-  4: i32 rounds_known,   // reports of later rounds are sent
-  5: bool with_tasks,    // also the timing of each task
-  6: i32 gather_ms       // at most wait_ms
+  2: i64 revision,      // The revision from the previous response, or 0 on the first call.
+  3: i32 wait_ms,       // Maximum wait, at most 1000 ms. Like every long poll, the call returns
+                        // immediately if too many calls are waiting; poll again in that case.
+  4: i32 rounds_known,  // Only rounds after this round are reported.
+  5: bool with_tasks,   // Include the timing of each task.
+  6: i32 gather_ms      // Minimum wait, at most `wait_ms`.
 }
 
-/** One task of a finished round. Seconds. */
+/** The timing and loss of one task in a finished round. */
 struct TaskReport {
-  1: i32 shard,        // from 1
-  2: string node,      // host:port
-  3: double transfer,  // calls, less compute and simulated load
-  4: double compute,   // training on the node
-  5: double wait,      // from the start of the round to the offer that was accepted, and simulated load
-  6: i32 epochs,       // whole passes over the shard
-  7: double loss,      // summed cross-entropy of the last pass, or of a pass by the mean of all steps
-  8: i32 offers        // made of it in this round, to whatever node
+  1: i32 shard,        // Shard number, starting at 1.
+  2: string node,      // The node's address, as host:port.
+  3: double transfer,  // Seconds spent in RPCs, excluding computation and simulated load.
+  4: double compute,   // Seconds spent training on the node.
+  5: double wait,      // Seconds from the start of the round to the accepted attempt, plus the
+                       // simulated load delay.
+  6: i32 epochs,       // Number of complete passes over the shard.
+  7: double loss,      // Training loss summed over the last epoch, or the mean over all steps
+                       // scaled to one epoch.
+  8: i32 offers        // Number of attempts at this task, across all nodes.
 }
 
-/** One finished, that is durable, round. Seconds. */
+/** Describes a round that has finished and is stored durably. */
 struct RoundReport {
-  1: i32 round,                // from 1
-  2: optional double validation_error,  // by the metric of the objective, if validated: share of rows whose class was wrong
-  3: double seconds,           // from its first offer to its end
-  4: double aggregate,
-  5: double validate,
-  6: list<TaskReport> tasks,   // in shard order, if asked for; the first ones if an answer cannot hold all
-  7: list<i32> missing_shards  // from 1, that the round went without
+  1: i32 round,                         // Round number, starting at 1.
+  2: optional double validation_error,  // Misclassification rate, or RMSE for regression. Unset if
+                                        // the round was not validated.
+  3: double seconds,                    // Time from the first task attempt to the end of the round.
+  4: double aggregate,                  // Seconds spent aggregating deltas.
+  5: double validate,                   // Seconds spent on validation.
+  6: list<TaskReport> tasks,            // Task reports in shard order, if requested. Truncated to
+                                        // fit the response size limit.
+  7: list<i32> missing_shards           // Shards omitted from the round, numbered from 1.
 }
 
-/** What a node did for this job. */
+/** One node's task counts for a job. */
 struct NodeReport {
-  1: string node,     // host:port
-  2: i64 tasks,       // results that counted
-  3: i64 refused,     // offers refused by simulated load
-  4: i64 failed       // offers that ended in a fault of the node
+  1: string node,  // The node's address, as host:port.
+  2: i64 tasks,    // Number of accepted task results.
+  3: i64 refused,  // Task attempts refused because of simulated load.
+  4: i64 failed    // Task attempts that failed because of the node.
 }
 
-/** How far a prediction job is. */
+/** The progress of a prediction job. */
 struct PredictionStatus {
-  1: i64 rows,                  // of the whole job
-  2: i64 rows_done,             // from the first on: durable, so that jobPredictions has them
-  3: optional i64 wrong,        // of the rows done, if they have labels
-  4: optional double accuracy,  // share that is right of the rows done that have a label
-  5: i32 batch_size,            // rows of the batches to come
-  6: string model,              // as in PredictionPlan
-  7: i32 version                // as in PredictionPlan
+  1: i64 rows,                  // Total number of rows in the job.
+  2: i64 rows_done,             // Number of leading rows whose predictions are durable and
+                                // available from jobPredictions.
+  3: optional i64 wrong,        // Misclassified rows so far. Unset for unlabelled data.
+  4: optional double accuracy,  // Accuracy on the labelled rows predicted so far.
+  5: i32 batch_size,            // Rows per batch for the remaining batches.
+  6: string model,              // The model name.
+  7: i32 version                // The model version, starting at 1.
 }
 
-/** How a job stands. */
+/** The current status of a job. */
 struct JobStatus {
   1: string job_id,
-  2: string kind,                                // training, ensemble, search or prediction
-  3: i64 revision,                               // rises with every change
+  2: string kind,                                // The job type: training, ensemble, search or
+                                                 // prediction.
+  3: i64 revision,                               // Increases whenever the status changes.
   4: JobState state,
-  5: string asked,                               // cancel, pause or resume, while that is under way
-  6: string reason,                              // ended: succeeded, cancelled, no_capacity, shard_failed, ...
-  7: string message,                             // ended: a sentence for people
-  8: string notice,                              // RUNNING: what holds it up, if anything
-  9: i32 ahead,                                  // PENDING: jobs that run before this one
-  10: optional PredictionStatus prediction,      // of prediction jobs, where rounds and weights mean nothing
-  11: i32 round,                                 // RUNNING: the current one, from 1; else the last finished one
-  12: i32 rounds,                                // of the whole job
-  13: i32 shards,                                // tasks a round
-  14: i32 shards_done,                           // of the current round
-  15: optional i32 best_round,                   // jobs with keep_best or early_stop: the best so far
-  16: bool exact,                                // no round went without a shard
-  17: optional common.Digest parameters_sha256,  // the weights of the last finished round, or of best_round
-  18: i64 parameters_bytes,                      // size of the weights
-  19: optional string registered,                // succeeded: its result in the registry, NAME@VERSION
-  20: i64 champion,                              // `registered`: the version that is the model's champion; 0: none is
-  27: map<string, double> metrics,               // `registered`: as in ModelDetails
-  28: string doubt,                              // `registered`: as in ModelDetails
+  5: string asked,                               // The command in progress, if any: cancel, pause
+                                                 // or resume.
+  6: string reason,                              // Why the job ended, as a code such as succeeded,
+                                                 // cancelled, no_capacity or shard_failed.
+  7: string message,                             // Why the job ended, in human-readable form.
+  8: string notice,                              // What is blocking a running job, if anything.
+  9: i32 ahead,                                  // Number of jobs queued ahead of a pending job.
+  10: optional PredictionStatus prediction,      // Set for prediction jobs, to which the round and
+                                                 // weight fields do not apply.
+  11: i32 round,                                 // The current round (from 1) of a running job;
+                                                 // otherwise the last finished round.
+  12: i32 rounds,                                // Total number of rounds.
+  13: i32 shards,                                // Number of tasks per round.
+  14: i32 shards_done,                           // Tasks finished in the current round.
+  15: optional i32 best_round,                   // The best round so far, for jobs with keep_best
+                                                 // or early_stop.
+  16: bool exact,                                // True if every round included every shard.
+  17: optional common.Digest parameters_sha256,  // Digest of the weights of the last finished
+                                                 // round, or of `best_round` if set.
+  18: i64 parameters_bytes,                      // Size of the weights in bytes.
+  19: optional string registered,                // The model that a successful job registered, as
+                                                 // NAME@VERSION.
+  20: i64 champion,                              // The champion version of the registered model, or
+                                                 // 0 if it has no champion.
+  27: map<string, double> metrics,               // Validation metrics of the registered version.
+  28: string doubt,                              // A warning that explains why the version was not
+                                                 // promoted to champion automatically.
   21: i64 submitted (format = "time"),
   22: i64 ended (format = "time"),
-  23: optional double seconds,                   // from `submitted` to `ended`
+  23: optional double seconds,                   // Time from `submitted` to `ended`.
   24: list<NodeReport> nodes,
-  25: list<RoundReport> finished,                // from rounds_known + 1 on; perhaps not yet all
-  26: common.Digest job_digest                   // of what decides its bits: another job may have the same id later
+  25: list<RoundReport> finished,                // Reports of the rounds after `rounds_known`. May
+                                                 // be truncated; poll again for the rest.
+  26: common.Digest job_digest                   // Digest of the inputs that determine the result.
+                                                 // Distinguishes jobs that reuse an ID.
 }
 
-/** What is to become of a job. */
+/** A command that changes the state of a job. */
 enum JobCommand { UNKNOWN = 0, CANCEL = 1, PAUSE = 2, RESUME = 3 }
 
-/** Returns once every node has acknowledged it, or after wait_ms. */
+/**
+ * Cancels, pauses or resumes a job. The call returns when every node has acknowledged the command,
+ * or after `wait_ms`.
+ */
 struct ControlJobRequest {
   1: string job_id,
   2: JobCommand command,
-  3: i32 wait_ms,        // at most 1000
-  4: common.CallId call_id
+  3: i32 wait_ms,           // Maximum wait, at most 1000 ms.
+  4: common.CallId call_id  // Optional idempotency key.
 }
 
 struct ControlJobResponse {
-  1: string job_id,   // echo
-  2: JobState state,  // after the call
-  3: string asked     // as in JobStatus
+  1: string job_id,   // Copied from the request.
+  2: JobState state,  // The job's state after the call.
+  3: string asked     // The command in progress, if any: cancel, pause or resume.
 }
 
-/** Which nodes a job's tasks go to: all, by fair shares of their slots, or those of its own. */
+/**
+ * How nodes are allocated to jobs. With GLOBAL, jobs share the slots of all nodes fairly. With
+ * LOCAL, each job is assigned its own nodes.
+ */
 enum SchedulingMode { UNKNOWN = 0, GLOBAL = 1, LOCAL = 2 }
 
-/** What a list of jobs shows of each; as in JobStatus, if nothing else is said. */
+/** One entry in a list of jobs. Fields without a description are the same as in JobStatus. */
 struct JobSummary {
   1: string job_id,
   2: string kind,
   3: JobState state,
-  4: i32 priority,                       // as in SubmitJobRequest
-  5: i32 weight,                         // as in SubmitJobRequest
-  6: SchedulingMode scheduling,          // of all jobs
+  4: i32 priority,                       // From -100 to 100. Free slots go to jobs with a higher
+                                         // priority first.
+  5: i32 weight,                         // Fair-share weight, from 1 to 1000. Slot time is divided
+                                         // in proportion to it.
+  6: SchedulingMode scheduling,          // The cluster-wide scheduling mode.
   7: optional PredictionStatus prediction,
-  8: i32 round,                          // the last finished one
+  8: i32 round,                          // The last finished round.
   9: i32 rounds,
   10: i32 shards,
-  11: optional double validation_error,  // of the last validated round
+  11: optional double validation_error,  // The error of the last validated round.
   12: bool exact,
   13: optional string registered,
-  14: i64 tasks,                         // results that counted
+  14: i64 tasks,                         // Number of accepted task results.
   15: i64 submitted (format = "time"),
   16: i64 ended (format = "time"),
   17: optional double seconds,
   18: string reason,
-  19: string message,                    // before the end, its notice
-  20: map<string, double> metric         // one by its name, if known: the validation error, at the end the one that decides
+  19: string message,                    // Why the job ended or, until then, what is blocking it.
+  20: map<string, double> metric         // At most one named metric: the validation error during
+                                         // training, and the selection metric afterwards.
 }
 
 struct ListJobsRequest {
-  1: i32 limit,         // the newest so many; 0: all
-  2: i32 skip           // leaves out the first so many, which earlier answers had
+  1: i32 limit,  // Maximum number of jobs, newest first; 0 means no limit.
+  2: i32 skip    // Number of entries to skip, for pagination.
 }
 
 struct ListJobsResponse {
-  1: list<JobSummary> jobs,  // newest first
-  2: bool more               // an answer cannot hold all: ask again for the rest
+  1: list<JobSummary> jobs,  // Sorted newest first.
+  2: bool more               // True if truncated. Use `skip` to request the rest.
 }
 
 struct GetJobRequest {
@@ -221,49 +272,52 @@ struct GetJobRequest {
 }
 
 struct GetJobResponse {
-  1: JobStatus status,                 // without reports of rounds; `round` is the last finished one
+  1: JobStatus status,      // The status without round reports. Its `round` is the last finished
+                            // round.
   2: JobSpecification specification,
-  3: list<i64> shard_rows,             // one a training shard
-  4: string model,                     // as in SubmitJobRequest
-  5: i32 priority,                     // as in SubmitJobRequest
-  6: i32 weight                        // as in SubmitJobRequest
+  3: list<i64> shard_rows,  // Number of rows in each training shard.
+  4: string model,          // The model name or reference given at submission.
+  5: i32 priority,          // From -100 to 100. Free slots go to jobs with a higher priority first.
+  6: i32 weight             // Fair-share weight, from 1 to 1000. Slot time is divided in proportion
+                            // to it.
 }
 
 struct ExplainJobRequest {
   1: string job_id
 }
 
-/** A node, as a job sees it. */
+/** Explains what a node is doing for a job, or why it runs none of the job's tasks. */
 struct NodeExplanation {
-  1: string node,                  // host:port
-  2: i32 offers,                   // of the job, not answered
-  3: i32 queued,                   // tasks of the job that wait for a slot of this node
-  4: i64 tasks,                    // results that counted
-  5: string reason,                // why it has no offers: failed, suspect, left, not_running,
-                                   // set_aside, slots_taken, nothing_waits, no_room, refused,
-                                   // kept_for_suspect, other_jobs_node, diverged, policy or ended
-  6: string message,               // what it has, or the reason, for people
-  7: optional double recent_share  // of the slot time that the node worked lately, 0 to 1; none if
-                                   // it did not, or the job does not run
+  1: string node,                  // The node's address, as host:port.
+  2: i32 offers,                   // The job's task attempts in flight on this node.
+  3: i32 queued,                   // The job's tasks waiting for a slot on this node.
+  4: i64 tasks,                    // Number of accepted task results.
+  5: string reason,                // Why no attempt is in flight: failed, suspect, left,
+                                   // not_running, set_aside, slots_taken, nothing_waits, no_room,
+                                   // refused, kept_for_suspect, other_jobs_node, diverged, policy
+                                   // or ended.
+  6: string message,               // The node's activity or the reason, in human-readable form.
+  7: optional double recent_share  // The job's fraction of the node's recent busy slot time. Unset
+                                   // if the node was idle or the job is not running.
 }
 
 struct ExplainJobResponse {
-  1: string job_id,                // echo
+  1: string job_id,                // Copied from the request.
   2: JobState state,
   3: SchedulingMode scheduling,
-  4: i32 waiting,                  // tasks, cut already, that no node was picked for
-  5: list<NodeExplanation> nodes,  // in order of arrival; those that an answer holds
-  6: string kind                   // training, ensemble, search or prediction
+  4: i32 waiting,                  // Tasks created but not yet assigned to a node.
+  5: list<NodeExplanation> nodes,  // In join order. Truncated to fit the response size limit.
+  6: string kind                   // The job type: training, ensemble, search or prediction.
 }
 
-/** Returns once the mode is durable. */
+/** Sets the scheduling mode. The call returns once the change is durable. */
 struct SetSchedulingRequest {
   1: SchedulingMode mode,
-  2: common.CallId call_id
+  2: common.CallId call_id  // Optional idempotency key.
 }
 
 struct SetSchedulingResponse {
-  1: SchedulingMode mode  // echo
+  1: SchedulingMode mode  // Copied from the request.
 }
 
 struct GetSchedulingRequest {
@@ -273,128 +327,136 @@ struct GetSchedulingResponse {
   1: SchedulingMode mode
 }
 
-/** Something that happened to a job. */
+/** One entry in a job's event log. */
 struct JobEvent {
-  1: i64 sequence,               // rises within the job, from 1
+  1: i64 sequence,             // Sequence number within the job, starting at 1.
   2: i64 time (format = "time"),
-  3: string level,               // info or warning
-  4: string event,               // task_failed, round_finished, ...
-  5: optional i32 round,         // from 1
-  6: optional i32 shard,         // from 1
-  7: optional i64 attempt,       // which offer of its task in this round, from 1
-  8: optional string node,       // host:port
-  9: optional string reason,     // a code: connection_lost, invalid_result, ...
-  10: optional string message    // for people
+  3: string level,             // The severity: info or warning.
+  4: string event,             // The event name, such as task_failed or round_finished.
+  5: optional i32 round,       // Round number, starting at 1.
+  6: optional i32 shard,       // Shard number, starting at 1.
+  7: optional i64 attempt,     // Attempt number of the task in this round, starting at 1.
+  8: optional string node,     // The node's address, as host:port.
+  9: optional string reason,   // A reason code, such as connection_lost or invalid_result.
+  10: optional string message  // A human-readable description.
 }
 
 struct JobLogsRequest {
   1: string job_id,
-  2: i64 after,       // events with a higher sequence, at most 1000 of them
-  3: i32 wait_ms,     // for one to come, unless the job has ended; at most 1000
-  4: i32 last         // only the last so many of them; 0: from the first on
+  2: i64 after,    // Return up to 1000 events with a sequence number above this value.
+  3: i32 wait_ms,  // Maximum wait for a new event, at most 1000 ms. Ignored once the job has ended.
+  4: i32 last      // Return only the last N matching events; 0 starts at the first match.
 }
 
 struct JobLogsResponse {
-  1: list<JobEvent> events,           // in order
-  2: bool ended,                      // the job has, and these are its last
-  3: i64 submitted (format = "time")  // as in JobStatus: another job may have the same id later
+  1: list<JobEvent> events,           // Sorted by sequence number.
+  2: bool ended,                      // True if the job has ended and no more events follow.
+  3: i64 submitted (format = "time")  // Submission time. Distinguishes jobs that reuse an ID.
 }
 
-/** Asks a prediction job for what it knows of rows, in their order. May be sent again: it changes
-    nothing. */
+/** Fetches a range of a prediction job's output, in input order. The call is safe to retry. */
 struct JobPredictionsRequest {
   1: string job_id,
-  2: i64 first_row,   // from 0
-  3: i32 rows_max,    // 1 to 65536; more count as 65536
-  4: i32 wait_ms,     // for a prediction, unless the job has ended; at most 1000
-  5: bool has_all     // with first_row at the end: the caller has kept all, so that the job may go before others
+  2: i64 first_row,  // Zero-based index of the first row to return.
+  3: i32 rows_max,   // Maximum number of rows, at least 1. Values above 65536 are clamped.
+  4: i32 wait_ms,    // Maximum wait for output, at most 1000 ms. Ignored once the job has ended.
+  5: bool has_all    // With `first_row` at the end of the output, acknowledges that the caller has
+                     // saved every row. The job may then be garbage-collected early.
 }
 
 struct JobPredictionsResponse {
-  1: i64 first_row,                   // echo
-  2: i32 rows,                        // at most rows_max; 0: none in time, or the job has ended without them
-  3: binary classes,                  // as in PredictRowsResponse
-  4: binary values,
-  5: bool ended,                      // the job has, and no predictions follow these
-  6: i64 submitted (format = "time")  // as in JobLogsResponse
+  1: i64 first_row,                   // Copied from the request.
+  2: i32 rows,                        // Number of rows returned; 0 if the wait timed out or the job
+                                      // ended without producing them.
+  3: binary classes,                  // Predicted classes, encoded as in PredictRowsResponse.
+  4: binary values,                   // Probabilities or predicted values, encoded as in
+                                      // PredictRowsResponse.
+  5: bool ended,                      // True if the job has ended and no more predictions follow.
+  6: i64 submitted (format = "time")  // Submission time. Distinguishes jobs that reuse an ID.
 }
 
-/** Gives the batches of a prediction job that no node has yet another size. */
+/** Changes the batch size of a prediction job. Batches already sent to nodes are not affected. */
 struct SetBatchRowsRequest {
   1: string job_id,
-  2: i32 batch_rows,  // as in PredictionPlan
-  3: common.CallId call_id
+  2: i32 batch_rows,        // Rows per batch, from 1 to 1000000.
+  3: common.CallId call_id  // Optional idempotency key.
 }
 
 struct SetBatchRowsResponse {
-  1: string job_id    // echo
+  1: string job_id  // Copied from the request.
 }
 
-/** Of durations, in seconds. Quantiles are within 2 %. Of no durations there are none. */
+/**
+ * A latency distribution in seconds. Percentiles are accurate to within 2%. All fields are unset if
+ * there are no samples.
+ */
 struct DurationStatistics {
   1: optional double mean,
-  2: optional double sd,     // standard deviation of a sample
+  2: optional double sd,  // Sample standard deviation.
   3: optional double p50,
   4: optional double p90,
   5: optional double p95,
   6: optional double p99
 }
 
-/** Of queries that were answered. */
+/** Throughput and latency of completed queries. A query is a task or a prediction request. */
 struct QueryStatistics {
   1: i64 queries,
   2: i64 rows,
-  3: double seconds,                      // from when the first query came to the last answer
-  4: double queries_per_second,           // over the last 10 s, or since the first query came
-  5: double rows_per_second,              // over the last 10 s, or since the first query came
-  6: DurationStatistics queue_seconds,    // from when it could go to a node until it went
-  7: DurationStatistics compute_seconds,  // as the node measured it
-  8: DurationStatistics total_seconds     // from when it could go to a node to the answer
+  3: double seconds,                      // Time from the first query to the last response.
+  4: double queries_per_second,           // Averaged over the last 10 s, or since the first query
+                                          // if that is more recent.
+  5: double rows_per_second,              // Averaged over the last 10 s, or since the first query
+                                          // if that is more recent.
+  6: DurationStatistics queue_seconds,    // Time from ready to dispatched to a node.
+  7: DurationStatistics compute_seconds,  // Computation time, measured by the node.
+  8: DurationStatistics total_seconds     // Time from ready to completed.
 }
 
 struct JobStatisticsRequest {
   1: string job_id
 }
 
-/** Its queries are its tasks. */
+/** Throughput and latency of a job. Each task counts as one query. */
 struct JobStatisticsResponse {
-  1: string job_id,                   // echo
+  1: string job_id,                  // Copied from the request.
   2: JobState state,
-  3: string kind,                     // training, ensemble, search or prediction
-  4: optional QueryStatistics tasks   // since the coordinator's start or, of a job that has ended,
-                                      // since the start before its end; absent: not kept
+  3: string kind,                    // The job type: training, ensemble, search or prediction.
+  4: optional QueryStatistics tasks  // Covers the current run of the coordinator, or the run in
+                                     // which the job ended. Unset if not retained.
 }
 
-/** Deletes a job that has ended, and what only it needed. */
+/** Deletes a job that has ended, along with the files that nothing else references. */
 struct DeleteJobRequest {
   1: string job_id,
-  2: common.CallId call_id
+  2: common.CallId call_id  // Optional idempotency key.
 }
 
 struct DeleteJobResponse {
-  1: string job_id  // echo
+  1: string job_id  // Copied from the request.
 }
 
-/** Applies the retention rule: ended jobs beyond those to keep, and files that no job needs. */
+/** Applies the retention policy: removes expired jobs and unreferenced files. */
 struct CollectGarbageRequest {
-  1: bool dry_run,      // tell, and remove nothing
-  2: i32 keep_jobs = -1,   // ended jobs to keep; -1: as the coordinator was told
-  3: i64 keep_for_ms = -1,  // ended jobs younger than this stay; -1: as the coordinator was told
-  4: common.CallId call_id  // once a try has removed jobs, later ones remove only files
+  1: bool dry_run,          // Report what would be removed without removing it.
+  2: i32 keep_jobs = -1,    // Number of ended jobs to keep; -1 uses the coordinator's setting.
+  3: i64 keep_for_ms = -1,  // Keep ended jobs younger than this; -1 uses the coordinator's setting.
+  4: common.CallId call_id  // Idempotency key. Once a call has removed jobs, retries remove only
+                            // files.
 }
 
 struct CollectGarbageResponse {
-  1: list<string> jobs,   // removed, oldest first
-  2: list<string> files,  // removed, by their names in the state folder
-  3: i64 bytes,           // of all removed files
-  4: i64 more_jobs,       // removed, which the answer could not hold
-  5: i64 more_files,      // removed, which the answer could not hold
-  6: bool dry_run,        // echo: nothing was removed
-  7: i64 folder_bytes,    // what the state folder took before
-  8: bool unfinished      // time ran out, or something could not be removed: call again
+  1: list<string> jobs,   // IDs of the removed jobs, oldest first.
+  2: list<string> files,  // The removed files, relative to the state directory.
+  3: i64 bytes,           // Total size of the removed files.
+  4: i64 more_jobs,       // Number of removed jobs that did not fit in `jobs`.
+  5: i64 more_files,      // Number of removed files that did not fit in `files`.
+  6: bool dry_run,        // True if this was a dry run and nothing was removed.
+  7: i64 folder_bytes,    // Size of the state directory before the collection.
+  8: bool unfinished      // True if the collection timed out or a removal failed. Call again.
 }
 
-/** A number or choice of a recipe of training. */
+/** A hyperparameter and its value as text. */
 struct NamedValue {
   1: string name,
   2: string value
@@ -402,91 +464,103 @@ struct NamedValue {
 
 /** The validation error of one round. */
 struct RoundError {
-  1: i32 round,               // from 1
-  2: double validation_error  // as in RoundReport
+  1: i32 round,               // Round number, starting at 1.
+  2: double validation_error  // Misclassification rate, or RMSE for regression.
 }
 
-/** Rows of one class that a model put in another, or in their own. */
+/** One non-zero cell of a confusion matrix. */
 struct ConfusionCount {
-  1: i32 label,      // what they are
-  2: i32 predicted,  // what the model says
-  3: i64 rows        // at least 1
+  1: i32 label,      // Index of the actual class.
+  2: i32 predicted,  // Index of the predicted class.
+  3: i64 rows        // Number of rows, at least 1.
 }
 
 /** A confusion matrix over the validation rows. */
 struct Confusion {
   1: i32 classes,
-  2: list<ConfusionCount> counts  // above 0 only, ascending by label and predicted
+  2: list<ConfusionCount> counts  // The non-zero cells, sorted by actual and then predicted class.
 }
 
-/** One entry of the history of a model's aliases. Thrift keeps two of its names for itself. */
+/**
+ * One entry in a model's alias history. The JSON keys `alias` and `from` have longer field names in
+ * Thrift, which reserves both words.
+ */
 struct AliasMove {
   1: i64 time (format = "time"),
-  2: string alias_name (name = "alias"),        // empty for a deletion
+  2: string alias_name (name = "alias"),  // The alias that moved; empty for a deletion.
   3: optional i64 from_version (name = "from"),
   4: optional i64 to,
-  5: string change                              // registered, promoted, forced, rolled_back or deleted
+  5: string change                        // One of registered, promoted, forced, rolled_back or
+                                          // deleted.
 }
 
-/** One version of a named model, and the history of the model. */
+/** Describes one version of a registered model, and the model's alias history. */
 struct ModelDetails {
   1: string model,
-  2: i64 version,                             // from 1
-  3: list<string> aliases,                    // that stand for it, by name
+  2: i64 version,                              // The model version, starting at 1.
+  3: list<string> aliases,                     // The aliases that point to this version, sorted.
   4: i64 created (format = "time"),
-  5: optional double validation_error,        // of `round`
-  6: list<i32> topology,                      // units of each layer, from the features to the classes
-  7: string activation,                       // relu, tanh, sigmoid or ml-py
-  23: string objective,                       // cross-entropy or squared-error
-  8: string precision,                        // float or double
-  9: bool standardized,                       // the file has a mean and a deviation of each feature
-  10: list<string> labels,                    // of the classes, in order of their index
-  11: common.Digest file_sha256,              // of the model file (safetensors), for getBlob
+  5: optional double validation_error,         // The validation error at `round`.
+  6: list<i32> topology,                       // Layer sizes, from input to output.
+  7: string activation,                        // One of relu, tanh, sigmoid or ml-py.
+  23: string objective,                        // Either cross-entropy or squared-error.
+  8: string precision,                         // Either float or double.
+  9: bool standardized,                        // True if the file stores a mean and a standard
+                                               // deviation for each feature.
+  10: list<string> labels,                     // The class labels, ordered by class index.
+  11: common.Digest file_sha256,               // Digest of the safetensors file, for use with
+                                               // getBlob.
   12: i64 file_bytes,
-  13: common.Digest parameters_sha256,        // of the file's data section
-  14: string job_id,                          // empty: imported
-  15: optional common.Digest job_digest,      // none if imported
-  16: optional common.Digest data_sha256,     // over the training shards' digests, in order; none: unknown
-  17: i32 round,                              // whose weights these are; 0: unknown
-  18: i64 seed,                               // its 64 bits
-  19: list<NamedValue> rule,                  // of the training
-  20: list<RoundError> errors,                // of validated rounds, ascending
-  21: optional Confusion confusion,           // of `round`
-  24: i32 members,                            // networks, whose answers are averaged
-  25: bool has_encoder,                       // in its file: it takes tables
-  26: map<string, double> metrics,            // of `round`: accuracy, log_loss, auc, ...; rmse, mae, r2
-  27: string metric,                          // the one that decides
-  28: optional common.Digest validation_rows, // as in TrainingPlan
-  29: string doubt,                           // why it did not become champion by itself, for people
-  22: list<AliasMove> history                 // oldest first
+  13: common.Digest parameters_sha256,         // Digest of the file's tensor data section.
+  14: string job_id,                           // The training job; empty for an imported model.
+  15: optional common.Digest job_digest,       // Digest of that job; unset for an imported model.
+  16: optional common.Digest data_sha256,      // Digest of the ordered training shard digests;
+                                               // unset if unknown.
+  17: i32 round,                               // The round that produced the weights; 0 if unknown.
+  18: i64 seed,                                // The 64-bit random seed, as a signed integer.
+  19: list<NamedValue> rule,                   // The training hyperparameters.
+  20: list<RoundError> errors,                 // The error of each validated round, in order.
+  21: optional Confusion confusion,            // The confusion matrix at `round`.
+  24: i32 members,                             // Number of ensemble members, whose predictions are
+                                               // averaged.
+  25: bool has_encoder,                        // True if the model file includes an encoder that
+                                               // converts table rows to features.
+  26: map<string, double> metrics,             // Validation metrics at `round`, such as accuracy,
+                                               // log_loss and auc, or rmse, mae and r2.
+  27: string metric,                           // Name of the model selection metric.
+  28: optional common.Digest validation_rows,  // Fingerprint of the validation rows and targets,
+                                               // independent of their encoding.
+  29: string doubt,                            // A warning that explains why the version was not
+                                               // promoted to champion automatically.
+  22: list<AliasMove> history                  // Alias changes, oldest first.
 }
 
-/** What a list of models shows of one version. */
+/** One model version in a list of models. */
 struct ModelSummary {
   1: string model,
   2: i64 version,
-  3: list<string> aliases,              // that stand for it, by name
-  4: i32 versions,                      // of the model
+  3: list<string> aliases,        // The aliases that point to this version, sorted.
+  4: i32 versions,                // Number of versions that the model has.
   5: optional double validation_error,
-  6: string topology,                   // 16-24-26
-  7: string optimizer,                  // empty: unknown
-  8: string job_id,                     // empty: imported
+  6: string topology,             // Layer sizes, such as 16-24-26.
+  7: string optimizer,            // The training optimiser; empty if unknown.
+  8: string job_id,               // The training job; empty for an imported model.
   9: i64 created (format = "time"),
-  10: map<string, double> metric        // the one that decides, by its name, if known
+  10: map<string, double> metric  // Name and value of the selection metric, if known.
 }
 
 struct ListModelsRequest {
-  1: string model,  // its versions; empty: the champion of each model
-  2: i32 skip       // as in ListJobsRequest
+  1: string model,  // List this model's versions. If empty, list the champion of each model.
+  2: i32 skip       // Number of entries to skip, for pagination.
 }
 
 struct ListModelsResponse {
-  1: list<ModelSummary> models,  // by name, or newest first
-  2: bool more                   // as in ListJobsResponse
+  1: list<ModelSummary> models,  // Models sorted by name, or versions sorted newest first.
+  2: bool more                   // True if truncated. Use `skip` to request the rest.
 }
 
 struct GetModelRequest {
-  1: string reference  // NAME, NAME@VERSION or NAME@ALIAS
+  1: string reference  // A model reference: NAME, NAME@VERSION or NAME@ALIAS.
 }
 
 struct GetModelResponse {
@@ -494,145 +568,161 @@ struct GetModelResponse {
 }
 
 struct ModelStatisticsRequest {
-  1: string reference  // NAME, NAME@VERSION or NAME@ALIAS
+  1: string reference  // A model reference: NAME, NAME@VERSION or NAME@ALIAS.
 }
 
-/** Of one version, since the coordinator's start. */
+/** Serving statistics of one model version since the coordinator started. */
 struct ModelStatisticsResponse {
   1: string model,
   2: i64 version,
-  3: QueryStatistics requests,  // for predictions at once
-  4: QueryStatistics batches    // of prediction jobs
+  3: QueryStatistics requests,  // Online prediction requests.
+  4: QueryStatistics batches    // Batches of prediction jobs.
 }
 
-/** Registers a model file that was put. A file that was imported before is the same version. */
+/**
+ * Registers a model file uploaded with putBlob. Importing the same file again returns the existing
+ * version.
+ */
 struct ImportModelRequest {
   1: string model,
   2: common.BlobRef file,
-  3: common.CallId call_id
+  3: common.CallId call_id  // Optional idempotency key.
 }
 
 struct ImportModelResponse {
-  1: string model,  // echo
+  1: string model,  // Copied from the request.
   2: i64 version
 }
 
-/** Two versions measured on the same rows, by the metric of the one that is to be promoted. */
+/**
+ * Compares a promotion candidate with the version that it would replace. Both are evaluated on the
+ * same rows, using the candidate's selection metric.
+ */
 struct Remeasurement {
-  1: i64 against,   // the version that the alias stands for
-  2: double ours,   // of the version that is to be promoted
-  3: double theirs  // of `against`
+  1: i64 against,   // The version that the alias currently points to.
+  2: double ours,   // The candidate's metric value.
+  3: double theirs  // The metric value of version `against`.
 }
 
 /** Points an alias at a version. */
 struct PromoteModelRequest {
-  1: string reference,  // NAME@VERSION or NAME@ALIAS
-  2: string alias_name = "champion",  // champion, or any other
-  3: bool force,        // even if its validation error is not lower than the present one's
-  4: common.CallId call_id,
-  5: optional Remeasurement measured  // needed unless both were validated on the same rows; who
-                                      // sends it has seen that the version is no worse by the
-                                      // metric of the present one, too
+  1: string reference,                // The candidate, as NAME@VERSION or NAME@ALIAS.
+  2: string alias_name = "champion",  // The alias to move.
+  3: bool force,                      // Promote even if the candidate is no better than the current
+                                      // version.
+  4: common.CallId call_id,           // Optional idempotency key.
+  5: optional Remeasurement measured  // Required unless both versions were validated on the same
+                                      // rows. The caller must also check that the candidate is no
+                                      // worse on the current version's metric.
 }
 
 struct PromoteModelResponse {
-  1: string reference,  // echo
-  2: AliasMove move     // from the version to itself: it stood for that one already
+  1: string reference,  // Copied from the request.
+  2: AliasMove move     // Its two versions are equal if the alias already pointed to the candidate.
 }
 
-/** Points an alias at the version that it stood for before. */
+/** Moves an alias back to its previous version. */
 struct RollbackModelRequest {
   1: string model,
   2: string alias_name = "champion",
-  3: i64 from_version,  // that the alias stands for
-  4: common.CallId call_id
+  3: i64 from_version,      // The version that the alias currently points to.
+  4: common.CallId call_id  // Optional idempotency key.
 }
 
 struct RollbackModelResponse {
-  1: string model,     // echo
+  1: string model,  // Copied from the request.
   2: AliasMove move
 }
 
 struct DeleteModelRequest {
   1: string model,
-  2: i64 version,  // 0: all of them
-  3: common.CallId call_id
+  2: i64 version,           // The version to delete; 0 deletes all versions.
+  3: common.CallId call_id  // Optional idempotency key.
 }
 
 struct DeleteModelResponse {
-  1: string model  // echo
+  1: string model  // Copied from the request.
 }
 
-/** How a node stands. */
+/** A node's membership state, as seen by the coordinator. */
 enum NodeState { UNKNOWN = 0, ALIVE = 1, SUSPECT = 2, FAILED = 3, LEFT = 4 }
 
-/** Who told the coordinator of a node. */
+/** How the coordinator discovered a node. */
 enum NodeSource { UNKNOWN = 0, LISTED = 1, JOINED = 2, ADDED = 3 }
 
-/** A task that a node has. */
+/** A task that is currently assigned to a node. */
 struct NodeTask {
   1: string job_id,
-  2: string kind,     // of the job: training, ensemble, search or prediction
-  3: i32 round,       // from 1
-  4: i32 shard,       // of the round, from 1; of a prediction job the batch
-  5: bool begun,      // the node has said so; else it was offered the task
-  6: double seconds   // since the offer
+  2: string kind,    // The job type: training, ensemble, search or prediction.
+  3: i32 round,      // Round number, starting at 1.
+  4: i32 shard,      // Shard number starting at 1, or the batch number for a prediction job.
+  5: bool begun,     // True once the node has confirmed that the task started.
+  6: double seconds  // Time since the task was dispatched.
 }
 
 struct NodeStatus {
-  1: string node,                              // host:port
+  1: string node,                              // The node's address, as host:port.
   2: NodeState state,
-  3: NodeSource source,                        // the node list, the node itself, or a client
-  4: string trouble,                           // why it takes no tasks or does not predict, if so, for people
-  5: string incarnation,                       // of the process that was last heard of
+  3: NodeSource source,                        // Whether the node came from the node list, joined
+                                               // by itself or was added by a client.
+  4: string trouble,                           // Why the node cannot run tasks or serve
+                                               // predictions; empty if it can.
+  5: string incarnation,                       // The random ID of the node's last known process.
   6: i32 slots,
-  7: i32 running,                              // offers out
-  8: optional double heard_seconds_ago,        // none: never
-  9: double uptime_seconds,                    // of its process
-  10: i64 tasks,                               // results that counted
-  11: i64 refused,                             // offers refused by simulated load
-  12: i64 failed,                              // offers that ended in a fault of the node
-  13: i64 copies,                              // offers that doubled those of a straggler
+  7: i32 running,                              // Number of task attempts in flight.
+  8: optional double heard_seconds_ago,        // Time since the last contact; unset if none.
+  9: double uptime_seconds,                    // Uptime of the node process.
+  10: i64 tasks,                               // Number of accepted task results.
+  11: i64 refused,                             // Task attempts refused because of simulated load.
+  12: i64 failed,                              // Task attempts that failed because of the node.
+  13: i64 copies,                              // Speculative attempts that duplicated a straggler's
+                                               // task.
   14: i64 heartbeats_missed,
-  15: i64 false_suspicions,                    // it was suspect or failed, and the same process came back
-  16: i64 bytes_sent,                          // to the node, since the coordinator's start
-  17: i64 bytes_received,                      // from the node, since the coordinator's start
-  18: i64 member_since (format = "time"),      // at the earliest the coordinator's start
-  19: optional double last_query_seconds_ago,  // a task with a result that counted, or predictions
-  21: double load_probability,                 // share of its offers that simulated load meets
-  20: list<NodeTask> doing                     // the tasks that it has now
+  15: i64 false_suspicions,                    // How often the node was marked suspect or failed
+                                               // and then recovered without a restart.
+  16: i64 bytes_sent,                          // Bytes sent to the node since the coordinator
+                                               // started.
+  17: i64 bytes_received,                      // Bytes received from the node since the coordinator
+                                               // started.
+  18: i64 member_since (format = "time"),      // When the node joined or the coordinator started,
+                                               // whichever is later.
+  19: optional double last_query_seconds_ago,  // Time since the node's last accepted task result or
+                                               // prediction.
+  21: double load_probability,                 // Probability that simulated load affects a task
+                                               // attempt.
+  20: list<NodeTask> doing                     // The tasks currently assigned to the node.
 }
 
-/** A node announces itself, again until it is acknowledged. */
+/** Registers a node with the coordinator. The node retries until the call is acknowledged. */
 struct JoinRequest {
-  1: string host,          // where the coordinator reaches it
+  1: string host,        // The host at which the coordinator can reach the node.
   2: i32 port,
-  3: string incarnation    // as in its hello
+  3: string incarnation  // The same value as in the node's HelloResponse.
 }
 
 struct JoinResponse {
   1: bool accepted,
-  2: string message,         // why not, for people
-  3: string coordinator_id,  // whose heartbeats will come
+  2: string message,         // Why the node was rejected, if it was.
+  3: string coordinator_id,  // Identifies the coordinator that will send heartbeats.
   4: i64 heartbeat_interval_ms = 1000
 }
 
 struct AddNodeRequest {
   1: string host,
   2: i32 port,
-  3: common.CallId call_id
+  3: common.CallId call_id  // Optional idempotency key.
 }
 
 struct AddNodeResponse {
   1: NodeStatus node
 }
 
-/** Takes a node out: it finishes what it does and gets no more. */
+/** Drains and removes a node. The node finishes its current tasks and receives no new tasks. */
 struct RemoveNodeRequest {
   1: string host,
   2: i32 port,
-  3: i32 wait_ms,  // for its tasks, at most 1000
-  4: common.CallId call_id
+  3: i32 wait_ms,           // Maximum wait for the node's tasks to finish, at most 1000 ms.
+  4: common.CallId call_id  // Optional idempotency key.
 }
 
 struct RemoveNodeResponse {
@@ -640,136 +730,151 @@ struct RemoveNodeResponse {
 }
 
 struct ListNodesRequest {
-  1: i32 skip   // as in ListJobsRequest
+  1: i32 skip  // Number of entries to skip, for pagination.
 }
 
 struct ListNodesResponse {
-  1: list<NodeStatus> nodes,  // in order of arrival
-  2: bool more                // as in ListJobsResponse
+  1: list<NodeStatus> nodes,  // In join order.
+  2: bool more                // True if truncated. Use `skip` to request the rest.
 }
 
 struct GetCoordinatorRequest {
 }
 
-/** How the coordinator itself stands. */
+/** The status of the coordinator process. */
 struct CoordinatorStatus {
-  1: string version,          // of the program
+  1: string version,         // The gradmill release version.
   2: double uptime_seconds,
-  3: string policy,           // its name
-  4: i64 epoch,               // starts of the state folder so far
-  5: i64 folder_bytes,        // what the state folder takes; if it has very many files, some seconds ago
-  6: map<string, i32> jobs,   // how many there are in each state
-  7: map<string, i32> nodes   // how many there are in each state
+  3: string policy,          // Name of the scheduling policy.
+  4: i64 epoch,              // How often a coordinator has started on this state directory.
+  5: i64 folder_bytes,       // Size of the state directory. May be a few seconds out of date if the
+                             // directory has many files.
+  6: map<string, i32> jobs,  // Number of jobs in each state.
+  7: map<string, i32> nodes  // Number of nodes in each state.
 }
 
-/** Whose faults are meant. */
+/** Selects the processes that a fault injection request applies to. */
 enum FaultScope { UNKNOWN = 0, NODE = 1, ALL_NODES = 2, COORDINATOR = 3 }
 
-/** Why a process did not do as it was told: a code, spelled as those of other reasons. */
+/**
+ * Why a fault injection request failed. Written with underscores in JSON, like other reason codes.
+ */
 enum FaultProblem {
   NONE = 0,
-  NOT_ENABLED = 1,  // it was not started with --enable-fault-injection
-  UNREACHABLE = 2   // the node does not answer
+  NOT_ENABLED = 1,  // The process was not started with --enable-fault-injection.
+  UNREACHABLE = 2   // The node did not respond.
 } (separator = "_")
 
-/** The faults of one process. */
+/** The fault injection state of one process. */
 struct FaultReport {
-  1: string server,                         // host:port of the node, or "coordinator"
-  2: optional common.FaultSettings faults,  // as in FaultState, unless there is a problem
-  3: optional common.FaultCounts injected,  // as in FaultState, unless there is a problem
+  1: string server,                         // The node's host:port, or "coordinator".
+  2: optional common.FaultSettings faults,  // The current settings; unset if the request failed.
+  3: optional common.FaultCounts injected,  // Faults injected so far; unset if the request failed.
   4: FaultProblem reason,
-  5: string problem                         // the reason, for people
+  5: string problem                         // Why the request failed, in human-readable form.
 }
 
-/** Replaces all faults that a process injects; settings without any clear them. */
+/**
+ * Replaces the fault injection settings of the selected processes. Default settings clear all
+ * faults.
+ */
 struct SetFaultsRequest {
   1: FaultScope scope,
-  2: string host,                  // NODE
-  3: i32 port,                     // NODE
-  4: common.FaultSettings faults,  // COORDINATOR: neither corrupt nor slow
-  5: common.CallId call_id         // known until the coordinator ends, as its own faults are
+  2: string host,                  // Used only with the NODE scope.
+  3: i32 port,                     // Used only with the NODE scope.
+  4: common.FaultSettings faults,  // The coordinator does not support `corrupt` or `slow`.
+  5: common.CallId call_id         // Idempotency key, remembered until the coordinator exits.
 }
 
 struct SetFaultsResponse {
-  1: list<FaultReport> reports  // of all processes meant, in order of arrival
+  1: list<FaultReport> reports  // One report per selected process, in join order.
 }
 
 struct ListFaultsRequest {
 }
 
 struct ListFaultsResponse {
-  1: list<FaultReport> reports  // nodes in order of arrival, then the coordinator
+  1: list<FaultReport> reports  // The nodes in join order, followed by the coordinator.
 }
 
-/** What a model takes and says. */
+/** Resolves a model reference and describes the model's inputs and outputs. */
 struct ServedModelRequest {
-  1: string model  // NAME, NAME@VERSION or NAME@ALIAS
+  1: string model  // A model reference: NAME, NAME@VERSION or NAME@ALIAS.
 }
 
 struct ServedModelResponse {
-  1: string model,         // its name
+  1: string model,         // The model name.
   2: i32 version,
-  3: i32 features,         // of a row
-  4: list<string> labels,  // the original label of each class
-  5: common.BlobRef file,  // the model file (safetensors)
-  6: i32 amounts,          // that it tells of each row instead of a class; 0: it tells classes
-  7: i32 probabilities,    // that it tells of each row: one for each class; 0: that of its class alone
-  8: bool has_encoder,     // features are what the encoder in its file makes of a table
-  9: bool stand_in         // a name alone was asked for, which has no champion: this is its newest version
+  3: i32 features,         // Number of features per row.
+  4: list<string> labels,  // The class labels, ordered by class index.
+  5: common.BlobRef file,  // The model file, in safetensors format.
+  6: i32 amounts,          // Number of regression targets; 0 for a classifier.
+  7: i32 probabilities,    // Number of class probabilities returned per row, or 0 if only the
+                           // probability of the predicted class is returned.
+  8: bool has_encoder,     // True if the model file includes an encoder that converts table rows to
+                           // features.
+  9: bool stand_in         // True if the newest version was chosen because the request gave only a
+                           // name and the model has no champion.
 }
 
-/** Asks for the classes of rows. May be sent again: it changes nothing. */
+/** Requests online predictions for a batch of rows. The call is read-only and safe to retry. */
 struct PredictRequest {
-  1: string model,      // as in ServedModelRequest
+  1: string model,  // A model reference: NAME, NAME@VERSION or NAME@ALIAS.
   2: common.Rows rows
 }
 
 struct PredictResponse {
-  1: string model,       // whose answer this is
+  1: string model,       // Name of the model that made the predictions.
   2: i32 version,
-  3: binary classes,     // as in PredictRowsResponse
-  4: binary values,
-  5: i64 queue_ns,       // waited for a node, perhaps together with other requests
-  6: i64 compute_ns,     // in the node's kernel, for all that were sent together
-  7: common.Digest file  // of the model file: another model may have the same name later
+  3: binary classes,     // Predicted classes, encoded as in PredictRowsResponse.
+  4: binary values,      // Probabilities or predicted values, encoded as in PredictRowsResponse.
+  5: i64 queue_ns,       // Time spent queued for a node, possibly batched with other requests.
+  6: i64 compute_ns,     // Computation time on the node for the whole combined batch.
+  7: common.Digest file  // Digest of the model file. Distinguishes models that reuse a name.
 }
 
-/** What a user may do: look and predict; also train, change and read data; also manage users. */
+/**
+ * A user's permissions. Viewers can view status and request predictions. Operators can also train,
+ * make changes and read data. Admins can also manage users.
+ */
 enum UserRole { UNKNOWN = 0, VIEWER = 1, OPERATOR = 2, ADMIN = 3 }
 
-/** Somebody who signs in at the page. */
+/** A user account for the web UI and the HTTP API. */
 struct User {
   1: string name,
   2: UserRole role,
   3: i64 created (format = "time")
 }
 
-/** May be sent again: a user with this role and password is the same one. */
+/**
+ * Creates a user. Repeating the call with the same name, role and password returns the existing
+ * user.
+ */
 struct AddUserRequest {
-  1: string name,      // 1 to 64 letters, digits and - _ . @
-  2: string password,  // 8 to 1024 bytes
-  3: UserRole role,    // if none is given, admin for the first user and viewer for others
-  4: common.CallId call_id
+  1: string name,           // From 1 to 64 characters: letters, digits and - _ . @
+  2: string password,       // From 8 to 1024 bytes.
+  3: UserRole role,         // Defaults to admin for the first user and viewer for later users.
+  4: common.CallId call_id  // Optional idempotency key.
 }
 
 struct ChangeUserRequest {
   1: string name,
-  2: UserRole role,             // stays if none is given
-  3: optional string password,  // a new one ends his sessions
-  4: common.CallId call_id
+  2: UserRole role,             // The new role; unchanged if omitted.
+  3: optional string password,  // The new password. Changing it ends the user's sessions.
+  4: common.CallId call_id      // Optional idempotency key.
 }
 
-/** His sessions and tokens end with him. */
+/** Deletes a user and revokes the user's sessions and API tokens. */
 struct DeleteUserRequest {
   1: string name,
-  2: common.CallId call_id
+  2: common.CallId call_id  // Optional idempotency key.
 }
 
 struct ListUsersRequest {
 }
 
 struct ListUsersResponse {
-  1: list<User> users  // by name
+  1: list<User> users  // Sorted by name.
 }
 
 service CoordinatorService {

@@ -1,82 +1,92 @@
-// What a compute node does for a coordinator.
+// The RPC interface that a compute node provides to coordinators.
 
 include "common.thrift"
 
 namespace cpp gradmill.wire
 
-/** One offer of one task. The content of a task is named by (job, round, shard) alone. */
+/** Identifies one task attempt. The job, round and shard alone determine the task's content. */
 struct TaskId {
-  1: string job_id,  // the job's id at the coordinator
-  2: i32 round,      // from 1
-  3: i32 shard,      // index in the job's list, from 0
-  4: i64 offer       // new with every offer of this task to any node, from 1
+  1: string job_id,  // The job's ID at the coordinator.
+  2: i32 round,      // Round number, starting at 1.
+  3: i32 shard,      // Zero-based index into the job's shard list.
+  4: i64 offer       // Attempt ID, starting at 1. It changes each time the task is sent to a node.
 }
 
-/** What the node's simulated load does to this offer. */
+/** How the node's simulated load, with load probability p, affects a task attempt. */
 enum LoadRule {
   UNKNOWN = 0,
-  DELAY = 1,           // with the load probability, wait before the work
-  REFUSE_OR_DELAY = 2  // with the load probability refuse; if not, DELAY by an independent draw
+  DELAY = 1,           // Delay the task with probability p.
+  REFUSE_OR_DELAY = 2  // Refuse with probability p; otherwise apply DELAY with an independent draw.
 }
 
 enum TaskState {
   UNKNOWN = 0,
-  RUNNING = 1,    // accepted and not finished: poll it
-  DONE = 2,       // the delta is inline or can be fetched as a blob
-  REFUSED = 3,    // the simulated load refused this offer
-  MISSING = 4,    // the node lacks blobs: put them and send the same offer again
-  BUSY = 5,       // all slots or the memory hold other work, or the node is leaving
-  FAILED = 6,     // the node cannot do this task: message says why
-  CANCELLED = 7,  // somebody cancelled it, or the node is leaving
-  NOT_FOUND = 8,  // the node knows nothing of this offer
-  DIVERGED = 9    // the loss is no longer finite
+  RUNNING = 1,    // The task was accepted and has not finished. Poll it with pollTask.
+  DONE = 2,       // The task finished. The delta is inline or available from getBlob.
+  REFUSED = 3,    // The attempt was refused because of simulated load.
+  MISSING = 4,    // The node lacks input blobs. Upload them and resend the same attempt.
+  BUSY = 5,       // The node has no free slot or memory, or is shutting down.
+  FAILED = 6,     // The node cannot run the task; `message` gives the reason.
+  CANCELLED = 7,  // The task was cancelled, or the node is shutting down.
+  NOT_FOUND = 8,  // The node has no record of this attempt.
+  DIVERGED = 9    // The loss became infinite or NaN.
 }
 
 /** The rows of a prediction task. */
 struct RowBatch {
-  1: i64 first_row,     // of the shard, from 0
+  1: i64 first_row,  // Zero-based index of the batch's first row within the shard.
   2: common.Rows rows
 }
 
-/** An offer. The node answers as soon as the task is decided, or after wait_ms with RUNNING. */
+/**
+ * Starts a task attempt. The node responds as soon as the outcome is known, or with RUNNING after
+ * `wait_ms`.
+ */
 struct RunTaskRequest {
   1: common.Fence fence,
-  2: TaskId task,                  // another one on the same connection says that the coordinator
-                                   // has what it wants of the last one's result: the node drops it
-  3: common.Digest job_digest,     // digest of the job's specification, the key of random draws
+  2: TaskId task,                    // Starting a different attempt on the same connection lets the
+                                     // node discard the previous result.
+  3: common.Digest job_digest,       // Digest of the job specification, which keys the random
+                                     // number generators.
   4: common.TrainingRule rule,
-  5: i32 rounds,                   // rounds of the whole job
-  6: common.BlobRef weights,       // where the round starts from
-  7: common.BlobRef shard,         // the rows
+  5: i32 rounds,                     // Total number of rounds in the job.
+  6: common.BlobRef weights,         // The weights at the start of the round.
+  7: common.BlobRef shard,           // The input rows.
   8: LoadRule load_rule,
-  9: i32 wait_ms,                  // at most 1000
-  10: optional binary weights_data, // the weights themselves, when the node may lack them and they are small
-  11: optional RowBatch batch      // a prediction task: the rows; the weights are a model file, rule and rounds void
+  9: i32 wait_ms,                    // Maximum wait, at most 1000 ms.
+  10: optional binary weights_data,  // The weights inline, if they are small and the node may not
+                                     // have them.
+  11: optional RowBatch batch        // The rows of a prediction task. If set, `weights` refers to a
+                                     // model file, and `rule` and `rounds` are ignored.
 }
 
 struct PollTaskRequest {
   1: common.Fence fence,
   2: TaskId task,
-  3: i32 wait_ms  // at most 1000
+  3: i32 wait_ms  // Maximum wait, at most 1000 ms.
 }
 
 struct TaskResponse {
-  1: TaskId task,                   // echo
+  1: TaskId task,                  // Copied from the request.
   2: TaskState state,
-  3: list<common.Digest> missing,   // MISSING: what the node lacks
-  4: common.Digest weights,         // DONE: what the delta starts from, echo of the offer
-  5: common.BlobRef delta,          // DONE: new weights minus old, layout of the weights; no digest if inline;
-                                    // of a prediction task: classes, then values, as in PredictRowsResponse
-                                    // of a member of an ensemble: its parameters themselves
-  6: optional binary delta_data,    // DONE: the delta itself, up to 1 MiB
-  7: double loss,                   // DONE: summed over the rows of the last pass, or of a pass by the mean of all steps
-  8: i32 epochs,                    // DONE: whole passes over the shard
-  9: double compute_seconds,        // DONE: training alone
-  10: double delay_seconds,         // DONE: simulated load
-  11: string message,               // FAILED: why, one line
-  12: i64 delta_checksum,           // DONE, with delta_data: its XXH3 of 64 bits
-  13: bool works_for_others,        // BUSY: its slots or room are for other coordinators
-  14: bool too_large                // FAILED: the node is sound, and keeps no model of this size
+  3: list<common.Digest> missing,  // If MISSING, the blobs that the node needs.
+  4: common.Digest weights,        // If DONE, the digest of the starting weights.
+  5: common.BlobRef delta,         // If DONE, the result, without a digest if it is inline. For
+                                   // training, it is the new weights minus the old, in the same
+                                   // layout. For an ensemble member, it is the trained parameters.
+                                   // For prediction, it is the classes followed by the values,
+                                   // encoded as in PredictRowsResponse.
+  6: optional binary delta_data,   // If DONE, the result inline, when it is at most 1 MiB.
+  7: double loss,                  // If DONE, the training loss summed over the last epoch, or the
+                                   // mean over all steps scaled to one epoch.
+  8: i32 epochs,                   // If DONE, the number of complete passes over the shard.
+  9: double compute_seconds,       // If DONE, the computation time.
+  10: double delay_seconds,        // If DONE, the delay caused by simulated load.
+  11: string message,              // If FAILED, a one-line explanation.
+  12: i64 delta_checksum,          // The 64-bit XXH3 checksum of `delta_data`, if that is set.
+  13: bool works_for_others,       // If BUSY, whether other coordinators hold the slots or memory.
+  14: bool too_large               // If FAILED, true when the node is healthy but the model exceeds
+                                   // its size limit.
 }
 
 struct CancelTaskRequest {
@@ -85,56 +95,64 @@ struct CancelTaskRequest {
 }
 
 struct CancelTaskResponse {
-  1: TaskId task  // echo; the task no longer runs, or never did
+  1: TaskId task  // Copied from the request. The task has stopped or never started.
 }
 
-/** Sent by the coordinator, apart from work, about once a second. */
+/** A liveness probe that the coordinator sends about once per second, independently of tasks. */
 struct HeartbeatRequest {
   1: common.Fence fence,
-  2: list<string> live_jobs  // jobs not listed have ended: the node drops what it holds for them
+  2: list<string> live_jobs  // The active jobs. The node discards its data for jobs not listed.
 }
 
 struct HeartbeatResponse {
-  1: string incarnation,  // as in hello
-  2: i32 running,         // tasks that hold a slot
-  3: bool leaving,        // the node takes no new work
-  4: i64 uptime_ms,       // since the process started
-  5: i32 slots_of_others  // of those in hello: what other coordinators have or are due; less than all
+  1: string incarnation,  // The same value as in the node's HelloResponse.
+  2: i32 running,         // Number of tasks that occupy a slot.
+  3: bool leaving,        // True if the node is shutting down and accepts no new tasks.
+  4: i64 uptime_ms,       // Time since the node process started.
+  5: i32 slots_of_others  // Slots used by or reserved for other coordinators. Always less than the
+                          // node's total.
 }
 
-/** Replaces all faults that the node injects. */
+/** Replaces the node's fault injection settings. */
 struct SetNodeFaultsRequest {
   1: common.FaultSettings faults
 }
 
 struct SetNodeFaultsResponse {
-  1: bool enabled,             // false: the node injects none, since it was not started for it
-  2: common.FaultState state   // if enabled
+  1: bool enabled,            // True if the node was started with --enable-fault-injection.
+  2: common.FaultState state  // Meaningful only if `enabled` is true.
 }
 
 struct GetNodeFaultsRequest {
 }
 
 struct GetNodeFaultsResponse {
-  1: bool enabled,             // as in SetNodeFaultsResponse
-  2: common.FaultState state   // if enabled
+  1: bool enabled,            // True if the node was started with --enable-fault-injection.
+  2: common.FaultState state  // Meaningful only if `enabled` is true.
 }
 
-/** Asks for the classes of rows by a model. Answered beside tasks, and changes nothing. */
+/**
+ * Requests online predictions for a batch of rows. The call is read-only and runs concurrently with
+ * tasks.
+ */
 struct PredictRowsRequest {
   1: common.Fence fence,
-  2: common.Digest model,  // of its file
+  2: common.Digest model,  // Digest of the model file.
   3: common.Rows rows
 }
 
 struct PredictRowsResponse {
-  1: bool missing,    // the node lacks the model: put it and ask again
-  2: binary classes,  // 16 bits a row, little endian: indices from 0; none if the model tells amounts
-  3: binary values,   // little endian: the probabilities of these classes as 32-bit floats, or the amounts of each
-                      // row as 64-bit ones; a quiet NaN: the row's features are too large for the model.
-                      // A model with members or an encoder tells the probabilities of all classes of each row
-  4: i64 compute_ns,  // in the kernel
-  5: optional bool not_kept  // set: the model was sent for this call alone, and another one needs it again
+  1: bool missing,           // True if the node lacks the model. Call putModel and retry.
+  2: binary classes,         // One zero-based class index per row, as little-endian 16-bit
+                             // integers. Empty for regression.
+  3: binary values,          // Little-endian floats: 32-bit probabilities, or 64-bit predicted
+                             // values for regression. Ensembles and models with an encoder return
+                             // every class's probability; other classifiers return only that of the
+                             // predicted class. A quiet NaN marks a row whose features are too
+                             // large for the model.
+  4: i64 compute_ns,         // Computation time in the kernel.
+  5: optional bool not_kept  // Set if the node did not cache the model, so the next call must
+                             // upload it again.
 }
 
 service NodeService {

@@ -1,67 +1,71 @@
-// What the coordinator's HTTP API takes and gives besides the structs of coordinator.thrift. Paths are
-// in src/coordinator/web/routes; /openapi.json is made of both.
+// Request and response types of the HTTP API, in addition to those in coordinator.thrift.
+// /openapi.json is generated from these types, their comments and the routes in
+// src/coordinator/web/routes.
 include "coordinator.thrift"
 
 namespace cpp gradmill.wire
 
-/** A request or an answer that has nothing to say. */
+/** An empty request or response. */
 struct Nothing {
 }
 
-/** Why a request came to nothing, by RFC 9457. */
+/** An error response in the RFC 9457 problem details format. */
 struct Problem {
-  1: string title,  // of the status
+  1: string title,  // The reason phrase of the HTTP status.
   2: i32 status,
-  3: string detail  // one line for people, as the command line has it
+  3: string detail  // A one-line explanation, the same as on the command line.
 }
 
-/** Asks for a part of a list. What is added or removed meanwhile moves nothing else to another page. */
+/**
+ * Requests one page of a list. Concurrent insertions and deletions do not shift other entries
+ * between pages.
+ */
 struct PageRequest {
-  1: i32 limit = 50,  // 1 to 1000
-  2: string cursor    // next_cursor of the page before; empty for the first
+  1: i32 limit = 50,  // Maximum number of entries, from 1 to 1000.
+  2: string cursor    // The previous page's `next_cursor`; empty for the first page.
 }
 
 struct VersionPageRequest {
   1: string model,
-  2: i32 limit = 50,  // 1 to 1000
-  3: string cursor    // next_cursor of the page before; empty for the first
+  2: i32 limit = 50,  // Maximum number of entries, from 1 to 1000.
+  3: string cursor    // The previous page's `next_cursor`; empty for the first page.
 }
 
 struct JobPage {
-  1: list<coordinator.JobSummary> jobs,  // newest first
-  2: optional string next_cursor         // none on the last page
+  1: list<coordinator.JobSummary> jobs,  // Sorted newest first.
+  2: optional string next_cursor         // Cursor of the next page; null on the last page.
 }
 
 struct ModelPage {
-  1: list<coordinator.ModelSummary> models,  // by name, or versions newest first
-  2: optional string next_cursor             // none on the last page
+  1: list<coordinator.ModelSummary> models,  // Models sorted by name, or versions newest first.
+  2: optional string next_cursor             // Cursor of the next page; null on the last page.
 }
 
 struct NodePage {
-  1: list<coordinator.NodeStatus> nodes,  // by address
-  2: optional string next_cursor          // none on the last page
+  1: list<coordinator.NodeStatus> nodes,  // Sorted by address.
+  2: optional string next_cursor          // Cursor of the next page; null on the last page.
 }
 
 struct UserPage {
-  1: list<coordinator.User> users,  // by name
-  2: optional string next_cursor    // none on the last page
+  1: list<coordinator.User> users,  // Sorted by name.
+  2: optional string next_cursor    // Cursor of the next page; null on the last page.
 }
 
-/** A table that was uploaded. */
+/** An uploaded table. */
 struct DataFile {
-  1: string data_id,  // the same for the same name and content
+  1: string data_id,  // An ID derived from the file's name and content.
   2: string name,
   3: i64 bytes,
   4: i64 uploaded (format = "time")
 }
 
 struct DataPage {
-  1: list<DataFile> data,         // newest first
-  2: optional string next_cursor  // none on the last page
+  1: list<DataFile> data,         // Sorted newest first.
+  2: optional string next_cursor  // Cursor of the next page; null on the last page.
 }
 
 struct UploadRequest {
-  1: string name = "table.csv"  // of the file; models are called after it
+  1: string name = "table.csv"  // The file name, from which the default model name is derived.
 }
 
 struct DataRequest {
@@ -70,16 +74,16 @@ struct DataRequest {
 
 enum LearningTask { UNKNOWN = 0, CLASSIFICATION = 1, REGRESSION = 2 }
 
-/** What a column can be told to be. */
+/** A column type that overrides the inferred type. */
 enum ColumnWish { UNKNOWN = 0, NUMBER = 1, CATEGORY = 2 }
 
-/** Corrections of what is found out about a table. Columns go by name, or by number from 1. */
+/** Overrides for schema inference. Columns are identified by name or by position, starting at 1. */
 struct ColumnWishes {
-  1: string label,                   // as --label: what is to be learnt
-  2: list<string> ignore,            // as --ignore: columns to leave out
-  3: map<string, ColumnWish> types,  // as --as: what columns are
-  4: LearningTask task,              // as --task
-  5: string weight                   // as --weight: the column that says how much each row counts
+  1: string label,                   // The column to predict (--label).
+  2: list<string> ignore,            // Columns to exclude (--ignore).
+  3: map<string, ColumnWish> types,  // Column type overrides (--as).
+  4: LearningTask task,              // Classification or regression (--task).
+  5: string weight                   // The column that holds sample weights (--weight).
 }
 
 struct DescribeDataRequest {
@@ -92,177 +96,195 @@ struct ValueCount {
   2: i64 rows
 }
 
-/** What a column holds, by all of its rows. */
+/** Summary statistics of a column, computed over all rows. */
 struct ColumnReport {
   1: string name,
-  2: string type,                // number, category, date, text, identifier or constant
-  3: bool used,                  // as a feature, or as what is to be learnt
-  4: i64 gaps,                   // rows without a value
-  5: i64 values,                 // different ones
-  6: string least,               // of numbers and dates
-  7: string largest,             // of numbers and dates
-  8: list<ValueCount> commonest  // of all others, most rows first
+  2: string type,                // One of number, category, date, text, identifier or constant.
+  3: bool used,                  // True if the column is used as a feature or a label.
+  4: i64 gaps,                   // Number of missing values.
+  5: i64 values,                 // Number of distinct values.
+  6: string least,               // The minimum of a numeric or date column.
+  7: string largest,             // The maximum of a numeric or date column.
+  8: list<ValueCount> commonest  // For other columns, the most frequent values in descending order.
 }
 
-/** What was understood of a table. */
+/** The inferred schema of a table. */
 struct TableSchema {
   1: i64 rows,
   2: LearningTask task,
-  3: list<string> labels,        // the columns that are to be learnt
-  4: list<ValueCount> classes,   // none in regression
+  3: list<string> labels,       // Names of the label columns.
+  4: list<ValueCount> classes,  // The classes and their row counts; empty for regression.
   5: list<ColumnReport> columns,
-  6: list<string> notes,         // what was decided
-  7: list<string> warnings       // what looks wrong, and what to do about it
+  6: list<string> notes,        // Describes the choices that were made automatically.
+  7: list<string> warnings      // Likely problems with the data, and suggested fixes.
 }
 
 struct DataDescription {
   1: DataFile file,
-  2: list<string> names,           // of all columns
-  3: optional TableSchema schema,  // none if nothing can be learnt as it was asked
-  4: string obstacle               // why there is no schema, for people
+  2: list<string> names,           // Names of all columns.
+  3: optional TableSchema schema,  // Null if the table cannot be trained on with these options.
+  4: string obstacle               // The error message if `schema` is null.
 }
 
-/** How much compute the recipe spends. */
+/** Selects the trade-off between training time and accuracy. */
 enum Preset { UNKNOWN = 0, AUTO = 1, FAST = 2, ACCURATE = 3 }
 
-/** A training as `gradmill train` makes it, with the same bits. */
+/** Trains a model on an uploaded table. The result is bit-identical to that of `gradmill train`. */
 struct TrainDataRequest {
-  1: string job_id,             // the client's choice; the same id again is the same job; empty: a random one
+  1: string job_id,         // Chosen by the client, or random if empty. Resubmitting an ID refers
+                            // to the existing job.
   2: string data_id,
   3: ColumnWishes columns,
-  4: string validation_id,      // another uploaded table, with rows to validate on
-  5: string model,              // what the result is registered as; empty: as the table is called
+  4: string validation_id,  // The ID of another uploaded table to use as the validation set.
+  5: string model,          // The name under which to register the model. Defaults to the name of
+                            // the table.
   6: Preset preset,
-  7: i32 search,                // candidates of a search; 0: none
-  8: bool balanced,             // as --class-weight balanced
-  9: string metric,             // that says what is best, such as auc; empty: the error
-  10: i64 seed = 1,             // 0 to 4294967295
-  11: i32 priority,             // -100 to 100: jobs of a higher one come first
-  12: i32 weight = 1,           // 1 to 1000: shares of slot time go by it
-  13: string call_id            // requests with the same one make one job, even if that is gone by the second
+  7: i32 search,            // Number of hyperparameter search candidates; 0 disables the search.
+  8: bool balanced,         // Give all classes equal total weight (--class-weight balanced).
+  9: string metric,         // The model selection metric, such as auc. Defaults to the validation
+                            // error.
+  10: i64 seed = 1,         // The random seed, from 0 to 4294967295.
+  11: i32 priority,         // From -100 to 100. Jobs with a higher priority are scheduled first.
+  12: i32 weight = 1,       // Fair-share weight, from 1 to 1000. Slot time is divided in proportion
+                            // to it.
+  13: string call_id        // Idempotency key. A retry does not rerun the job, even if the job has
+                            // since been deleted.
 }
 
-/** A prediction job over the rows of an uploaded table. */
+/** Starts a batch prediction job on an uploaded table. */
 struct PredictDataRequest {
-  1: string job_id,   // the client's choice; the same id again is the same job; empty: a random one
+  1: string job_id,   // Chosen by the client, or random if empty. Resubmitting an ID refers to the
+                      // existing job.
   2: string data_id,
-  3: string model,    // NAME, NAME@VERSION or NAME@ALIAS
-  4: bool labelled,   // the table has the true classes, to be compared with
-  5: i32 priority,    // -100 to 100: jobs of a higher one come first
-  6: i32 weight = 1,  // 1 to 1000: shares of slot time go by it
-  7: string call_id   // as in TrainDataRequest
+  3: string model,    // A model reference: NAME, NAME@VERSION or NAME@ALIAS.
+  4: bool labelled,   // True if the table includes the actual classes, for measuring accuracy.
+  5: i32 priority,    // From -100 to 100. Jobs with a higher priority are scheduled first.
+  6: i32 weight = 1,  // Fair-share weight, from 1 to 1000. Slot time is divided in proportion to
+                      // it.
+  7: string call_id   // Idempotency key. A retry does not rerun the job, even if the job has since
+                      // been deleted.
 }
 
-/** The job is durable. */
+/** Confirms that a job was submitted and stored durably. */
 struct JobAccepted {
   1: string job_id,
-  2: list<string> notes,    // what was decided
-  3: list<string> warnings  // what looks wrong, and what to do about it
+  2: list<string> notes,    // Describes the choices that were made automatically.
+  3: list<string> warnings  // Likely problems with the data, and suggested fixes.
 }
 
 struct JobChangeRequest {
   1: string job_id,
-  2: string call_id  // requests with the same one are one change; empty: each is its own
+  2: string call_id  // Optional idempotency key. Requests with the same key are applied once.
 }
 
 struct JobOutputRequest {
   1: string job_id,
-  2: i64 first_row,      // from 0
-  3: i32 rows_max = 1000,  // 1 to 65536
-  4: bool has_all        // with first_row at the end: the caller has kept all, so that the job may go before others
+  2: i64 first_row,        // Zero-based index of the first row to return.
+  3: i32 rows_max = 1000,  // Maximum number of rows, from 1 to 65536.
+  4: bool has_all          // With `first_row` at the end of the output, acknowledges that the
+                           // caller has saved every row. The job may then be garbage-collected
+                           // early.
 }
 
-/** The first target of validation rows, which the networks that tell it have not learnt from: an even
-    sample of about 1000 at most. */
+/**
+ * Actual and predicted values of the first regression target, for an evenly spaced sample of up to
+ * about 1000 validation rows. Each row is predicted by networks that were not trained on it.
+ */
 struct Residuals {
   1: list<double> actual,
   2: list<double> predicted
 }
 
-/** What became of an offer. */
+/** The outcome of a task attempt. */
 enum OfferOutcome { UNKNOWN = 0, RUNNING = 1, DONE = 2, REFUSED = 3, FAILED = 4, CANCELLED = 5 }
 
-/** One offer of a task to a node. Durations are seconds. */
+/** One task attempt on the timeline. Durations are in seconds. */
 struct TaskSpan {
   1: string job_id,
-  2: string node,          // host:port
-  3: i32 round,            // from 1
-  4: i32 shard,            // from 1
-  5: double start,         // of the offer, in seconds since the coordinator's start
-  6: double seconds,       // from the offer to its end, or until now; what is not compute or delay is transfer
-  7: double queued,        // before the offer, since the task could go to a node
-  8: double compute,       // on the node
-  9: double delay,         // waiting on the node, for simulated load
+  2: string node,     // The node's address, as host:port.
+  3: i32 round,       // Round number, starting at 1.
+  4: i32 shard,       // Shard number, starting at 1.
+  5: double start,    // Dispatch time, in seconds since the coordinator started.
+  6: double seconds,  // Duration of the attempt so far: `compute`, `delay` and transfer time.
+  7: double queued,   // Time that the task spent queued before dispatch.
+  8: double compute,  // Computation time on the node.
+  9: double delay,    // Delay on the node caused by simulated load.
   10: OfferOutcome outcome,
-  11: string reason,       // why it came to nothing: connection_lost, invalid_result, ...
-  12: bool repeated        // an earlier offer of the task failed
+  11: string reason,  // Why the attempt failed, such as connection_lost or invalid_result.
+  12: bool repeated   // True if this is a retry after a failed attempt.
 }
 
 struct TimelineRequest {
-  1: string job_id,    // empty: all jobs
-  2: i32 limit = 200   // the newest so many, 1 to 1000
+  1: string job_id,   // Return only this job's task attempts; empty selects all jobs.
+  2: i32 limit = 200  // Number of most recent task attempts to return, from 1 to 1000.
 }
 
-/** Kept in memory, of the last 64 jobs since the coordinator's start. */
+/**
+ * Task attempts of the last 64 jobs. The timeline is kept in memory and lost when the coordinator
+ * restarts.
+ */
 struct Timeline {
-  1: list<TaskSpan> spans  // by their start
+  1: list<TaskSpan> spans  // Sorted by start time.
 }
 
-/** A column that a model takes. */
+/** An input column of a model. */
 struct ModelColumn {
   1: string name,
-  2: string type,          // number, category or date
-  3: list<string> values,  // of a category: those that the model knows
-  4: string typical,       // a value to begin with, as a table would have it
-  5: list<double> range    // of a number: the least and the largest in training, if the model has them
+  2: string type,          // One of number, category or date.
+  3: list<string> values,  // The known categories of a categorical column.
+  4: string typical,       // An example value, formatted as a table cell.
+  5: list<double> range    // A numeric column's minimum and maximum in the training data, if
+                           // recorded.
 }
 
-/** What a model takes and tells. */
+/** The input and output columns of a model. */
 struct ModelColumns {
   1: string model,
   2: i64 version,
   3: list<ModelColumn> columns,
-  4: list<string> targets,  // the columns that it tells
-  5: list<string> labels    // of the classes; none where it tells amounts
+  4: list<string> targets,  // Names of the predicted columns.
+  5: list<string> labels    // The class labels; empty for regression.
 }
 
 enum FileFormat { UNKNOWN = 0, SAFETENSORS = 1, NPZ = 2, ONNX = 3 }
 
 struct ModelFileRequest {
-  1: string model,      // NAME, NAME@VERSION or NAME@ALIAS
-  2: FileFormat format  // safetensors if none is given
+  1: string model,      // A model reference: NAME, NAME@VERSION or NAME@ALIAS.
+  2: FileFormat format  // Defaults to safetensors.
 }
 
 struct NodeRequest {
-  1: string node,    // host:port
-  2: string call_id  // requests with the same one are one change; empty: each is its own
+  1: string node,    // The node's address, as host:port.
+  2: string call_id  // Optional idempotency key. Requests with the same key are applied once.
 }
 
 struct PolicyChoice {
-  1: string policy  // random, load-balancing or round-robin
+  1: string policy  // One of random, load-balancing or round-robin.
 }
 
 struct FaultPresetRequest {
-  1: string node,   // host:port; empty: all nodes
-  2: string preset  // none, or to drop requests and replies: low 0.03, mid 0.3, high 0.9
+  1: string node,   // The node's host:port; empty selects all nodes.
+  2: string preset  // The drop rate of requests and responses: none, low (3%), mid (30%) or high
+                    // (90%).
 }
 
 struct EventsRequest {
-  1: i64 since,       // seq of the last event that the client has; the header Last-Event-ID wins
-  2: string topics,   // of jobs, nodes and models, with commas between; empty: all
-  3: string job_id    // only the events of this job, and an end once it has ended
+  1: i64 since,      // Resume after the event with this `seq`. The Last-Event-ID header takes
+                     // precedence.
+  2: string topics,  // A comma-separated subset of jobs, nodes and models; empty selects all.
+  3: string job_id   // Stream only this job's events, and close the stream when the job ends.
 }
 
 struct HealthRequest {
-  1: bool verbose  // a line for each check
+  1: bool verbose  // Report the result of each check on its own line.
 }
 
 struct VersionRequest {
   1: string model,
-  2: string version  // a number or an alias
+  2: string version  // A version number or an alias.
 }
 
-// The following are spelled as the Open Inference Protocol has them.
+// The Inference* and TensorMetadata structs use the field names of the Open Inference Protocol.
 
 struct InferenceServer {
   1: string name,
@@ -273,28 +295,29 @@ struct InferenceServer {
 struct InferenceHealth {
   1: string name,
   2: bool live,
-  3: bool ready  // a node is there to predict
+  3: bool ready  // True if a node is available to serve predictions.
 }
 
 struct TensorMetadata {
   1: string name,
-  2: string datatype,  // inputs take the others too, and dates also as text
-  3: list<i64> shape   // -1 stands for the rows
+  2: string datatype,  // The element type. Inputs also accept other types, and dates as text.
+  3: list<i64> shape   // The dimensions; -1 is the batch dimension.
 }
 
 struct InferenceModel {
   1: string name,
   2: list<string> versions,
   3: string platform,
-  4: list<TensorMetadata> inputs,  // as the model has them in ONNX
+  4: list<TensorMetadata> inputs,  // The same inputs as in the model's ONNX export.
   5: list<TensorMetadata> outputs
 }
 
 struct InferenceCounts {
   1: string name,
   2: string version,
-  3: i64 inference_count,                           // rows
-  4: map<string, map<string, i64>> inference_stats  // count and ns of success, queue and compute_infer
+  3: i64 inference_count,                           // Number of rows predicted.
+  4: map<string, map<string, i64>> inference_stats  // The `count` and total `ns` for each of
+                                                    // success, queue and compute_infer.
 }
 
 struct InferenceStatistics {
@@ -306,11 +329,11 @@ struct LoginRequest {
   2: string password
 }
 
-/** Who the caller is. */
+/** The caller's identity and role. */
 struct Session {
-  1: optional string user,        // none: nobody is signed in
-  2: coordinator.UserRole role,   // none: the caller has to sign in
-  3: bool has_users               // without any, whoever may use the page may do everything
+  1: optional string user,       // The user name; null if the caller is not signed in.
+  2: coordinator.UserRole role,  // The caller's role; null if the caller must sign in.
+  3: bool has_users              // True if at least one user account exists.
 }
 
 struct PasswordRequest {
@@ -322,66 +345,69 @@ struct PasswordRequest {
 struct Token {
   1: string token_id,
   2: string user,
-  3: string name,                // what it is for
-  4: coordinator.UserRole role,  // it never may do more than its user
+  3: string name,                // A description of the token's purpose.
+  4: coordinator.UserRole role,  // The token's role, limited to that of its user.
   5: i64 created (format = "time"),
   6: i64 expires (format = "time")
 }
 
 struct AddTokenRequest {
-  1: string name,                // what it is for
-  2: coordinator.UserRole role,  // that of the caller if none is given
-  3: i64 seconds = 7776000       // for which it holds, at most ten years
+  1: string name,                // A description of the token's purpose.
+  2: coordinator.UserRole role,  // Defaults to the caller's role.
+  3: i64 seconds = 7776000       // The token's lifetime, at most ten years.
 }
 
 struct NewToken {
   1: Token token,
-  2: string secret  // a JWT for `Authorization: Bearer`; it is shown this once
+  2: string secret  // A JWT for the `Authorization: Bearer` header. It cannot be retrieved again.
 }
 
 struct TokenPage {
-  1: list<Token> tokens,          // the caller's; an admin gets those of all users
-  2: optional string next_cursor  // none on the last page
+  1: list<Token> tokens,          // The caller's tokens, or all users' tokens for an admin.
+  2: optional string next_cursor  // Cursor of the next page; null on the last page.
 }
 
 struct TokenRequest {
   1: string token_id
 }
 
-/** Who changed what, or tried to. */
+/** An audit log entry, which records a successful or attempted change. */
 struct AuditEntry {
   1: i64 time (format = "time"),
-  2: string user,     // empty: nobody had to say who he is
-  3: string address,  // where the request came from
-  4: string action,   // the name of the operation
-  5: string subject,  // the job, model, node or user that it was about
-  6: string failure   // empty: it was done
+  2: string user,     // The caller; empty if authentication was not required.
+  3: string address,  // The client's network address.
+  4: string action,   // The operation name.
+  5: string subject,  // The affected job, model, node or user.
+  6: string failure   // The error message; empty if the operation succeeded.
 }
 
 struct AuditPage {
-  1: list<AuditEntry> entries,    // newest first
-  2: optional string next_cursor  // none on the last page
+  1: list<AuditEntry> entries,    // Sorted newest first.
+  2: optional string next_cursor  // Cursor of the next page; null on the last page.
 }
 
-/** A user as the state folder has him; never part of an answer. */
+/** A user record in the state directory. It is never sent to clients. */
 struct StoredUser {
   1: coordinator.User user,
-  2: string password_hash,  // Argon2id, as libsodium spells it
+  2: string password_hash,  // An Argon2id hash in libsodium's string format.
   3: list<Token> tokens,
   4: list<Token> sessions
 }
 
-/** A user was added, changed or deleted by a call that may come again. Never part of an answer. */
+/**
+ * Records that a user was created, updated or deleted, so that a retry of the call is idempotent.
+ * It is never sent to clients.
+ */
 struct StoredUserChange {
   1: string call_id,
-  2: i64 made_ms,           // since 1970
-  3: string password_hash,  // if the call had a password
+  2: i64 made_ms,           // Time of the change, in milliseconds since the Unix epoch.
+  3: string password_hash,  // Hash of the password in the request, if any.
   4: coordinator.User answer
 }
 
-/** Never part of an answer. */
+/** All account data in the state directory. It is never sent to clients. */
 struct StoredAccounts {
-  1: string signing_key,  // PEM
+  1: string signing_key,             // The token signing key, in PEM format.
   2: map<string, StoredUser> users,
-  3: list<StoredUserChange> changes  // oldest first
+  3: list<StoredUserChange> changes  // Recent changes, oldest first.
 }

@@ -1,4 +1,4 @@
-// Names without hashes: src/coordinator/web embeds these files, and browsers go by their ETags.
+// File names have no content hash: src/coordinator/web embeds the files by name and serves ETags.
 export default {
   esbuild: { legalComments: "inline" },
   build: {

@@ -1,21 +1,22 @@
-# What a program says of itself by --help; sourced, with `program` set.
+# Functions that collect a program's --help texts. Set `program`, then source this file.
 
-# Without an environment, from which defaults come, too.
-ask() { env -i "$program" "$@"; }
+# Runs the program in an empty environment, because variables change the defaults in its help.
+run_program() { env -i "$program" "$@"; }
 
-# The helps of all commands below the words given.
+# Prints the help of every command under the given command group, recursively.
 helps() {
   local word text
-  for word in $(ask --complete= "$@" | tail -n +2); do
-    text=$(ask "$@" "$word" --help)
+  for word in $(run_program --complete= "$@" | tail -n +2); do
+    [ "$word" != help ] || continue
+    text=$(run_program "$@" "$word" --help)
     case $text in
-      "usage: "*" <verb> [options]"*) helps "$@" "$word" ;;
+      "usage: "*" <command> [options]"*) helps "$@" "$word" ;;
       *) printf '%s\n' "$text" ;;
     esac
   done
 }
 
-# The lines of options that are in all of these helps.
+# Reads help texts from stdin and prints the option lines that occur in all of them.
 common_options() {
   awk '{ gsub(/  +/, "  ") } /^usage: / { ++count } /^  --/ { ++seen[$0] }
     END { for (line in seen) if (seen[line] == count) print line }' | LC_ALL=C sort

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Writes a man page on stdout: TEMPLATE, with what PROGRAM says of itself by --help in place of the
-# lines @ARGUMENTS@, @OPTIONS@, @COMMANDS@ and @COMMON_OPTIONS@ (those that all commands have).
+# Prints a man page. The lines @ARGUMENTS@, @OPTIONS@, @COMMANDS@ and @COMMON_OPTIONS@ of TEMPLATE are
+# replaced with text generated from PROGRAM's --help.
 # usage: docs/man/page.sh PROGRAM VERSION DATE TEMPLATE
 set -euo pipefail
 program=$1 version=$2 date=$3 template=$4
@@ -8,7 +8,7 @@ program=$1 version=$2 date=$3 template=$4
 # shellcheck source=docs/man/helps.sh
 . "$(dirname "$0")/helps.sh"
 
-# Help texts as roff: $1 says what of them, and options in the list $2 are left out.
+# Converts help texts to roff. $1 is arguments, options or commands; $2 lists option lines to omit.
 roff() {
   WANTED=$1 OMITTED=$2 awk '
     function roffed(text) {
@@ -50,16 +50,21 @@ roff() {
       print roffed(part[3])
       next
     }
-    /^[A-Z][A-Za-z ]*:$/ { heading = $0; next }
-    /./ && wanted == "commands" { if (!in_text++) print ".PP"; print roffed($0) }'
+    !in_text && /^[A-Z].*:$/ { heading = $0; next }
+    /^$/ { in_paragraph = 0 }
+    /./ && wanted == "commands" {
+      in_text = 1
+      if (!in_paragraph++) print ".PP"
+      print roffed($0)
+    }'
 }
 
 grep -q '^@COMMANDS@$' "$template" && commands=$(helps) || commands=
 common=$(common_options <<<"$commands")
 while IFS= read -r line; do
   case $line in
-    @ARGUMENTS@) ask --help | roff arguments "" ;;
-    @OPTIONS@) ask --help | roff options "" ;;
+    @ARGUMENTS@) run_program --help | roff arguments "" ;;
+    @OPTIONS@) run_program --help | roff options "" ;;
     @COMMON_OPTIONS@) printf 'usage:\n\n\n%s\n' "$common" | roff options "" ;;
     @COMMANDS@) roff commands "$common" <<<"$commands" ;;
     *)

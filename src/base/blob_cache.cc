@@ -20,9 +20,9 @@ void BlobCache::put(const Blob& blob) {
 void BlobCache::make_room(std::uint64_t bytes) {
   if (bytes > bytes_max_ || pinned_ + unfinished_ > bytes_max_ - bytes) {
     throw Error(ErrorCode::kUnavailable,
-                "no room for " + std::to_string(bytes) + " bytes: of " +
+                "not enough cache space for " + std::to_string(bytes) + " bytes: of " +
                     std::to_string(bytes_max_) + " (--cache-bytes), jobs use " +
-                    std::to_string(pinned_) + " and unfinished uploads " +
+                    std::to_string(pinned_) + " and incomplete uploads use " +
                     std::to_string(unfinished_));
   }
   for (auto entry = entries_.end(); bytes_ + unfinished_ > bytes_max_ - bytes;) {

@@ -6,8 +6,8 @@
 namespace gradmill::internal {
 
 void check_failed(const char* condition, const char* file, int line) noexcept {
-  static_cast<void>(
-      std::fprintf(stderr, "gradmill: bug: %s does not hold at %s:%d\n", condition, file, line));
+  static_cast<void>(std::fprintf(
+      stderr, "gradmill: internal error: check %s failed at %s:%d\n", condition, file, line));
   std::abort();
 }
 

@@ -143,9 +143,9 @@ std::string target_of(const std::string& path) {
 /// Why what is there, with the status `old`, is not to be replaced; empty if it may be.
 std::string fault_of_place(const std::string& path, const std::optional<struct stat>& old) {
   if (old && is_planted(path, *old)) {
-    return "another user has put it into a folder that all may write to";
+    return "it belongs to another user and is in a world-writable directory";
   }
-  return is_of_process(path) || (old && !S_ISREG(old->st_mode)) ? "it is no regular file" : "";
+  return is_of_process(path) || (old && !S_ISREG(old->st_mode)) ? "it is not a regular file" : "";
 }
 
 /// Why no other file can take the place of the regular file `path`; empty if one can.
@@ -204,7 +204,7 @@ void write_file_durably(const std::string& name, std::span<const std::string_vie
   }
   const Descriptor folder(::open(folder_of(path).c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
   if (folder.get() < 0 || ::fsync(folder.get()) != 0) {
-    throw failure_at(path, "its folder cannot be synced");
+    throw failure_at(path, "cannot sync its directory");
   }
 }
 
@@ -248,8 +248,8 @@ std::string read_file(const std::string& path,
   check(status);
   const auto size = static_cast<std::size_t>(status.st_size);
   if (size > bytes_max) {
-    throw invalid_input(path + ": has " + std::to_string(size) + " bytes; at most " +
-                        std::to_string(bytes_max) + " are read");
+    throw invalid_input(path + ": has " + std::to_string(size) + " bytes; the limit is " +
+                        std::to_string(bytes_max) + " bytes");
   }
   std::string content(size, '\0');
   std::size_t filled = 0;

@@ -34,7 +34,7 @@ std::optional<double> NumberRange::parse(std::string_view text) const {
 
 std::string NumberRange::in_words() const {
   if (whole) {
-    return "a whole number from " + std::to_string(std::llround(least)) + " to " +
+    return "an integer from " + std::to_string(std::llround(least)) + " to " +
            std::to_string(std::llround(most));
   }
   if (std::isfinite(most) && !without_least && !without_most) {

@@ -40,7 +40,7 @@ void SpillFile::read(std::uint64_t offset, std::span<char> to) const {
   if (!std::cmp_equal(::pread(file_.get(), to.data(), to.size(), static_cast<off_t>(offset)),
                       to.size())) {
     throw Error(ErrorCode::kFailed,
-                "a temporary file cannot be read; TMPDIR names another folder for it");
+                "cannot read a temporary file; set TMPDIR to use another directory");
   }
 }
 

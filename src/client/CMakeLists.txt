@@ -4,20 +4,20 @@ gradmill_sources(gradmill_client
           commands/job_logs.cc commands/job_profile.cc commands/job_reference.cc commands/job_scheduling.cc
           commands/model_commands.cc commands/model_source.cc commands/node_commands.cc commands/predict_command.cc
           commands/prediction_fetching.cc commands/prediction_job.cc commands/prediction_submission.cc
-          commands/questions.cc commands/remeasurement.cc commands/submission.cc commands/training_command.cc
+          commands/query_commands.cc commands/reevaluation.cc commands/submission.cc commands/training_command.cc
           commands/up_command.cc commands/user_commands.cc link/coordinator_client.cc link/lookups.cc
           link/retry_timer.cc report/candidate_table.cc report/explanation_table.cc report/fault_table.cc
           report/job_tables.cc report/json_output.cc report/metric_output.cc report/model_output.cc
           report/model_tables.cc report/node_tables.cc report/output_file.cc report/prediction_output.cc
           report/prediction_report.cc report/profile.cc report/profile_plot.cc report/profile_table.cc
           report/progress.cc report/report.cc report/schema_table.cc report/statistics_tables.cc report/table.cc
-          report/figures.cc request/common_options.cc request/describe_request.cc request/fault_request.cc
+          report/formatting.cc request/common_options.cc request/describe_request.cc request/fault_request.cc
           request/job_request.cc request/model_request.cc request/node_request.cc request/predict_request.cc
           request/preset.cc request/program_name.cc request/schema_options.cc request/submit_request.cc
-          request/train_request.cc request/training_options.cc request/training_reader.cc request/verb.cc
+          request/train_request.cc request/training_options.cc request/training_reader.cc request/command.cc
           adapter/thrift_channel.cc composition.cc)
 gradmill_program(client LINK gradmill_client)
-# What people call it.
+# `gradmill` is the user-facing name of the client.
 add_custom_command(TARGET client POST_BUILD VERBATIM
   COMMAND "${CMAKE_COMMAND}" -E create_symlink client "${PROJECT_BINARY_DIR}/bin/gradmill")
 install(FILES "${PROJECT_BINARY_DIR}/bin/gradmill" DESTINATION ${CMAKE_INSTALL_BINDIR})

@@ -35,7 +35,7 @@
 namespace gradmill::client {
 namespace {
 
-/// Columns of the terminal behind stderr; 0 if there is none.
+/// Returns the width of the terminal attached to stderr, or 0 if stderr is not a terminal.
 unsigned terminal_columns() {
   winsize size{};
   if (::isatty(STDERR_FILENO) == 0 || ::ioctl(STDERR_FILENO, TIOCGWINSZ, &size) != 0) {
@@ -44,31 +44,31 @@ unsigned terminal_columns() {
   return size.ws_col == 0 ? 80U : size.ws_col;
 }
 
-/// What the link says; a redrawn line of progress gives way to it.
-void tell(const std::string& line) {
+/// Prints a message on stderr, clearing the progress line first.
+void print_notice(const std::string& line) {
   if (terminal_columns() > 0) {
     std::cerr << program::RedrawnLine{};
   }
   std::cerr << program_name() << ": " << line << '\n' << std::flush;
 }
 
-/// Somebody waits for it at the keyboard, and it says nothing about a coordinator that is not
-/// there.
-int complete(const program::Completion& asked) {
+/// Prints shell completions. The user is waiting at the prompt, so the coordinator gets only a
+/// short timeout and connection errors are ignored.
+int complete(const program::Completion& request) {
   constexpr std::chrono::milliseconds kLongest{500};
-  std::cout << program::shell_answer(asked) << std::flush;
-  if (!is_known_to_coordinator(asked)) {
+  std::cout << program::completion_response(request) << std::flush;
+  if (!completion_needs_coordinator(request)) {
     return program::kSucceeded;
   }
-  program::leave_within(kLongest, program::kSucceeded);
+  program::exit_after(kLongest, program::kSucceeded);
   try {
     const std::unique_ptr<CallChannel> channel =
-        make_thrift_channel(coordinator_of(asked.arguments),
-                            program::read_tls_options(asked.arguments),
-                            asked.arguments.names(kCoordinatorsOption));
+        make_thrift_channel(read_coordinator(request.arguments),
+                            program::read_tls_options(request.arguments),
+                            request.arguments.names(kCoordinatorsOption));
     const std::unique_ptr<RetryTimer> timer = make_retry_timer();
     CoordinatorClient link(*channel, *timer, {std::chrono::milliseconds(0), [](const auto&) {}});
-    std::cout << program::candidates(asked, known_values(asked, link)) << std::flush;
+    std::cout << program::candidates(request, fetch_completions(request, link)) << std::flush;
   } catch (const Error&) {
     return program::kSucceeded;
   }
@@ -81,11 +81,11 @@ int run_request(const Request& request) {
   const std::unique_ptr<CallChannel> channel =
       make_thrift_channel(common.coordinator, common.tls, common.coordinators);
   const std::unique_ptr<RetryTimer> timer = make_retry_timer();
-  CoordinatorClient link(*channel, *timer, {common.reconnect_timeout, tell});
-  // The first signal lets go of the job; process.h lets the second end the process at once.
+  CoordinatorClient link(*channel, *timer, {common.reconnect_timeout, print_notice});
+  // The first signal detaches from the job; a second signal exits immediately (see process.h).
   static std::atomic<bool> interrupted = false;
   const std::stop_source stop;
-  // The thread outlives the link; the end of the callback waits for a call that is under way.
+  // The signal thread outlives `link`. Destroying the callback waits for a running interrupt().
   const std::stop_callback on_stop(stop.get_token(), [&link] { link.interrupt(); });
   std::thread([stop] {
     program::wait_for_stop_signal();
@@ -99,28 +99,30 @@ int run_request(const Request& request) {
     if (!interrupted) {
       throw;
     }
-    tell(plain_line(error.what()));
+    print_notice(plain_line(error.what()));
     return program::kDetached;
   }
 }
 
-int run_program(const std::vector<std::string>& words) {
+int run_program(const std::vector<std::string>& words, InvokedAs invoked_as) {
   try {
-    const std::optional<Request> request = parse_request(words);
+    const std::optional<Request> request = parse_request(words, invoked_as);
     return request ? run_request(*request) : program::kSucceeded;
-  } catch (const program::Completion& asked) {
-    return complete(asked);
+  } catch (const program::Completion& request) {
+    return complete(request);
   }
 }
 
 }  // namespace
 
 int run_client(int argc, char** argv) {
-  // People call it gradmill, by a link: client says little among their other programs.
-  if (argc > 0 && std::filesystem::path(argv[0]).filename() == "gradmill") {
-    set_program_name("gradmill");
-  }
-  return program::run_program(program_name(), [&] { return run_program({argv + 1, argv + argc}); });
+  // `gradmill` is a symbolic link to `client`.
+  const InvokedAs invoked_as = argc > 0 && std::filesystem::path(argv[0]).filename() == "gradmill"
+                                   ? InvokedAs::kGradmill
+                                   : InvokedAs::kClient;
+  return program::run_program(program_name(), [&] {
+    return run_program({argv + 1, argv + argc}, invoked_as);
+  });
 }
 
 }  // namespace gradmill::client

@@ -1,9 +1,10 @@
-// The composition root: where the parts of the program are put together.
+// The client's composition root, which constructs and connects its components.
 #pragma once
 
 namespace gradmill::client {
 
-/// All that main() does; returns the exit code. Once in a process.
+/// Runs the client with the arguments of main() and returns the exit code. Call it once per
+/// process.
 [[nodiscard]] int run_client(int argc, char** argv);
 
 }  // namespace gradmill::client

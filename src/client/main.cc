@@ -1,4 +1,4 @@
-// client: submits jobs to a coordinator and shows how they go.
+// Entry point of the command-line client, which is installed as `gradmill` and `client`.
 
 #include "client/composition.h"
 

@@ -41,7 +41,7 @@ void log_kernel() {
       names += (names.empty() ? "" : ", ") + std::string(set->name);
     }
     throw invalid_input("GRADMILL_KERNEL: this machine cannot run '" + std::string(wanted) +
-                        "'; it runs: " + names);
+                        "'; supported kernels: " + names);
   }
   log_event({.event = "kernel_chosen",
              .fields = {{"kernel_id", ml::kernel_id()}, {"instructions", ml::kernels().name}},
@@ -77,9 +77,9 @@ int serve(const std::vector<std::string>& words) {
   }
   ml::choose_kernel(request->kernel);
   program::keep_freed_memory();
-  program::keep_threads_small();
+  program::limit_thread_memory();
   program::raise_descriptor_limit();
-  program::hold_hangups();
+  program::block_sighup();
 
   // The draws of worker and faults depend on the address, which is known once the server listens;
   // the server makes no handler before it is started.
@@ -95,7 +95,7 @@ int serve(const std::vector<std::string>& words) {
   if (request->fault_injection) {
     server_options.faults = {
         .admit = [&](auto method) { return !is_task_call(method) || injector->admit_call(); },
-        .answer = [&](auto method) { return !is_task_call(method) || injector->answer_call(); }};
+        .respond = [&](auto method) { return !is_task_call(method) || injector->answer_call(); }};
     request->options.faults = {
         .begin = [&] { injector->begin_task(); },
         .hold_back = [&](auto compute) { return injector->hold_back(compute); }};
@@ -130,7 +130,7 @@ int serve(const std::vector<std::string>& words) {
   const bool joiner_ended = !joiner || joiner->stop(kJoinerEnd);
   worker->leave(kLeaveGrace);
   if (!server.stop() || !worker->drain(std::chrono::seconds(1)) || !joiner_ended) {
-    program::leave_at_once(program::kSucceeded);
+    program::exit_immediately(program::kSucceeded);
   }
   return program::kSucceeded;
 }

@@ -50,11 +50,11 @@ std::vector<Address> read_nodes(const ServeRequest& request) {
     log_event({.level = LogLevel::kWarning, .message = warning});
   }
   if (list.nodes.empty()) {
-    throw invalid_input(path + ": names no node; write host,port a line");
+    throw invalid_input(path + ": lists no nodes; add one host,port per line");
   }
   if (list.nodes.size() > kMembersMax) {
-    throw invalid_input(path + ": names " + std::to_string(list.nodes.size()) +
-                        " nodes; a coordinator has at most " + std::to_string(kMembersMax));
+    throw invalid_input(path + ": lists " + std::to_string(list.nodes.size()) +
+                        " nodes; the limit is " + std::to_string(kMembersMax));
   }
   return list.nodes;
 }
@@ -68,14 +68,14 @@ std::string state_home() {
   }
   const char* const home = std::getenv("HOME");  // NOLINT(concurrency-mt-unsafe)
   if (home == nullptr || *home == '\0') {
-    throw invalid_input("HOME is not set; say where jobs are kept by --state-dir DIR");
+    throw invalid_input("HOME is not set; specify the state directory with --state-dir DIR");
   }
   return std::string(home) + "/.local/state";
 }
 
-std::string state_folder(const ServeRequest& request) {
-  if (request.state_folder) {
-    return *request.state_folder;
+std::string state_directory(const ServeRequest& request) {
+  if (request.state_directory) {
+    return *request.state_directory;
   }
   const std::string home = state_home();
   std::error_code failure;  // Opening the folder says what is wrong.
@@ -103,7 +103,7 @@ rpc::CallFaults call_faults(std::optional<faults::FaultInjector>& injector) {
   const auto answer = [&injector](std::string_view method) {
     return !rule_of(method)->is_client_work || injector->answer_call();
   };
-  return {.admit = admit, .answer = answer};
+  return {.admit = admit, .respond = answer};
 }
 
 /// How connections are protected; nothing is set without TLS.
@@ -141,9 +141,9 @@ Protection protection_of(const ServeRequest& request) {
 void prepare_process(const ServeRequest& request) {
   ml::choose_kernel(request.kernel);
   program::keep_freed_memory();
-  program::keep_threads_small();
+  program::limit_thread_memory();
   program::raise_descriptor_limit();
-  program::hold_hangups();
+  program::block_sighup();
 }
 
 StoredState load_state(JobStore& store) {
@@ -170,7 +170,7 @@ struct Services {
            const Address& address,
            const Protection& protection,
            faults::FaultInjector* injector)
-      : folder(state_folder(request)),
+      : folder(state_directory(request)),
         store(open_state_folder(folder, address.text(), real_file_system(), request.keep_jobs)),
         state(load_state(*store)),
         links(make_thrift_node_links({.coordinator = state.coordinator, .epoch = state.epoch},
@@ -221,7 +221,7 @@ std::unique_ptr<rpc::Server> make_page_server(web::SiteOptions& http,
                          .tls = protection.of_page,
                          .clients_max = http.clients_max,
                          .message_bytes_max = http::kRequestsBytesMax},
-      http::conversation([&]() -> http::Handler& { return *services->site; }));
+      http::make_protocol([&]() -> http::Handler& { return *services->site; }));
   http.address.port = server->port();
   return server;
 }
@@ -229,15 +229,15 @@ std::unique_ptr<rpc::Server> make_page_server(web::SiteOptions& http,
 void announce_page(const ServeRequest& request, const Accounts& accounts) {
   const std::string url = (request.tls ? "https://" : "http://") + request.http->address.text();
   log_event(
-      {.event = "page", .fields = {{"url", url}}, .message = "page on " + url, .plain = true});
+      {.event = "page", .fields = {{"url", url}}, .message = "web UI at " + url, .plain = true});
   if (!accounts.has_users()) {
-    log_event(
-        {.event = "no_users",
-         .message = request.http->is_open_without_users
-                        ? "it has no users: whoever reaches the page may do everything, until "
-                          "gradmill user add NAME makes one"
-                        : "the page serves nobody until gradmill user add NAME makes a first user",
-         .plain = true});
+    log_event({.event = "no_users",
+               .message = request.http->is_open_without_users
+                              ? "no users are defined: anyone who can reach the web UI has full "
+                                "access; create a user with gradmill user add NAME"
+                              : "the web UI rejects all requests until you create a user with "
+                                "gradmill user add NAME",
+               .plain = true});
   }
 }
 
@@ -283,14 +283,14 @@ int serve(const std::vector<std::string>& words) {
 
   program::wait_for_stop_signal(protection.on_hangup);
   // Whatever is not durable by then is computed again after the next start.
-  program::leave_within(kLeave, program::kSucceeded);
+  program::exit_after(kLeave, program::kSucceeded);
   if (injector) {
     injector->stop();
   }
   services->coordinator.stop();
   services->predictor.stop();
   if (!server.stop() || (page != nullptr && !page->stop())) {
-    program::leave_at_once(program::kSucceeded);
+    program::exit_immediately(program::kSucceeded);
   }
   return program::kSucceeded;
 }

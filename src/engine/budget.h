@@ -1,4 +1,4 @@
-// How large a search fits into a time. This is the one place where a clock decides.
+// Sizes a hyperparameter search to a time budget. No other part of a plan depends on timing.
 #pragma once
 
 #include <chrono>
@@ -11,15 +11,18 @@
 
 namespace gradmill::engine {
 
-/// The candidates that one processor such as this gets through in `budget`, with the members that
-/// follow, for an ensemble of `rule` on so many rows; 0 if that is no search. It measures the
-/// kernel on `sample`, the features of some hundred rows, and counts on no training ending early.
-[[nodiscard]] std::uint32_t candidates_within(std::chrono::duration<double> budget,
-                                              const ml::TrainingRule& rule,
-                                              std::size_t rows,
-                                              const ml::Shard& sample);
+/// Estimates how many search candidates one core of this machine can evaluate within `budget`,
+/// leaving time to train the final ensemble on `rows` rows. Returns 0 if no search fits.
+///
+/// The estimate times the kernel on `sample`, a few hundred encoded rows, and assumes that no fit
+/// stops early.
+[[nodiscard]] std::uint32_t candidates_within_budget(std::chrono::duration<double> budget,
+                                                     const ml::TrainingRule& rule,
+                                                     std::size_t rows,
+                                                     const ml::Shard& sample);
 
-/// What each fit of an ensemble on so many rows is likely to take, in no unit.
-[[nodiscard]] std::vector<double> costs_of_fits(const ml::TrainingRule& rule, std::size_t rows);
+/// Estimates the relative cost of each fit (search trials, then ensemble members) on `rows` rows.
+[[nodiscard]] std::vector<double> estimate_fit_costs(const ml::TrainingRule& rule,
+                                                     std::size_t rows);
 
 }  // namespace gradmill::engine

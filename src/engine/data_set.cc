@@ -6,33 +6,33 @@
 #include <utility>
 
 #include "base/error.h"
-#include "engine/decimal_choice.h"
+#include "engine/decimal_separator.h"
 #include "table/read_table.h"
 
 namespace gradmill::engine {
 namespace {
 
-bool is_called(const std::string& file, std::string_view beginning, std::string_view ending) {
-  return std::filesystem::path(file).filename().string().starts_with(beginning) &&
-         file.ends_with(ending);
+bool name_matches(const std::string& file, std::string_view prefix, std::string_view suffix) {
+  return std::filesystem::path(file).filename().string().starts_with(prefix) &&
+         file.ends_with(suffix);
 }
 
-void add_folder(const std::string& folder, DataFiles& files) {
-  const std::vector<std::string> all = table::files_of(folder);
-  const auto has = [&](std::string_view beginning, std::string_view ending) {
+void add_directory(const std::string& directory, DataFiles& files) {
+  const std::vector<std::string> all = table::list_table_files(directory);
+  const auto has = [&](std::string_view prefix, std::string_view suffix) {
     return std::any_of(all.begin(), all.end(), [&](const std::string& file) {
-      return is_called(file, beginning, ending);
+      return name_matches(file, prefix, suffix);
     });
   };
-  // Beside the course's files, train_*.txt, may lie anything.
-  const bool is_of_course = has("train_", ".txt") && has("validate_", ".txt");
-  const std::string_view ending = is_of_course ? ".txt" : "";
-  const std::string_view training = is_of_course ? "train_" : has("train", "") ? "train" : "";
+  // In the layout of data/letters (train_*.txt and validate_*.txt), all other files are ignored.
+  const bool has_letters_layout = has("train_", ".txt") && has("validate_", ".txt");
+  const std::string_view suffix = has_letters_layout ? ".txt" : "";
+  const std::string_view training = has_letters_layout ? "train_" : has("train", "") ? "train" : "";
   for (const std::string& file : all) {
-    if (is_called(file, is_of_course ? "validate_" : "valid", ending)) {
+    if (name_matches(file, has_letters_layout ? "validate_" : "valid", suffix)) {
       files.validation.push_back(file);
     } else {
-      (is_called(file, training, ending) ? files.training : files.left_out).push_back(file);
+      (name_matches(file, training, suffix) ? files.training : files.ignored).push_back(file);
     }
   }
 }
@@ -43,16 +43,16 @@ DataFiles find_data_files(const std::vector<std::string>& paths, const std::stri
   DataFiles files;
   for (const std::string& path : paths) {
     if (std::error_code failure; std::filesystem::is_directory(path, failure)) {
-      add_folder(path, files);
+      add_directory(path, files);
     } else {
       files.training.push_back(path);
     }
   }
   if (files.training.empty()) {
-    throw invalid_input(paths.front() + ": has validation files alone, and no table to learn from");
+    throw invalid_input(paths.front() + ": contains only validation files; add a training file");
   }
   if (!validation.empty()) {
-    files.validation = table::files_of(validation);
+    files.validation = table::list_table_files(validation);
   }
   return files;
 }
@@ -61,13 +61,13 @@ DataSet read_data_set(DataFiles files) {
   DataSet data;
   data.training = table::read_table(files.training);
   if (!files.validation.empty()) {
-    data.validation = read_as_in_training(data.training, files.validation);
+    data.validation = read_like_training_data(data.training, files.validation);
   }
   data.files = std::move(files);
   return data;
 }
 
-std::string name_of_table(const std::string& path) {
+std::string default_model_name(const std::string& path) {
   if (path == "-" || path == "/dev/stdin" || path.starts_with("/dev/fd/")) {
     return "model";
   }

@@ -1,4 +1,4 @@
-// The tables of a training.
+// Locates and reads the training and validation data of a job.
 #pragma once
 
 #include <optional>
@@ -9,28 +9,33 @@
 
 namespace gradmill::engine {
 
+/// The paths of a job's data files, grouped by role.
 struct DataFiles {
   std::vector<std::string> training;
   std::vector<std::string> validation;
-  std::vector<std::string> left_out;  ///< Tables of a folder that are neither.
+  std::vector<std::string> ignored;  ///< Files in a data directory that the job does not use.
 };
 
-/// The files behind these paths, as table::files_of() finds them. Those of a folder whose names
-/// begin with "valid" are for validation, unless `validation` names others; if some begin with
-/// "train", these alone are for training. Throws Error(kInvalidInput).
+/// Expands files and directories into lists of training and validation files.
+///
+/// Within a directory, files named "valid*" are validation data. If any files are named "train*",
+/// only those are training data. A non-empty `validation` path replaces the validation files found
+/// this way. Throws Error(kInvalidInput) if there is no training file.
 [[nodiscard]] DataFiles find_data_files(const std::vector<std::string>& paths,
                                         const std::string& validation);
 
+/// The parsed training table, the optional validation table, and the files that they came from.
 struct DataSet {
   DataFiles files;
   table::Table training;
   std::optional<table::Table> validation;
 };
 
-/// Throws Error(kInvalidInput) that names the file.
+/// Parses the data files. Throws Error(kInvalidInput), naming the file, if one cannot be parsed.
 [[nodiscard]] DataSet read_data_set(DataFiles files);
 
-/// What a model of the table at `path` is called: its name without folder and endings.
-[[nodiscard]] std::string name_of_table(const std::string& path);
+/// Derives a model name from a data path by dropping its directory and extensions. Returns "model"
+/// for standard input and other file descriptors.
+[[nodiscard]] std::string default_model_name(const std::string& path);
 
 }  // namespace gradmill::engine

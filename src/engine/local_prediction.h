@@ -1,4 +1,4 @@
-// What a model says of the rows of a table, in this process.
+// In-process prediction and evaluation on tables.
 #pragma once
 
 #include <cstddef>
@@ -14,60 +14,65 @@
 
 namespace gradmill::engine {
 
-/// A model that tells the probabilities of all classes, with the bits that a node gives.
-/// Thread-safe.
+/// A model loaded for in-process inference. Predictions are bit-identical to those of a compute
+/// node, and include the probabilities of all classes. Thread-safe.
 class LocalModel {
  public:
-  /// Throws Error(kInvalidInput) starting with `name` if the parts of the model do not fit
-  /// together.
+  /// Loads a model. Throws Error(kInvalidInput), prefixed with `name`, if its metadata and tensors
+  /// are inconsistent.
   LocalModel(formats::ModelFile file, const std::string& name);
 
   [[nodiscard]] const Signature& signature() const { return signature_; }
   [[nodiscard]] const PredictionLayout& layout() const { return layout_; }
 
-  /// Of rows of a table that the signature has adopted. The bits do not depend on `threads`.
+  /// Predicts the given rows of a table prepared by Signature::prepare_table(). The result does not
+  /// depend on `threads`.
   [[nodiscard]] Predictions predict(const table::Table& table,
                                     std::span<const std::uint32_t> rows,
                                     int threads) const;
-  /// Over all rows of such a table that have a label; `incomplete` ones have no prediction.
+  /// Computes metrics over the labelled rows of a prepared table. Rows listed in `incomplete` are
+  /// scored as having no prediction.
   [[nodiscard]] Metrics measure(const table::Table& table,
                                 int threads,
                                 const Rows& incomplete = {}) const;
-  /// For each of `rows`, which have amounts: the largest distance of one from what the model says,
-  /// or infinity if it has no answer.
-  [[nodiscard]] std::vector<double> misses(const table::Table& table,
-                                           const Rows& rows,
-                                           int threads) const;
-  /// The largest of those of the amounts that it learned; 0 if it does not know them.
+  /// Returns each row's largest absolute error over its regression targets, or infinity if the row
+  /// has no prediction. All `rows` must have targets.
+  [[nodiscard]] std::vector<double> absolute_errors(const table::Table& table,
+                                                    const Rows& rows,
+                                                    int threads) const;
+  /// Returns the largest standard deviation among the regression targets, or 0 if it is unknown.
   [[nodiscard]] double deviation() const { return deviation_; }
 
  private:
   Signature signature_;
   double deviation_ = 0;
   PredictionLayout layout_;
-  // Of such a model nodes tell one class and its probability, by a faster way that rounds
-  // otherwise.
-  bool nodes_tell_likeliest_ = false;
+  // True if compute nodes return only the top class for this model. That faster code path rounds
+  // differently, so predict() must use it too.
+  bool nodes_return_top_class_only_ = false;
   std::shared_ptr<const ml::PreparedNetwork> network_;
 };
 
-/// Takes those of the predictions of `rows` away that Signature::adopt() found `incomplete`.
-void withhold(Predictions& predictions,
-              const PredictionLayout& layout,
-              const Rows& rows,
-              const Rows& incomplete);
+/// Invalidates the predictions of rows that lack a required value. `predictions` has one entry per
+/// element of `rows`; `incomplete` is the sorted list from Signature::prepare_table().
+void invalidate_incomplete_rows(Predictions& predictions,
+                                const PredictionLayout& layout,
+                                const Rows& rows,
+                                const Rows& incomplete);
 
-/// Adds what a model says of row `row` of `truth`, if anything.
+/// Adds one prediction to `scores`, comparing it with row `row` of `truth`. An absent prediction
+/// counts as an error in classification and is skipped in regression.
 void add_score(evaluation::Scores& scores,
                const ml::Shard& truth,
                std::size_t row,
-               const std::optional<RowPrediction>& said);
+               const std::optional<RowPrediction>& predicted);
 
-/// Makes each row's class `label` if that has a probability of `least` or more, else the likeliest
-/// of the others. The layout has all probabilities.
+/// Applies a decision threshold: each row is assigned class `label` if its probability is at least
+/// `threshold`, and otherwise the most probable other class. `layout` must include all
+/// probabilities.
 void apply_threshold(Predictions& predictions,
                      const PredictionLayout& layout,
                      std::size_t label,
-                     double least);
+                     double threshold);
 
 }  // namespace gradmill::engine

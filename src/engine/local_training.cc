@@ -21,8 +21,8 @@
 namespace gradmill::engine {
 namespace {
 
-/// Bytes of training rows, and of validation rows, that stay laid out for the kernels.
-constexpr std::uint64_t kBytesLaidOut = std::uint64_t{1} << 30U;
+/// Memory budget for rows cached in kernel layout; training and validation each have their own.
+constexpr std::uint64_t kSampleCacheBytes = std::uint64_t{1} << 30U;
 
 class LocalTraining {
  public:
@@ -42,7 +42,7 @@ class LocalTraining {
       blobs_.put(*all.find(ref.digest));
     }
     if (plan_.is_ensemble()) {
-      blobs_.put(shards_.front().blob);  // Members may be measured on their folds.
+      blobs_.put(shards_.front().blob);  // Needed for out-of-fold evaluation.
     }
     weights_ = plan_.initial_weights ? *all.find(plan_.initial_weights->digest)->bytes
                                      : ml::initial_parameter_bytes(plan_.rule);
@@ -56,15 +56,15 @@ class LocalTraining {
       while (measurement.advance()) {
       }
       result_.outcome.metrics = measurement.scores().metrics();
-      result_.doubt =
-          evaluation::doubt_about(plan_, measurement.scores(), result_.outcome.metrics, errors_);
+      result_.warning = evaluation::quality_warning(
+          plan_, measurement.scores(), result_.outcome.metrics, errors_);
       result_.weights = make_blob(*result_.weights.bytes);
     }
     return std::move(result_);
   }
 
  private:
-  /// Between rounds it has its blob or its samples.
+  /// A training shard. Between rounds, either the blob or the prepared samples are held, not both.
   struct LocalShard {
     Blob blob;
     std::uint32_t rows = 0;
@@ -85,8 +85,8 @@ class LocalTraining {
   void train_rung(const ml::Samples& all) {
     const std::string start = weights_;
     std::vector<ml::TrainingResult> results(ml::end_of_rung(plan_.rule, rounds_));
-    std::mutex mutex;  // guards those, and what finish_round() changes
-    // The first ones begin first, since the model grows in their order.
+    std::mutex mutex;  // Guards `results` and the state that finish_round() updates.
+    // Fits start in index order because they are added to the model in that order.
     std::atomic<std::uint32_t> next = rounds_;
     ml::parallel_for(
         results.size() - rounds_, options_.threads, [&](std::size_t /*task*/, int /*worker*/) {
@@ -96,18 +96,20 @@ class LocalTraining {
               ml::train_shard(plan_.rule, all, start, {1, plan_.rounds, fit}, 1, options_.stop);
           const std::lock_guard lock(mutex);
           result_.diverged = result_.diverged || trained.diverged;
-          // Half a training is better than no model, and makes any other one worse.
+          // A partly trained member would hurt an ensemble, but is better than no model at all.
           if (!trained.diverged &&
               (!trained.cancelled || ml::networks_after(plan_.rule, fit + 1) == 1)) {
             results[fit] = std::move(trained);
           }
           while (rounds_ < results.size() && !results[rounds_].delta.empty()) {
             const ml::TrainingResult joined = std::exchange(results[rounds_], {});
-            weights_.replace(
-                ml::place_of_fit(plan_.rule, rounds_).offset, joined.delta.size(), joined.delta);
+            weights_.replace(ml::fit_result_range(plan_.rule, rounds_).offset,
+                             joined.delta.size(),
+                             joined.delta);
             is_validated(plan_, rounds_ + 1)
                 ? finish_round()
-                : tell({.round = ++rounds_, .validation_error = {}, .loss = joined.loss});
+                : report_progress(
+                      {.round = ++rounds_, .validation_error = {}, .loss = joined.loss});
           }
         });
   }
@@ -120,7 +122,7 @@ class LocalTraining {
     const ml::TaskPosition position = {rounds_ + 1, plan_.rounds, static_cast<std::uint32_t>(n)};
     ml::TrainingResult result =
         trainer.train(plan_.rule, *shard.samples, weights_, position, options_.stop);
-    if ((n + 1) * shard.samples->bytes() > kBytesLaidOut) {
+    if ((n + 1) * shard.samples->bytes() > kSampleCacheBytes) {
       shard.samples.reset();
     } else if (shard.blob.bytes != nullptr) {
       shard.blob = {};
@@ -157,8 +159,8 @@ class LocalTraining {
     }
   }
 
-  /// Validates the weights as those of the next round, and keeps them if they are the result so
-  /// far.
+  /// Validates the current weights and records them as the result, unless the plan keeps the best
+  /// round and an earlier round was better.
   void finish_round() {
     const Blob weights = {{}, std::make_shared<const std::string>(weights_)};
     evaluation::Validator validator(rounds_ + 1, weights, validation_);
@@ -180,10 +182,10 @@ class LocalTraining {
       result_.outcome.validation_error = found.error;
       result_.weights = weights;
     }
-    tell({rounds_, found.error});
+    report_progress({rounds_, found.error});
   }
 
-  void tell(LocalRound round) {
+  void report_progress(LocalRound round) {
     const auto now = std::chrono::steady_clock::now();
     round.seconds = std::chrono::duration<double>(now - std::exchange(last_round_, now)).count();
     options_.finished(round);
@@ -193,12 +195,12 @@ class LocalTraining {
   const TrainingPlan& plan_;
   const LocalOptions& options_;
   std::vector<LocalShard> shards_;
-  BlobCache blobs_{std::numeric_limits<std::int64_t>::max()};  // that are validated on
-  evaluation::RowRoom room_{kBytesLaidOut};
+  BlobCache blobs_{std::numeric_limits<std::int64_t>::max()};  // Shards used for validation.
+  evaluation::ValidationCacheBudget cache_budget_{kSampleCacheBytes};
   const std::shared_ptr<evaluation::ValidationRows> validation_ =
-      std::make_shared<evaluation::ValidationRows>(specification_, blobs_, room_);
+      std::make_shared<evaluation::ValidationRows>(specification_, blobs_, cache_budget_);
   std::string weights_;
-  std::uint32_t rounds_ = 0;  // that are finished
+  std::uint32_t rounds_ = 0;  // Number of completed rounds.
   std::chrono::steady_clock::time_point last_round_ = std::chrono::steady_clock::now();
   std::vector<double> errors_;
   ValidationResult best_;

@@ -1,5 +1,4 @@
-// A training job in this process: the tasks of nodes and the steps of a coordinator, without
-// either.
+// Runs a training job in the current process, without a coordinator or compute nodes.
 #pragma once
 
 #include <cstdint>
@@ -13,30 +12,30 @@
 
 namespace gradmill::engine {
 
-/// A finished round, or fit of an ensemble.
+/// A progress report for one completed training round or ensemble fit.
 struct LocalRound {
-  std::uint32_t round = 0;  ///< From 1.
+  std::uint32_t round = 0;  ///< One-based index of the round or fit.
   std::optional<double> validation_error;
-  double seconds = 0;  ///< Since the one before.
-  double loss = 0;     ///< Of a fit of an ensemble.
+  double seconds = 0;  ///< Wall-clock time since the previous report.
+  double loss = 0;     ///< Loss of an ensemble fit that is not validated, such as a search trial.
 };
 
 struct LocalOptions {
   int threads = 1;
-  std::stop_token stop{};  ///< Ends the training with what there is by then.
-  /// Called for each in their order, by one thread at a time.
+  std::stop_token stop{};  ///< Stops training early, keeping the model trained so far.
+  /// Progress callback, invoked in order after each round or fit. Calls never overlap.
   std::function<void(const LocalRound&)> finished = [](const LocalRound&) {};
 };
 
 struct LocalResult {
-  evaluation::Outcome outcome;  ///< Its round is 0 if there is no model.
-  Blob weights;                 ///< After that round.
-  std::string doubt;            ///< See evaluation::doubt_about().
-  bool diverged = false;        ///< The round after the last finished one is not finite.
+  evaluation::Outcome outcome;  ///< The selected round and its metrics; round 0 means no model.
+  Blob weights;                 ///< The weights after the selected round.
+  std::string warning;          ///< A warning if the model performs poorly; otherwise empty.
+  bool diverged = false;        ///< Whether training stopped on non-finite weights or errors.
 };
 
-/// The weights have the bits that the job gives on a cluster, whatever the threads. A caller who
-/// gives up the blobs saves their memory: one of rounds goes once it is laid out for good.
+/// Trains `job` in this process. The weights are bit-identical to those from a cluster, for any
+/// thread count. Move the job in to let round-based training free each shard once it is cached.
 [[nodiscard]] LocalResult train_locally(TrainingJob job, const LocalOptions& options);
 
 }  // namespace gradmill::engine

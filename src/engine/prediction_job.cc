@@ -30,13 +30,13 @@ std::uint32_t batch_rows_of(std::uint32_t asked, ElementType elements, const Ser
   return asked > 0 ? asked : std::min(kBatchRows, most);
 }
 
-/// Rows of a shard, whole batches; one batch at least.
+/// Returns the number of rows per shard, which is a positive multiple of the batch size.
 std::uint32_t shard_rows_of(std::uint64_t row_bytes, std::uint32_t batch_rows) {
   const std::uint64_t batches = kBytesOfJobShard / (row_bytes * batch_rows);
   return static_cast<std::uint32_t>(std::max<std::uint64_t>(1, batches) * batch_rows);
 }
 
-/// `rows` rows from `first` on.
+/// Copies `rows` consecutive rows, starting at `first`, into a new shard.
 ml::Shard part_of(const ml::Shard& all, std::size_t first, std::uint32_t rows) {
   ml::Shard shard;
   shard.rows = rows;
@@ -55,26 +55,27 @@ ml::Shard part_of(const ml::Shard& all, std::size_t first, std::uint32_t rows) {
 std::uint16_t label_for(RowMark mark, std::size_t row, const ServedModel& model) {
   const std::size_t label = label_of(mark, model.labels.size());
   if (label >= formats::kClassesMax) {
-    throw invalid_input("row " + std::to_string(row + 1) +
-                        " lacks a value; a job takes no such row for a model of " +
-                        std::to_string(model.labels.size()) + " classes");
+    throw invalid_input(
+        "row " + std::to_string(row + 1) +
+        " has a missing value, which prediction jobs do not support for a model with " +
+        std::to_string(model.labels.size()) + " classes");
   }
   return static_cast<std::uint16_t>(label);
 }
 
 }  // namespace
 
-std::vector<std::string> truth_notices(const std::string& model,
-                                       const Signature& signature,
-                                       const table::Table& table,
-                                       const Rows& labelled) {
+std::vector<std::string> label_warnings(const std::string& model,
+                                        const Signature& signature,
+                                        const table::Table& table,
+                                        const Rows& labelled) {
   std::vector<std::string> lines;
   if (labelled.size() < table.rows()) {
     lines.push_back("rows without a label: " + std::to_string(table.rows() - labelled.size()) +
-                    " of " + std::to_string(table.rows()) + "; they are not counted");
+                    " of " + std::to_string(table.rows()) + "; they are excluded from the metrics");
   }
   if (const std::string unknown = signature.unknown_labels(table, labelled); !unknown.empty()) {
-    lines.push_back("rows with a label that " + model + " does not know: " + unknown);
+    lines.push_back("rows with a label unknown to " + model + ": " + unknown);
   }
   return lines;
 }
@@ -96,14 +97,14 @@ PredictionJob make_prediction_job(const table::Table& table,
   all.labels.resize(all.rows);
   if (plan.labelled) {
     const Rows labelled = signature.labelled_rows(table);
-    all.labels = signature.truth(table, places).labels;
+    all.labels = signature.ground_truth(table, places).labels;
     for (const std::uint32_t row : places) {
       if (!std::binary_search(labelled.begin(), labelled.end(), row)) {
         all.labels[row] = label_for(RowMark::kNoLabel, row, model);
       }
     }
     job.notes =
-        truth_notices(version_reference(model.model, model.version), signature, table, labelled);
+        label_warnings(version_reference(model.model, model.version), signature, table, labelled);
   }
   for (const std::uint32_t row : incomplete) {
     const bool counts = all.labels[row] != label_of(RowMark::kNoLabel, model.labels.size());

@@ -1,4 +1,4 @@
-// From a table and a model to a job that predicts all of its rows.
+// Builds a batch prediction job from a table and a model.
 #pragma once
 
 #include <string>
@@ -11,22 +11,24 @@ namespace gradmill::engine {
 
 struct PredictionJob {
   JobSpecification specification;
-  std::vector<Blob> blobs;         ///< Of the specification.
-  std::vector<std::string> notes;  ///< What looks wrong, a line each.
+  std::vector<Blob> blobs;         ///< The encoded shards that the specification refers to.
+  std::vector<std::string> notes;  ///< One-line warnings about the input data.
 };
 
-/// The signature has adopted the table, and found these rows `incomplete`. A plan without
-/// batch_rows gets as many as suit. Throws Error(kInvalidInput).
+/// Encodes and shards `table` into a job that predicts every row.
+///
+/// `table` and `incomplete` must come from Signature::prepare_table(). If `plan.batch_rows` is 0, a
+/// default batch size is chosen. Throws Error(kInvalidInput) if the job exceeds a limit.
 [[nodiscard]] PredictionJob make_prediction_job(const table::Table& table,
                                                 const Rows& incomplete,
                                                 const Signature& signature,
                                                 PredictionPlan plan);
 
-/// For rows that are said to be labelled, of which these are: a line about the others, and one
-/// about labels that the model of this name does not know, if there are any.
-[[nodiscard]] std::vector<std::string> truth_notices(const std::string& model,
-                                                     const Signature& signature,
-                                                     const table::Table& table,
-                                                     const Rows& labelled);
+/// Returns warnings about rows whose label is missing or unknown to the model. `labelled` lists the
+/// rows that have a label; `model` is the model name to use in the messages.
+[[nodiscard]] std::vector<std::string> label_warnings(const std::string& model,
+                                                      const Signature& signature,
+                                                      const table::Table& table,
+                                                      const Rows& labelled);
 
 }  // namespace gradmill::engine

@@ -4,8 +4,8 @@
 
 namespace gradmill::engine {
 
-const char* why_none(const PredictionsView& predictions, std::size_t row) {
-  return predictions.is_incomplete(row) ? "the row lacks a number that the model can take"
+const char* prediction_error_message(const PredictionsView& predictions, std::size_t row) {
+  return predictions.is_incomplete(row) ? "the row has a missing or invalid numeric value"
                                         : "the values of the row are too large for the model";
 }
 
@@ -13,25 +13,25 @@ void append_json(std::string& to,
                  const PredictionsView& predictions,
                  std::size_t row,
                  const std::vector<std::string>& labels) {
-  const std::optional<RowPrediction> said = predictions.at(row);
-  if (!said) {
-    to.append("{\"error\": \"").append(why_none(predictions, row)).append("\"}");
-  } else if (said->amounts.size() == 1) {
-    to.append("{\"value\": ").append(number_text(said->amounts.front())).append("}");
-  } else if (!said->amounts.empty()) {
-    for (std::size_t k = 0; k < said->amounts.size(); ++k) {
-      to.append(k == 0 ? "{\"values\": [" : ", ").append(number_text(said->amounts[k]));
+  const std::optional<RowPrediction> predicted = predictions.at(row);
+  if (!predicted) {
+    to.append("{\"error\": \"").append(prediction_error_message(predictions, row)).append("\"}");
+  } else if (predicted->amounts.size() == 1) {
+    to.append("{\"value\": ").append(number_text(predicted->amounts.front())).append("}");
+  } else if (!predicted->amounts.empty()) {
+    for (std::size_t k = 0; k < predicted->amounts.size(); ++k) {
+      to.append(k == 0 ? "{\"values\": [" : ", ").append(number_text(predicted->amounts[k]));
     }
     to += "]}";
   } else {
-    to.append("{\"class\": ").append(std::to_string(said->index));
-    to.append(", \"label\": ").append(labels.at(said->index));
-    to.append(", \"probability\": ").append(number_text(said->probability));
-    for (std::size_t k = 0; k < said->probabilities.size(); ++k) {
+    to.append("{\"class\": ").append(std::to_string(predicted->index));
+    to.append(", \"label\": ").append(labels.at(predicted->index));
+    to.append(", \"probability\": ").append(number_text(predicted->probability));
+    for (std::size_t k = 0; k < predicted->probabilities.size(); ++k) {
       to.append(k == 0 ? ", \"probabilities\": {" : ", ").append(labels[k]).append(": ");
-      to += number_text(said->probabilities[k]);
+      to += number_text(predicted->probabilities[k]);
     }
-    to += said->probabilities.empty() ? "}" : "}}";
+    to += predicted->probabilities.empty() ? "}" : "}}";
   }
 }
 

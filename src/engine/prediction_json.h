@@ -1,4 +1,4 @@
-// What a model says of a row as JSON, for the command line and the HTTP API alike.
+// JSON serialisation of predictions, shared by the command line and the HTTP API.
 #pragma once
 
 #include <optional>
@@ -9,11 +9,15 @@
 
 namespace gradmill::engine {
 
-/// Why a row has no prediction, for people.
-[[nodiscard]] const char* why_none(const PredictionsView& predictions, std::size_t row);
+/// Returns a human-readable explanation of why `row` has no prediction.
+[[nodiscard]] const char* prediction_error_message(const PredictionsView& predictions,
+                                                   std::size_t row);
 
-/// Appends an object: `class`, `label`, `probability` and perhaps `probabilities`; or `value`,
-/// `values` or `error`. `labels` are spelled as strings of JSON already.
+/// Appends the prediction for `row` to `to` as a JSON object.
+///
+/// The keys are `class`, `label`, `probability` and optionally `probabilities` for classification,
+/// `value` or `values` for regression, and `error` if there is no prediction. `labels` must already
+/// be quoted and escaped as JSON strings.
 void append_json(std::string& to,
                  const PredictionsView& predictions,
                  std::size_t row,

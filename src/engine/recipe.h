@@ -1,17 +1,17 @@
-// What a training without hyper-parameters does. Every constant follows from counts of the data,
-// never from a clock or the number of nodes.
+// The default recipe: the hyperparameters used unless the user overrides them. They depend only on
+// the data, never on timing or on the number of nodes.
 #pragma once
 
 #include <cstddef>
 #include <cstdint>
 
-#include "engine/wishes.h"
+#include "engine/training_options.h"
 #include "protocol/job_specification.h"
 #include "table/encoder.h"
 
 namespace gradmill::engine {
 
-/// What a network is to learn from.
+/// The dimensions of the encoded training data, and the training objective.
 struct DataShape {
   std::size_t rows = 0;
   std::uint32_t features = 0;
@@ -19,17 +19,19 @@ struct DataShape {
   ml::Objective objective = ml::Objective::kCrossEntropy;
 };
 
-/// Fewer bins where the columns are many, or the features would fill the memory; none, and less
-/// weight, for columns of noise. `rows` are those to learn from, as table::rows_in_order() has
-/// them.
+/// Chooses how to encode the columns of `table`.
+///
+/// Wide or large tables get fewer piecewise-linear bins. Columns that look like noise get no bins
+/// and are down-weighted. `rows` are the training rows, ordered by table::canonical_row_order().
 [[nodiscard]] table::EncoderOptions encoder_options(const table::Table& table,
                                                     const table::Schema& schema,
                                                     std::span<const std::uint32_t> rows,
-                                                    const TrainingWishes& wishes);
+                                                    const TrainingOptions& options);
 
-/// The plan without its data and standardization: the rounds that the user asked for; else an
-/// ensemble, or rounds if that would take too many operations. What the user chose wins over the
-/// recipe.
-[[nodiscard]] TrainingPlan plan_for(const DataShape& data, const TrainingWishes& wishes);
+/// Chooses the training plan, leaving its data references and standardization unset.
+///
+/// The plan is an ensemble unless the user requested round-based training or the table is too large
+/// for one. Explicit hyperparameters override the recipe's values.
+[[nodiscard]] TrainingPlan plan_for(const DataShape& data, const TrainingOptions& options);
 
 }  // namespace gradmill::engine

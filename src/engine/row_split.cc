@@ -18,14 +18,14 @@ Rows hold_out(Rows& rows) {
 }
 
 std::size_t shard_count(std::size_t rows, std::size_t features) {
-  constexpr std::size_t kRows = 1500;    // Fewer cost more to send than to train.
-  constexpr std::size_t kAveraged = 16;  // The mean of more deltas is hardly better.
+  constexpr std::size_t kRows = 1500;    // Smaller shards cost more to dispatch than to train.
+  constexpr std::size_t kAveraged = 16;  // Averaging more updates gains very little.
   constexpr std::size_t kBytes = std::size_t{64} << 20U;
   return std::max(std::min((rows + kRows / 2) / kRows, kAveraged),
                   1 + rows * features * sizeof(float) / kBytes);
 }
 
-std::vector<Rows> dealt(const Rows& rows, std::size_t shards) {
+std::vector<Rows> split_round_robin(const Rows& rows, std::size_t shards) {
   std::vector<Rows> all(shards);
   for (std::size_t n = 0; n < rows.size(); ++n) {
     all[n % shards].push_back(rows[n]);
@@ -33,7 +33,7 @@ std::vector<Rows> dealt(const Rows& rows, std::size_t shards) {
   return all;
 }
 
-std::vector<Rows> by_file(Rows rows, const table::Table& table) {
+std::vector<Rows> split_by_file(Rows rows, const table::Table& table) {
   std::sort(rows.begin(), rows.end());
   std::vector<Rows> all;
   auto first = rows.begin();

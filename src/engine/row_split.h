@@ -1,5 +1,5 @@
-// Which rows are learned from, in which shard, and which validate. Rows come in the order of
-// table::rows_in_order(), so that every n-th of them is a stratified sample.
+// Splits rows into training shards and a validation set. Rows must be ordered by
+// table::canonical_row_order(), so that taking every n-th row gives a stratified sample.
 #pragma once
 
 #include <cstddef>
@@ -9,16 +9,17 @@
 
 namespace gradmill::engine {
 
-/// Takes a fifth of the rows out and returns them; of a large table 50,000. There are at least two.
+/// Removes a stratified validation set from `rows` and returns it: a fifth of the rows, or about
+/// 50,000 from a large table. Requires at least two rows.
 [[nodiscard]] Rows hold_out(Rows& rows);
 
-/// How many shards so many rows of so many features make, wherever they are trained.
+/// Returns the number of shards for data of this size. It does not depend on the cluster size.
 [[nodiscard]] std::size_t shard_count(std::size_t rows, std::size_t features);
 
-/// The rows dealt out as cards are: even shards, each with its share of every class.
-[[nodiscard]] std::vector<Rows> dealt(const Rows& rows, std::size_t shards);
+/// Distributes rows round-robin into `shards` stratified shards of nearly equal size.
+[[nodiscard]] std::vector<Rows> split_round_robin(const Rows& rows, std::size_t shards);
 
-/// The rows by the file that they are from, in its order; one list a file, perhaps empty.
-[[nodiscard]] std::vector<Rows> by_file(Rows rows, const table::Table& table);
+/// Groups rows by source file, in file order. Returns one list per file, which may be empty.
+[[nodiscard]] std::vector<Rows> split_by_file(Rows rows, const table::Table& table);
 
 }  // namespace gradmill::engine

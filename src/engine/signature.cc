@@ -19,7 +19,7 @@
 namespace gradmill::engine {
 namespace {
 
-/// The columns of these names, in their order.
+/// Looks up the target columns by name. Throws Error(kInvalidInput) if one is absent.
 std::vector<const table::Column*> targets_in(const table::Table& table,
                                              const std::vector<std::string>& names) {
   std::map<std::string_view, const table::Column*> by_name;
@@ -31,51 +31,54 @@ std::vector<const table::Column*> targets_in(const table::Table& table,
     const auto found = by_name.find(name);
     if (found == by_name.end()) {
       throw invalid_input("the table has no column " + formats::in_quotes(name) +
-                          ", which the model tells");
+                          ", which is the model's label column");
     }
     targets.push_back(found->second);
   }
   return targets;
 }
 
-/// A label as it stands in a table that was read.
-std::string as_read(const std::string& label) {
+/// Normalises a label as the table parser does, so that "01" and "1.0" both become "1".
+std::string normalized_label(const std::string& label) {
   table::Column column;
-  return column.in_words(table::cell_of(label, '.', column.texts));
+  return column.format_cell(table::parse_cell(label, '.', column.texts));
 }
 
-/// A line if a tenth of the cells or more are such as no training row had; else empty.
-std::string news_in(const table::Column& column, const table::EncodedColumn& known) {
-  const auto* const words = std::get_if<table::CategoryInput>(&known.input);
-  if (words == nullptr && std::get<table::NumberInput>(known.input).has_gaps) {
+/// Returns a warning if at least 10% of the values are categories, or missing values, that did not
+/// occur in training. Otherwise returns an empty string.
+std::string unseen_values_warning(const table::Column& column, const table::EncodedColumn& known) {
+  const auto* const categorical = std::get_if<table::CategoricalInput>(&known.input);
+  if (categorical == nullptr && std::get<table::NumericInput>(known.input).has_missing_indicator) {
     return "";
   }
   const auto is_new = [&](table::Cell cell) {
-    return words == nullptr || cell.is_gap()
-               ? cell.is_gap() && (words == nullptr || !words->has_others)
-               : !std::binary_search(
-                     words->values.begin(), words->values.end(), column.in_words(cell));
+    return categorical == nullptr || cell.is_missing()
+               ? cell.is_missing() && (categorical == nullptr || !categorical->has_others)
+               : !std::binary_search(categorical->values.begin(),
+                                     categorical->values.end(),
+                                     column.format_cell(cell));
   };
   const auto first = std::find_if(column.cells.begin(), column.cells.end(), is_new);
   const auto count = static_cast<std::size_t>(std::count_if(first, column.cells.end(), is_new));
-  // Where training had rare words, many of them are no surprise.
-  const std::size_t tenths = words != nullptr && words->has_others ? 8 : 1;
+  // Unseen categories are expected in a column that had rare categories in training.
+  const std::size_t tenths = categorical != nullptr && categorical->has_others ? 8 : 1;
   if (count == 0 || 10 * count < tenths * column.cells.size()) {
     return "";
   }
   return "column " + formats::in_quotes(column.name) + ": " + std::to_string(count) + " of " +
-         std::to_string(column.cells.size()) + " values are new to the model, as " +
-         ((*first).is_gap() ? "a gap" : formats::in_quotes(column.in_words(*first))) +
-         ", and tell it nothing" +
-         (words == nullptr || words->values.empty()
+         std::to_string(column.cells.size()) + " values were not seen in training, e.g. " +
+         ((*first).is_missing() ? "a missing value"
+                                : formats::in_quotes(column.format_cell(*first))) +
+         ", so the model cannot use them" +
+         (categorical == nullptr || categorical->values.empty()
               ? ""
-              : "; it knows such as " + formats::in_quotes(words->values.front()));
+              : "; known categories include " + formats::in_quotes(categorical->values.front()));
 }
 
-/// A line if nearly all numbers of a column are far beyond those of training; else empty.
-std::string shift_in(const table::Column& column, const table::EncodedColumn& known) {
-  constexpr std::size_t kFewest = 10;
-  const auto* const input = std::get_if<table::NumberInput>(&known.input);
+/// Returns a warning if at least 90% of the values are far outside the training range, or "".
+std::string range_shift_warning(const table::Column& column, const table::EncodedColumn& known) {
+  constexpr std::size_t kMinRows = 10;
+  const auto* const input = std::get_if<table::NumericInput>(&known.input);
   if (input == nullptr || input->edges.empty() || !input->date_format.empty()) {
     return "";
   }
@@ -87,36 +90,35 @@ std::string shift_in(const table::Column& column, const table::EncodedColumn& kn
   };
   const auto first = std::find_if(column.cells.begin(), column.cells.end(), is_beyond);
   const auto count = static_cast<std::size_t>(std::count_if(first, column.cells.end(), is_beyond));
-  if (count < kFewest || 10 * count < 9 * column.cells.size()) {
+  if (count < kMinRows || 10 * count < 9 * column.cells.size()) {
     return "";
   }
   return "column " + formats::in_quotes(column.name) + ": " + std::to_string(count) + " of " +
-         std::to_string(column.cells.size()) + " values, as " + column.in_words(*first) +
-         ", are far beyond those of training, " + number_text(input->edges.front()) + " to " +
-         number_text(input->edges.back()) + "; is it another unit, or decimal sign?";
+         std::to_string(column.cells.size()) + " values, e.g. " + column.format_cell(*first) +
+         ", are far outside the training range of " + number_text(input->edges.front()) + " to " +
+         number_text(input->edges.back()) + "; check the unit and the decimal separator";
 }
 
-/// Those of the labels that are numbers.
-std::set<double> numbers_among(const std::vector<std::string>& labels) {
+/// Returns the values of the labels that parse as numbers.
+std::set<double> numeric_labels(const std::vector<std::string>& labels) {
   std::set<double> numbers;
   table::TextPool texts;
   for (const std::string& label : labels) {
-    if (const table::Cell cell = table::cell_of(label, '.', texts); cell.is_number()) {
+    if (const table::Cell cell = table::parse_cell(label, '.', texts); cell.is_number()) {
       numbers.insert(cell.number());
     }
   }
   return numbers;
 }
 
-/// A line if a column that was taken by its place has several of the labels and nothing else, where
-/// training had mostly other numbers; else empty.
-std::string labels_in(const table::Column& column,
-                      const table::EncodedColumn& known,
-                      const std::set<double>& labels) {
-  constexpr std::size_t kFewest = 20;
-  const auto* const input = std::get_if<table::NumberInput>(&known.input);
-  if (input == nullptr || !input->middle || labels.contains(*input->middle) ||
-      column.cells.size() < kFewest) {
+/// Returns a warning if a feature column matched by position seems to hold class labels, or "".
+std::string misplaced_label_warning(const table::Column& column,
+                                    const table::EncodedColumn& known,
+                                    const std::set<double>& labels) {
+  constexpr std::size_t kMinRows = 20;
+  const auto* const input = std::get_if<table::NumericInput>(&known.input);
+  if (input == nullptr || !input->median || labels.contains(*input->median) ||
+      column.cells.size() < kMinRows) {
     return "";
   }
   const auto is_label = [&](table::Cell cell) {
@@ -131,50 +133,50 @@ std::string labels_in(const table::Column& column,
     return "";
   }
   return "column " + formats::in_quotes(column.name) +
-         " has nothing but labels, where training had such as " + number_text(*input->middle) +
-         "; columns are taken by their place: is one missing, or the label elsewhere?";
+         " contains only class labels, but its training median was " + number_text(*input->median) +
+         "; columns are matched by position, so check their number and order";
 }
 
-/// A line about the most telling way in which a column is unlike that of training; empty if in
-/// none. `labels` are those to look for.
-std::string surprise_in(const table::Column& column,
-                        const table::EncodedColumn& known,
-                        const std::set<double>& labels) {
-  std::string line = labels_in(column, known, labels);
-  line = line.empty() ? shift_in(column, known) : line;
-  return line.empty() ? news_in(column, known) : line;
+/// Returns the most specific warning about how a column differs from the training data, or "".
+/// `labels` are the numeric class labels used to recognise a misplaced label column.
+std::string column_drift_warning(const table::Column& column,
+                                 const table::EncodedColumn& known,
+                                 const std::set<double>& labels) {
+  std::string line = misplaced_label_warning(column, known, labels);
+  line = line.empty() ? range_shift_warning(column, known) : line;
+  return line.empty() ? unseen_values_warning(column, known) : line;
 }
 
-/// Whether there are odd cells, and not so many that the column is rather another one.
-bool are_a_few(std::size_t odd, const table::Column& column) {
-  return odd > 0 && 4 * odd <= column.cells.size();
+/// Returns whether there are invalid cells, but at most 25%. More suggest a wrong column.
+bool has_few_invalid_cells(std::size_t invalid, const table::Column& column) {
+  return invalid > 0 && 4 * invalid <= column.cells.size();
 }
 
-/// Puts zeros for a few cells that the model cannot take, and adds their rows to `rows`: numbers
-/// that are too large, and others if it has nothing to put in a gap. Returns a line about them, if
-/// any.
-std::string fill_unfit_cells(table::Column& column,
-                             const table::EncodedColumn& known,
-                             std::set<std::uint32_t>& rows) {
-  const auto* const number = std::get_if<table::NumberInput>(&known.input);
+/// Replaces a few unusable cells with zero and adds their rows to `rows`. A cell is unusable if it
+/// is too large, or is not a number and cannot be imputed. Returns a warning, or "" if unchanged.
+std::string zero_unusable_cells(table::Column& column,
+                                const table::EncodedColumn& known,
+                                std::set<std::uint32_t>& rows) {
+  const auto* const number = std::get_if<table::NumericInput>(&known.input);
   if (number == nullptr || !number->date_format.empty()) {
     return "";
   }
-  const auto is_unfit = [&](table::Cell cell) {
-    return cell.is_number() ? !number->takes(cell.number()) : !number->middle;
+  const auto is_unusable = [&](table::Cell cell) {
+    return cell.is_number() ? !number->can_encode(cell.number()) : !number->median;
   };
-  const auto first = std::find_if(column.cells.begin(), column.cells.end(), is_unfit);
-  const auto count = static_cast<std::size_t>(std::count_if(first, column.cells.end(), is_unfit));
-  if (!are_a_few(count, column)) {
+  const auto first = std::find_if(column.cells.begin(), column.cells.end(), is_unusable);
+  const auto count =
+      static_cast<std::size_t>(std::count_if(first, column.cells.end(), is_unusable));
+  if (!has_few_invalid_cells(count, column)) {
     return "";
   }
   std::string line = "column " + formats::in_quotes(column.name) + ": " + std::to_string(count) +
                      " of " + std::to_string(column.cells.size()) +
-                     " values are no numbers that the model can take, as in row " +
+                     " values are missing, non-numeric or too large, e.g. in row " +
                      std::to_string(first.row() + 1);
   std::vector<table::Cell> cells(column.cells.begin(), column.cells.end());
   for (std::uint32_t row = 0; row < cells.size(); ++row) {
-    if (is_unfit(cells[row])) {
+    if (is_unusable(cells[row])) {
       cells[row] = table::Cell::of_number(0);
       rows.insert(row);
     }
@@ -183,48 +185,47 @@ std::string fill_unfit_cells(table::Column& column,
   return line;
 }
 
-/// Makes gaps of a few words among numbers or dates, as training does, and of numbers that are too
-/// large, so that the other rows get their answers. Returns a line about them; empty if there are
-/// none, or so many that the column is rather another one.
-std::string blank_odd_cells(table::Column& column, const table::EncodedColumn& known) {
-  const auto* const number = std::get_if<table::NumberInput>(&known.input);
-  if (number == nullptr || !number->middle) {
+/// Treats a few unparsable or oversized values in a numeric or date column as missing, so that they
+/// do not fail the whole table. Returns a warning, or "" if there are none or too many to replace.
+std::string mark_invalid_cells_missing(table::Column& column, const table::EncodedColumn& known) {
+  const auto* const number = std::get_if<table::NumericInput>(&known.input);
+  if (number == nullptr || !number->median) {
     return "";
   }
-  const auto is_odd = [&](table::Cell cell) {
+  const auto is_invalid = [&](table::Cell cell) {
     if (!cell.is_text()) {
-      return cell.is_number() && !number->takes(cell.number());
+      return cell.is_number() && !number->can_encode(cell.number());
     }
-    const std::string_view text = column.texts.beginning(cell.text());
-    return !number->takes_for_gap(text) &&
-           (number->date_format.empty() || !table::seconds_of(text, number->date_format));
+    const std::string_view text = column.texts.prefix(cell.text());
+    return !number->treats_as_missing(text) &&
+           (number->date_format.empty() || !table::parse_date_seconds(text, number->date_format));
   };
-  const auto first = std::find_if(column.cells.begin(), column.cells.end(), is_odd);
-  const auto count = static_cast<std::size_t>(std::count_if(first, column.cells.end(), is_odd));
-  if (!are_a_few(count, column)) {
+  const auto first = std::find_if(column.cells.begin(), column.cells.end(), is_invalid);
+  const auto count = static_cast<std::size_t>(std::count_if(first, column.cells.end(), is_invalid));
+  if (!has_few_invalid_cells(count, column)) {
     return "";
   }
   std::string line = "column " + formats::in_quotes(column.name) + ": " + std::to_string(count) +
-                     " of " + std::to_string(column.cells.size()) + " values are no " +
-                     (number->date_format.empty() ? "numbers" : "dates") + ", as " +
-                     formats::in_quotes(column.in_words(*first)) + " in row " +
-                     std::to_string(first.row() + 1) + "; they count as gaps";
+                     " of " + std::to_string(column.cells.size()) + " values are not valid " +
+                     (number->date_format.empty() ? "numbers" : "dates") + ", e.g. " +
+                     formats::in_quotes(column.format_cell(*first)) + " in row " +
+                     std::to_string(first.row() + 1) + "; they are treated as missing";
   std::vector<table::Cell> cells(column.cells.begin(), column.cells.end());
-  std::replace_if(cells.begin(), cells.end(), is_odd, table::Cell());
+  std::replace_if(cells.begin(), cells.end(), is_invalid, table::Cell());
   column.cells = table::Cells(cells);
   return line;
 }
 
-/// Makes words of the numbers among dates, which are then refused or blanked as other words are.
-/// Else 20240517, or a spreadsheet's 45429, would be taken for seconds since 1970.
-void spell_numbers_among_dates(table::Column& column, const table::EncodedColumn& known) {
-  const auto* const input = std::get_if<table::NumberInput>(&known.input);
+/// Converts numbers in a date column to text, so that they are handled as invalid dates. Otherwise
+/// 20240517, or the spreadsheet serial date 45429, would be interpreted as a Unix timestamp.
+void convert_numeric_dates_to_text(table::Column& column, const table::EncodedColumn& known) {
+  const auto* const input = std::get_if<table::NumericInput>(&known.input);
   if (input == nullptr || input->date_format.empty()) {
     return;
   }
   std::vector<table::Cell> cells(column.cells.begin(), column.cells.end());
   for (table::Cell& cell : cells) {
-    cell = cell.is_number() ? table::Cell::of_text(column.texts.place_of(column.in_words(cell)))
+    cell = cell.is_number() ? table::Cell::of_text(column.texts.intern(column.format_cell(cell)))
                             : cell;
   }
   column.cells = table::Cells(cells);
@@ -233,28 +234,28 @@ void spell_numbers_among_dates(table::Column& column, const table::EncodedColumn
 std::vector<std::uint16_t> classes_of(const table::Column& column,
                                       std::span<const std::uint32_t> rows,
                                       const std::vector<std::string>& labels) {
-  std::unordered_map<std::string, std::uint16_t, SecretHash> places;
+  std::unordered_map<std::string, std::uint16_t, SecretHash> class_indices;
   for (std::size_t n = 0; n < labels.size(); ++n) {
-    places[labels[n]] = static_cast<std::uint16_t>(n);
-    places.emplace(as_read(labels[n]),
-                   static_cast<std::uint16_t>(n));  // An imported model may say 01.
+    class_indices[labels[n]] = static_cast<std::uint16_t>(n);
+    // An imported model may have labels that are not normalised, such as "01".
+    class_indices.emplace(normalized_label(labels[n]), static_cast<std::uint16_t>(n));
   }
   std::vector<std::uint16_t> classes;
   classes.reserve(rows.size());
-  std::optional<table::Cell> last;  // Rows are mostly in the order of their labels.
+  std::optional<table::Cell> last;  // Saves lookups, since rows are usually sorted by label.
   for (const std::uint32_t row : rows) {
     const table::Cell cell = column.cells[row];
     if (std::exchange(last, cell) == cell) {
       classes.push_back(classes.back());
       continue;
     }
-    const auto found = places.find(column.in_words(cell));
-    if (found == places.end() && labels.size() >= ml::kUnitsMax) {
+    const auto found = class_indices.find(column.format_cell(cell));
+    if (found == class_indices.end() && labels.size() >= ml::kUnitsMax) {
       throw invalid_input("row " + std::to_string(row + 1) +
                           " has a label that the model does not know");
     }
-    classes.push_back(found == places.end() ? static_cast<std::uint16_t>(labels.size())
-                                            : found->second);
+    classes.push_back(found == class_indices.end() ? static_cast<std::uint16_t>(labels.size())
+                                                   : found->second);
   }
   return classes;
 }
@@ -276,31 +277,32 @@ Signature Signature::of(const formats::ModelFile& model, const std::string& name
   signature.labels = formats::labels_of(model);
   const std::size_t targets = signature.labels.empty() ? model.topology.outputs() : 1;
   signature.encoder = model.metadata.contains("encoder")
-                          ? table::Encoder::from_text(model.said("encoder"))
+                          ? table::Encoder::from_text(model.metadata_value("encoder"))
                           : table::Encoder::plain(model.topology.features(), targets);
   if (signature.encoder.features() != model.topology.features() ||
       signature.encoder.header().targets.size() != targets) {
-    throw invalid_input("its encoder does not suit its tensors");
+    throw invalid_input("its encoder does not match its tensor shapes");
   }
   return signature;
 } catch (const Error& error) {
   throw formats::not_a_model(name, error.what());
 }
 
-void Signature::adopt(table::Table& table, const std::string& name, Rows* incomplete) const try {
-  constexpr std::size_t kFeaturesAtOnce = 1U << 18U;
+void Signature::prepare_table(table::Table& table, const std::string& name, Rows* incomplete) const
+    try {
+  constexpr std::size_t kFeaturesPerChunk = 1U << 18U;
   constexpr std::size_t kNotesMax = 5;
-  if (table.has_names && !encoder.header().has_names) {
+  if (table.has_header && !encoder.header().has_header) {
     table.notes.push_back(
-        name + ": its first row is taken for names; the model takes columns by their place");
+        name + ": the first row is treated as a header; this model matches columns by position");
   }
   encoder.name_columns(table);
   std::map<std::string_view, table::Column*> by_name;
   for (table::Column& column : table.columns) {
     by_name.emplace(column.name, &column);
   }
-  const bool is_by_name = table.has_names && encoder.header().has_names;
-  const std::set<double> misplaced = is_by_name ? std::set<double>() : numbers_among(labels);
+  const bool is_by_name = table.has_header && encoder.header().has_header;
+  const std::set<double> misplaced = is_by_name ? std::set<double>() : numeric_labels(labels);
   std::set<std::uint32_t> filled;
   for (const table::EncodedColumn& known : encoder.columns()) {
     const auto column = by_name.find(known.name);
@@ -308,13 +310,13 @@ void Signature::adopt(table::Table& table, const std::string& name, Rows* incomp
       continue;
     }
     if (!table.has_dates_as_seconds) {
-      spell_numbers_among_dates(*column->second, known);
+      convert_numeric_dates_to_text(*column->second, known);
     }
-    const std::string unfit =
-        incomplete == nullptr ? "" : fill_unfit_cells(*column->second, known, filled);
-    std::string line = blank_odd_cells(*column->second, known);
+    const std::string unusable =
+        incomplete == nullptr ? "" : zero_unusable_cells(*column->second, known, filled);
+    std::string line = mark_invalid_cells_missing(*column->second, known);
     if (line.empty() && table.notes.size() < kNotesMax) {
-      line = unfit.empty() ? surprise_in(*column->second, known, misplaced) : unfit;
+      line = unusable.empty() ? column_drift_warning(*column->second, known, misplaced) : unusable;
     }
     if (!line.empty()) {
       table.notes.push_back(std::move(line));
@@ -323,22 +325,22 @@ void Signature::adopt(table::Table& table, const std::string& name, Rows* incomp
   if (incomplete != nullptr) {
     incomplete->assign(filled.begin(), filled.end());
   }
-  // A cell that does not suit is found now, before anything is sent or shown; and a column that is
-  // missing, also where all are, and with them all rows.
-  const std::size_t at_once = 64 + kFeaturesAtOnce / encoder.features();
-  for (std::size_t first = 0; first == 0 || first < table.rows(); first += at_once) {
+  // Encode everything once so that invalid cells fail before anything is sent or printed. The loop
+  // also runs for a table without rows, in order to report missing columns.
+  const std::size_t chunk_rows = 64 + kFeaturesPerChunk / encoder.features();
+  for (std::size_t first = 0; first == 0 || first < table.rows(); first += chunk_rows) {
     static_cast<void>(
-        encoder.encode(table, rows_from(first, std::min(at_once, table.rows() - first))));
+        encoder.encode(table, rows_from(first, std::min(chunk_rows, table.rows() - first))));
   }
 } catch (const Error& error) {
   throw invalid_input(name + ": " + error.what());
 }
 
-void Signature::check_room(std::size_t rows, std::uint64_t bytes_max) const {
+void Signature::check_encoded_size(std::size_t rows, std::uint64_t bytes_max) const {
   if (const std::uint64_t bytes = rows * encoder.features() * sizeof(float); bytes > bytes_max) {
-    throw invalid_input("the features of the table take " + std::to_string(bytes) +
-                        " bytes; the coordinator keeps at most " + std::to_string(bytes_max) +
-                        " (its --cache-bytes)");
+    throw invalid_input("the encoded table needs " + std::to_string(bytes) +
+                        " bytes, but the coordinator's limit is " + std::to_string(bytes_max) +
+                        "; increase its --cache-bytes");
   }
 }
 
@@ -346,7 +348,7 @@ Rows Signature::labelled_rows(const table::Table& table) const {
   Rows rows = rows_from(0, table.rows());
   for (const table::Column* const column : targets_in(table, encoder.header().targets)) {
     std::erase_if(rows, [&](std::uint32_t row) {
-      return labels.empty() ? !column->cells[row].is_number() : column->cells[row].is_gap();
+      return labels.empty() ? !column->cells[row].is_number() : column->cells[row].is_missing();
     });
   }
   return rows;
@@ -369,7 +371,8 @@ ml::Shard Signature::features(const table::Table& table,
   return shard;
 }
 
-ml::Shard Signature::truth(const table::Table& table, std::span<const std::uint32_t> rows) const {
+ml::Shard Signature::ground_truth(const table::Table& table,
+                                  std::span<const std::uint32_t> rows) const {
   const std::vector<const table::Column*> targets = targets_in(table, encoder.header().targets);
   ml::Shard shard;
   shard.rows = static_cast<std::uint32_t>(rows.size());
@@ -379,7 +382,7 @@ ml::Shard Signature::truth(const table::Table& table, std::span<const std::uint3
         rows.empty() ? 0 : *std::max_element(shard.labels.begin(), shard.labels.end()) + 1U;
     return shard;
   }
-  shard.amounts = static_cast<std::uint32_t>(targets.size());
+  shard.target_count = static_cast<std::uint32_t>(targets.size());
   shard.targets.resize(rows.size() * targets.size());
   for (std::size_t k = 0; k < targets.size(); ++k) {
     const table::Column& column = *targets[k];
@@ -387,7 +390,7 @@ ml::Shard Signature::truth(const table::Table& table, std::span<const std::uint3
       const table::Cell cell = column.cells[rows[n]];
       if (!cell.is_number()) {
         throw invalid_input("row " + std::to_string(rows[n] + 1) + ": the target " +
-                            formats::in_quotes(column.in_words(cell)) + " is not a number");
+                            formats::in_quotes(column.format_cell(cell)) + " is not a number");
       }
       shard.targets[n * targets.size() + k] = cell.number();
     }
@@ -396,13 +399,13 @@ ml::Shard Signature::truth(const table::Table& table, std::span<const std::uint3
 }
 
 ml::Shard Signature::shard(const table::Table& table, std::span<const std::uint32_t> rows) const {
-  ml::Shard both = truth(table, rows);
+  ml::Shard both = ground_truth(table, rows);
   both.features = static_cast<std::uint32_t>(encoder.features());
   both.values = features(table, rows).values;
   return both;
 }
 
-table::Table Signature::table_of(std::span<const ml::Shard> shards) const {
+table::Table Signature::decode_shards(std::span<const ml::Shard> shards) const {
   std::vector<float> all;
   for (const ml::Shard& one : shards) {
     std::visit([&](const auto& values) { all.insert(all.end(), values.begin(), values.end()); },
@@ -415,8 +418,8 @@ table::Table Signature::table_of(std::span<const ml::Shard> shards) const {
     column.name = targets[k];
     for (const ml::Shard& one : shards) {
       for (const std::uint16_t label : one.labels) {
-        column.cells.push_back(table::Cell::of_text(
-            column.texts.place_of(label < labels.size() ? labels[label] : "")));
+        column.cells.push_back(
+            table::Cell::of_text(column.texts.intern(label < labels.size() ? labels[label] : "")));
       }
       for (std::size_t n = k; n < one.targets.size(); n += targets.size()) {
         column.cells.push_back(table::Cell::of_number(one.targets[n]));
@@ -428,7 +431,7 @@ table::Table Signature::table_of(std::span<const ml::Shard> shards) const {
 
 std::string Signature::unknown_labels(const table::Table& table,
                                       std::span<const std::uint32_t> rows) const {
-  const std::vector<std::uint16_t> classes = truth(table, rows).labels;
+  const std::vector<std::uint16_t> classes = ground_truth(table, rows).labels;
   const auto first = std::find(classes.begin(), classes.end(), labels.size());
   if (first == classes.end()) {
     return "";
@@ -436,21 +439,21 @@ std::string Signature::unknown_labels(const table::Table& table,
   const std::uint32_t row = rows[static_cast<std::size_t>(first - classes.begin())];
   const table::Column& column = *targets_in(table, encoder.header().targets).front();
   return std::to_string(std::count(first, classes.end(), labels.size())) + " of " +
-         std::to_string(rows.size()) + ", as row " + std::to_string(row + 1) + " with " +
-         formats::in_quotes(column.in_words(column.cells[row])) + "; they count as wrong";
+         std::to_string(rows.size()) + ", e.g. row " + std::to_string(row + 1) + " with " +
+         formats::in_quotes(column.format_cell(column.cells[row])) + "; they count as errors";
 }
 
-std::size_t place_of_label(const std::vector<std::string>& labels,
-                           const std::string& label,
-                           const std::string& option) {
-  for (const std::string& spelling : {label, as_read(label)}) {
+std::size_t find_class_index(const std::vector<std::string>& labels,
+                             const std::string& label,
+                             const std::string& option) {
+  for (const std::string& spelling : {label, normalized_label(label)}) {
     if (const auto found = std::find(labels.begin(), labels.end(), spelling);
         found != labels.end()) {
       return static_cast<std::size_t>(found - labels.begin());
     }
   }
-  throw invalid_input(option + ": " + formats::in_quotes(label) + " is no label; these go from " +
-                      formats::in_quotes(labels.front()) + " to " +
+  throw invalid_input(option + ": unknown label " + formats::in_quotes(label) +
+                      "; labels range from " + formats::in_quotes(labels.front()) + " to " +
                       formats::in_quotes(labels.back()));
 }
 

@@ -1,4 +1,4 @@
-// What a model takes and tells, and tables as its rows: the one way for training and prediction.
+// Converts tables to model inputs and targets. Training and prediction share this code.
 #pragma once
 
 #include <cstddef>
@@ -14,61 +14,69 @@
 
 namespace gradmill::engine {
 
-/// Rows of a table, by their place in it.
+/// A list of zero-based row indices into a table.
 using Rows = std::vector<std::uint32_t>;
 
-/// `count` rows from `first` on.
+/// Returns `count` consecutive row indices, starting at `first`.
 [[nodiscard]] Rows rows_from(std::size_t first, std::size_t count);
 
-/// All of its functions throw Error(kInvalidInput) that names the column or the cell that does not
-/// suit.
+/// The inputs and outputs of a model: its feature encoder and its class labels.
+///
+/// Methods throw Error(kInvalidInput), naming the column or cell, if a table is incompatible.
 struct Signature {
   table::Encoder encoder;
-  std::vector<std::string> labels;  ///< Of the classes; none where the model tells amounts.
+  std::vector<std::string> labels;  ///< Class labels by class index; empty for regression.
 
-  /// That of a model without an encoder.
+  /// Returns the signature of a model that takes raw numeric features without an encoder.
   [[nodiscard]] static Signature plain(const ServedModel& model);
-  /// `name` is for messages.
+  /// Reads the signature from a model's metadata. `name` identifies the model in error messages.
   [[nodiscard]] static Signature of(const formats::ModelFile& model, const std::string& name);
 
-  /// Calls the columns of a table as the model does, and sees that none is missing. `name` is the
-  /// table's, for messages. Its notes then tell of columns with much that training never saw,
-  /// and of odd cells among numbers, which become gaps.
-  /// With `incomplete`, a few rows may lack numbers for which the model has no substitute: they are
-  /// listed there, ascending, and have zeros instead, so that their predictions mean nothing.
-  void adopt(table::Table& table, const std::string& name, Rows* incomplete = nullptr) const;
+  /// Validates `table` as model input and renames its columns to the names used in training.
+  ///
+  /// Occasional invalid numbers become missing values. Warnings about these, and about data unlike
+  /// the training data, are appended to `table.notes`. `name` identifies the table in messages.
+  ///
+  /// If `incomplete` is not null, a few rows may have values that can be neither used nor imputed.
+  /// These values become zero and the sorted row indices are stored in `incomplete`; the caller
+  /// must discard the predictions for those rows.
+  void prepare_table(table::Table& table,
+                     const std::string& name,
+                     Rows* incomplete = nullptr) const;
 
-  /// Sees to it, before they are made, that the features of so many rows take at most `bytes_max`.
-  void check_room(std::size_t rows, std::uint64_t bytes_max) const;
+  /// Throws Error(kInvalidInput) if `rows` encoded rows would occupy more than `bytes_max` bytes.
+  void check_encoded_size(std::size_t rows, std::uint64_t bytes_max) const;
 
-  /// The rows that have all targets.
+  /// Returns the rows that have a class label, or a number for every regression target.
   [[nodiscard]] Rows labelled_rows(const table::Table& table) const;
 
-  /// Features alone: bytes, if all of them are integers in 0..255.
+  /// Encodes `rows` into a shard without targets. Features are stored as bytes if all are integers
+  /// in [0, 255], and as floats otherwise.
   [[nodiscard]] ml::Shard features(const table::Table& table,
                                    std::span<const std::uint32_t> rows) const;
-  /// Labels or targets alone. A label that the model does not know is labels.size().
-  [[nodiscard]] ml::Shard truth(const table::Table& table,
-                                std::span<const std::uint32_t> rows) const;
-  /// Both.
+  /// Returns a shard with only the ground truth of `rows`: class indices or regression targets.
+  /// Unknown labels get the index labels.size().
+  [[nodiscard]] ml::Shard ground_truth(const table::Table& table,
+                                       std::span<const std::uint32_t> rows) const;
+  /// Encodes `rows` into a shard with both features and ground truth.
   [[nodiscard]] ml::Shard shard(const table::Table& table,
                                 std::span<const std::uint32_t> rows) const;
-  /// The way back from shards, as far as Encoder::decode() goes.
-  [[nodiscard]] table::Table table_of(std::span<const ml::Shard> shards) const;
+  /// Reconstructs a table from encoded shards. This is lossy; see Encoder::decode().
+  [[nodiscard]] table::Table decode_shards(std::span<const ml::Shard> shards) const;
 
-  /// For people: how many of the rows have a label that the model does not know, and the first of
-  /// them; empty if none has.
+  /// Returns a message fragment that counts the rows with a label unknown to the model and shows
+  /// the first such row. Returns an empty string if all labels are known.
   [[nodiscard]] std::string unknown_labels(const table::Table& table,
                                            std::span<const std::uint32_t> rows) const;
 };
 
-/// The place of a label that a user wrote, where 1, 1.0 and 01 are one. Throws Error(kInvalidInput)
-/// starting with `option` if it is none of `labels`.
-[[nodiscard]] std::size_t place_of_label(const std::vector<std::string>& labels,
-                                         const std::string& label,
-                                         const std::string& option);
+/// Returns the class index of a user-supplied label; "1", "1.0" and "01" are equivalent. Throws
+/// Error(kInvalidInput), prefixed with `option`, if the label is not in `labels`.
+[[nodiscard]] std::size_t find_class_index(const std::vector<std::string>& labels,
+                                           const std::string& label,
+                                           const std::string& option);
 
-/// The features of a shard as calls carry them; the shard must outlive them.
+/// Returns a view of a shard's features for a prediction request. The shard must outlive the view.
 [[nodiscard]] RawRows raw_rows(const ml::Shard& shard);
 
 }  // namespace gradmill::engine

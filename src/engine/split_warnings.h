@@ -1,5 +1,5 @@
-// What looks wrong about how rows are divided. Each function returns a line that says what to do,
-// or an empty one. Keys are those of table::row_keys().
+// Diagnostics for the split into shards and validation data. Each function returns a one-line
+// warning, or an empty string if it finds no problem.
 #pragma once
 
 #include <cstdint>
@@ -11,23 +11,26 @@
 
 namespace gradmill::engine {
 
+/// One content hash per row, as computed by table::row_hashes().
 using RowKeys = std::vector<std::uint64_t>;
 
-/// Files with the very same rows, as after a copy or a link too many.
-[[nodiscard]] std::string same_files_warning(const DataSet& data,
-                                             const RowKeys& training,
-                                             const RowKeys& validation);
+/// Returns a warning if two data files contain the same rows, as after an accidental copy.
+[[nodiscard]] std::string duplicate_files_warning(const DataSet& data,
+                                                  const RowKeys& training,
+                                                  const RowKeys& validation);
 
-/// Validation rows that are training rows, too, beyond those that any two samples of such a table
-/// would share. Both lists are sorted.
-[[nodiscard]] std::string leak_warning(const RowKeys& training, const RowKeys& validation);
+/// Returns a data leakage warning if more validation rows occur in the training data than chance
+/// would explain. Both lists of row hashes must be sorted.
+[[nodiscard]] std::string leakage_warning(const RowKeys& training, const RowKeys& validation);
 
-/// So many copies among the sorted rows that those held out of them are hardly new.
-[[nodiscard]] std::string copies_warning(const RowKeys& rows);
+/// Returns a warning if at least a third of the rows have duplicates, which would leak into a
+/// held-out set. The row hashes must be sorted.
+[[nodiscard]] std::string duplicate_rows_warning(const RowKeys& rows);
 
-/// A file, as a shard, whose labels are far from those of all; `shards` has one list a file.
-[[nodiscard]] std::string uneven_labels_warning(const DataSet& data,
-                                                const Signature& signature,
-                                                const std::vector<Rows>& shards);
+/// Returns a warning if a shard's class distribution differs strongly from the overall one.
+/// `shards` holds one list of rows per training file.
+[[nodiscard]] std::string class_skew_warning(const DataSet& data,
+                                             const Signature& signature,
+                                             const std::vector<Rows>& shards);
 
 }  // namespace gradmill::engine

@@ -15,7 +15,7 @@
 #include "base/number.h"
 #include "base/number_text.h"
 #include "engine/budget.h"
-#include "engine/far_values.h"
+#include "engine/outliers.h"
 #include "engine/recipe.h"
 #include "engine/row_split.h"
 #include "engine/split_warnings.h"
@@ -41,13 +41,13 @@ std::uint32_t quorum_of(const Quorum& quorum, std::size_t shards) {
   if (quorum.shards > 0) {
     return quorum.shards;
   }
-  // A share such as 0.07 of 100 is a bit more than 7 as a product of binary numbers.
+  // In floating point, 0.07 * 100 is slightly above 7 and would round up to 8.
   constexpr double kRounding = 1e-9;
   const double least = std::ceil(quorum.share * static_cast<double>(shards) - kRounding);
   return std::max(1U, static_cast<std::uint32_t>(least));
 }
 
-/// The names of all columns, in an order that also tells which of them are learned.
+/// Returns all column names with the targets last, so that row hashes reflect the choice of target.
 std::vector<std::string> with_targets_last(const table::Header& header) {
   std::vector<std::string> names = header.names;
   const std::set<std::string> targets(header.targets.begin(), header.targets.end());
@@ -56,26 +56,27 @@ std::vector<std::string> with_targets_last(const table::Header& header) {
   return names;
 }
 
-/// Training squares targets and adds that up. `truth` is that of `rows`.
+/// Rejects regression targets whose sum of squares could overflow or underflow. `truth` holds the
+/// targets of `rows`.
 void check_targets(const ml::Shard& truth,
                    const Rows& rows,
                    const std::vector<std::string>& names) {
-  for (std::size_t k = 0; k < truth.amounts; ++k) {
+  for (std::size_t k = 0; k < truth.target_count; ++k) {
     const std::string column = "column " + formats::in_quotes(names[k]);
     double largest = 0;
     for (std::size_t n = 0; n < rows.size(); ++n) {
-      const double target = truth.targets[n * truth.amounts + k];
+      const double target = truth.targets[n * truth.target_count + k];
       if (std::abs(target) > 1e100) {
         throw invalid_input(column + " has " + number_text(target) + " in row " +
                             std::to_string(rows[n] + 1) +
-                            ", and no target may be beyond 1e100; if that is a code for a gap, "
-                            "take it out, else give the targets in another unit");
+                            ", but targets must not exceed 1e100 in magnitude; remove the value "
+                            "if it marks missing data, or rescale the targets");
       }
       largest = std::max(largest, std::abs(target));
     }
     if (largest > 0 && largest < 1e-100) {
       throw invalid_input("the largest target in " + column +
-                          " is below 1e-100; give them in another unit");
+                          " is below 1e-100; rescale the targets");
     }
   }
 }
@@ -90,34 +91,43 @@ RowKeys sorted_keys(const RowKeys& all, const Rows& rows) {
   return keys;
 }
 
-std::vector<ml::Shard> targets_alone(std::span<const ml::Shard> shards) {
+std::vector<ml::Shard> targets_only(std::span<const ml::Shard> shards) {
   std::vector<ml::Shard> all(shards.size());
   for (std::size_t n = 0; n < shards.size(); ++n) {
     all[n].rows = shards[n].rows;
-    all[n].amounts = shards[n].amounts;
+    all[n].target_count = shards[n].target_count;
     all[n].targets = shards[n].targets;
   }
   return all;
 }
 
-/// Makes a job, a step after the other.
-class JobMaker {
+/// Returns the warning about the label column from a non-empty list of schema warnings, which may
+/// start with warnings about features.
+const std::string& label_column_warning(const std::vector<std::string>& warnings) {
+  const auto found = std::ranges::find_if(
+      warnings, [](const std::string& line) { return line.find("--label") != std::string::npos; });
+  return found == warnings.end() ? warnings.front() : *found;
+}
+
+/// Holds the intermediate state of make_training_job(). Each instance builds one job.
+class TrainingJobBuilder {
  public:
-  JobMaker(DataSet data, TrainingWishes wishes)
-      : data_(std::move(data)), wishes_(std::move(wishes)) {}
+  TrainingJobBuilder(DataSet data, TrainingOptions options)
+      : data_(std::move(data)), options_(std::move(options)) {}
 
   TrainingJob make() {
-    if (!wishes_.init_from.empty()) {
-      start_.emplace(wishes_);
-      signature_ = start_->signature();
-      signature_.adopt(data_.training, data_.files.training.front());
+    if (!options_.init_from.empty()) {
+      warm_start_.emplace(options_);
+      signature_ = warm_start_->signature();
+      signature_.prepare_table(data_.training, data_.files.training.front());
     }
-    understand();
+    analyze_table();
     choose_labels();
     choose_plan();
-    signature_.check_room(data_.training.rows() + (data_.validation ? data_.validation->rows() : 0),
-                          wishes_.feature_bytes_max);
-    weigh_rows();
+    signature_.check_encoded_size(
+        data_.training.rows() + (data_.validation ? data_.validation->rows() : 0),
+        options_.feature_bytes_max);
+    compute_sample_weights();
     choose_shards();
     choose_validation_shards();
     encode_tables();
@@ -145,88 +155,89 @@ class JobMaker {
     }
   }
 
-  void understand() {
+  void analyze_table() {
     const std::vector<table::Column>& columns = data_.training.columns;
-    table::SchemaWishes wishes = wishes_.columns;
-    wishes.keeps_numbers = !wishes_.follows_recipe();
-    for (std::size_t left = std::min<std::size_t>(wishes_.amounts, columns.size()); left > 0;
+    table::SchemaOptions options = options_.columns;
+    options.keeps_numeric_columns = !options_.uses_default_recipe();
+    for (std::size_t left = std::min<std::size_t>(options_.target_count, columns.size()); left > 0;
          --left) {
-      wishes.label += columns[columns.size() - left].name + (left > 1 ? "," : "");
+      options.label += columns[columns.size() - left].name + (left > 1 ? "," : "");
     }
-    job_.schema = table::schema_of(data_.training, wishes);
-    table::blank_strays_among_dates(data_.training, job_.schema);
-    rows_ = table::rows_in_order(data_.training, job_.schema);
+    job_.schema = table::infer_schema(data_.training, options);
+    table::set_invalid_dates_missing(data_.training, job_.schema);
+    rows_ = table::canonical_row_order(data_.training, job_.schema);
     std::vector<std::string> targets;
     for (const std::size_t target : job_.schema.targets) {
       targets.push_back(columns[target].name);
     }
-    if (start_ && targets != signature_.encoder.header().targets) {
-      throw invalid_input("--init-from: " + wishes_.init_from + " tells column " +
+    if (warm_start_ && targets != signature_.encoder.header().targets) {
+      throw invalid_input("--init-from: " + options_.init_from + " predicts column " +
                           formats::in_quotes(signature_.encoder.header().targets.front()) +
-                          ", and the job has other targets");
+                          ", but the job has different targets");
     }
     const std::size_t classes = job_.schema.classes.size();
-    const bool is_hopeless = classes < 2 || (2 * classes > rows_.size() && !wishes.task);
-    const bool is_warning_enough =
-        start_ || wishes_.classes || (wishes_.keeps_files() && classes == 1);
-    if (has_classes() && is_hopeless && !is_warning_enough && !job_.schema.warnings.empty()) {
-      throw invalid_input(job_.schema.warnings.front());
+    const bool is_unlearnable = classes < 2 || (2 * classes > rows_.size() && !options.task);
+    const bool has_predefined_classes = warm_start_ || options_.classes;
+    if (has_classes() && is_unlearnable && !has_predefined_classes &&
+        !job_.schema.warnings.empty()) {
+      throw invalid_input(label_column_warning(job_.schema.warnings));
     }
-    const std::size_t fewest = wishes_.follows_recipe() || !data_.validation ? 4 : 1;
+    const std::size_t fewest = options_.uses_default_recipe() || !data_.validation ? 4 : 1;
     if (rows_.size() < fewest) {
-      throw invalid_input("rows with a label: " + std::to_string(rows_.size()) + "; at least " +
-                          std::to_string(fewest) +
-                          " are needed to learn from some and validate on others");
+      throw invalid_input("too few labelled rows: " + std::to_string(rows_.size()) + "; at least " +
+                          std::to_string(fewest) + " are needed for training and validation");
     }
   }
 
-  /// The course's labels are their own places, also where a number has no row.
+  /// Returns the class count when integer labels serve as class indices, including indices that no
+  /// row uses. Returns 0 if the labels are not such integers.
   [[nodiscard]] std::uint32_t numbered_classes() const {
     std::uint32_t count = 0;
-    for (const table::ValueRows& one : job_.schema.classes) {
+    for (const table::ValueFrequency& one : job_.schema.classes) {
       const std::optional<std::uint32_t> number = parse_integer<std::uint32_t>(one.value);
-      if (number && *number < wishes_.classes.value_or(formats::kClassesMax)) {
+      if (number && *number < options_.classes.value_or(formats::kClassesMax)) {
         count = std::max(count, *number + 1);
-      } else if (wishes_.classes) {
+      } else if (options_.classes) {
         throw invalid_input("the label " + formats::in_quotes(one.value) +
-                            " is no number below --classes " + std::to_string(*wishes_.classes));
+                            " is not an integer below --classes " +
+                            std::to_string(*options_.classes));
       } else {
         return 0;
       }
     }
-    return wishes_.classes.value_or(count);
+    return options_.classes.value_or(count);
   }
 
   void choose_labels() {
     std::vector<std::string>& labels = signature_.labels;
-    if (!start_ && (wishes_.classes || wishes_.keeps_files())) {
+    if (!warm_start_ && (options_.classes || options_.shards_by_file())) {
       labels = formats::numbered_labels(numbered_classes());
     }
     const std::set<std::string> known(labels.begin(), labels.end());
-    for (const table::ValueRows& one : job_.schema.classes) {
+    for (const table::ValueFrequency& one : job_.schema.classes) {
       if (!known.contains(one.value)) {
         labels.push_back(one.value);
       }
     }
     if (labels.size() > formats::kClassesMax) {
       throw invalid_input("the label has " + std::to_string(labels.size()) +
-                          " values; a model tells at most " + std::to_string(formats::kClassesMax) +
-                          " classes");
+                          " values; a model supports at most " +
+                          std::to_string(formats::kClassesMax) + " classes");
     }
-    if (start_ && labels.size() > known.size()) {
-      note("labels that are new to " + wishes_.init_from +
-           " and get a place: " + std::to_string(labels.size() - known.size()) + ", as " +
+    if (warm_start_ && labels.size() > known.size()) {
+      note("new classes added to those of " + options_.init_from + ": " +
+           std::to_string(labels.size() - known.size()) + ", e.g. " +
            formats::in_quotes(labels.back()));
     }
   }
 
-  /// Fits the encoder, and the plan to that.
+  /// Fits the encoder to the training rows, then chooses a plan for the resulting feature count.
   void fit() {
-    if (!start_) {
-      const table::EncoderOptions options =
-          encoder_options(data_.training, job_.schema, rows_, wishes_);
-      signature_.encoder = table::Encoder::fitted(data_.training, job_.schema, rows_, options);
-      damped_ = options.damped.size();
+    if (!warm_start_) {
+      const table::EncoderOptions encoding =
+          encoder_options(data_.training, job_.schema, rows_, options_);
+      signature_.encoder = table::Encoder::fitted(data_.training, job_.schema, rows_, encoding);
+      damped_ = encoding.downweighted.size();
     }
     const DataShape shape = {
         .rows = rows_.size() + held_out_.size(),
@@ -235,51 +246,51 @@ class JobMaker {
                                                             : job_.schema.targets.size()),
         .objective = has_classes() ? ml::Objective::kCrossEntropy : ml::Objective::kSquaredError};
     if (shape.features > ml::kUnitsMax) {
-      throw invalid_input("the columns make " + std::to_string(shape.features) +
-                          " features, and a network takes " + std::to_string(ml::kUnitsMax) +
-                          "; --ignore leaves some out");
+      throw invalid_input("the columns encode to " + std::to_string(shape.features) +
+                          " features, but the limit is " + std::to_string(ml::kUnitsMax) +
+                          "; use --ignore to exclude columns");
     }
-    plan() = plan_for(shape, wishes_);
+    plan() = plan_for(shape, options_);
     if (ml::parameter_count(plan().rule.topology) == 0) {
-      throw invalid_input("the hidden units, with " + std::to_string(shape.features) +
-                          " features and " + std::to_string(shape.outputs) +
-                          (has_classes() ? " classes" : " targets") + ", make more than " +
-                          std::to_string(ml::kParametersMax) + " parameters");
+      throw invalid_input("a network with " + std::to_string(shape.features) + " features and " +
+                          std::to_string(shape.outputs) +
+                          (has_classes() ? " classes" : " targets") + " would have more than " +
+                          std::to_string(ml::kParametersMax) +
+                          " parameters; use fewer hidden units");
     }
   }
 
-  void spend_budget() {
+  void size_search_to_budget() {
     const ml::Shard sample = signature_.features(
         data_.training, std::span(rows_).first(std::min<std::size_t>(256, rows_.size())));
     const std::uint32_t candidates =
-        plan().is_ensemble() ? candidates_within(wishes_.budget, plan().rule, rows_.size(), sample)
-                             : 0;
+        plan().is_ensemble()
+            ? candidates_within_budget(options_.budget, plan().rule, rows_.size(), sample)
+            : 0;
     if (candidates == 0) {
-      note(
-          "the budget leaves no time for a search; the same command without --budget repeats this "
-          "run exactly");
+      note("the budget leaves no time for a search; omit --budget to reproduce this run");
       return;
     }
     plan().rule.search = candidates;
     plan().rounds = ml::fit_count(plan().rule);
-    note("the budget allows " + std::to_string(candidates) + " candidates; --search " +
-         std::to_string(candidates) + " repeats this run exactly");
+    note("the budget allows " + std::to_string(candidates) + " candidates; use --search " +
+         std::to_string(candidates) + " to reproduce this run");
   }
 
   void choose_plan() {
     fit();
     if (!plan().is_ensemble() && !data_.validation) {
       held_out_ = hold_out(rows_);
-      fit();  // The encoder is to know nothing of those.
+      fit();  // Refit so that the held-out rows do not leak into the encoder.
     }
-    if (wishes_.budget.count() > 0) {
-      spend_budget();
+    if (options_.budget.count() > 0) {
+      size_search_to_budget();
     }
     const ml::Objective objective = plan().rule.objective;
     const bool is_for_rare_classes =
-        wishes_.metric.empty() && has_classes() && !wishes_.class_weights.empty();
+        options_.metric.empty() && has_classes() && !options_.class_weights.empty();
     const Metric& metric =
-        metric_called(is_for_rare_classes ? "balanced_accuracy" : wishes_.metric, objective);
+        metric_called(is_for_rare_classes ? "balanced_accuracy" : options_.metric, objective);
     plan().metric = metric.name == metric_called("", objective).name ? "" : metric.name;
     if (!signature_.encoder.is_plain()) {
       plan().table.encoder = signature_.encoder.text();
@@ -289,30 +300,30 @@ class JobMaker {
     }
   }
 
-  void weigh_rows() {
+  void compute_sample_weights() {
     const std::optional<std::size_t> column = job_.schema.weight;
-    if (!column && wishes_.class_weights.empty()) {
+    if (!column && options_.class_weights.empty()) {
       return;
     }
-    if (wishes_.keeps_files()) {
+    if (options_.shards_by_file()) {
       throw invalid_input(
-          "weights of rows and classes do not go with optimizer gd; take another --optimizer");
+          "sample and class weights cannot be used with optimizer gd; choose another --optimizer");
     }
     if (column) {
-      warn(heavy_row_warning(data_.training.columns[*column], rows_));
+      warn(dominant_weight_warning(data_.training.columns[*column], rows_));
     }
     weights_.assign(data_.training.rows(), 0);
     for (const std::uint32_t row : rows_) {
       weights_[row] = column ? data_.training.columns[*column].cells[row].number() : 1;
     }
     scale_weights();
-    if (!wishes_.class_weights.empty()) {
-      weigh_classes();
+    if (!options_.class_weights.empty()) {
+      apply_class_weights();
       scale_weights();
     }
   }
 
-  /// To at most 1, and no less than a float holds.
+  /// Scales the sample weights to a maximum of 1, with a floor that avoids float underflow.
   void scale_weights() {
     const double largest = *std::max_element(weights_.begin(), weights_.end());
     for (const std::uint32_t row : rows_) {
@@ -320,43 +331,44 @@ class JobMaker {
     }
   }
 
-  void weigh_classes() {
+  void apply_class_weights() {
     if (!has_classes()) {
       throw invalid_input(
-          "--class-weight does not go with a regression; --task classification makes classes of "
-          "the label");
+          "--class-weight cannot be used with regression; use --task classification to treat the "
+          "label values as classes");
     }
-    const std::vector<std::uint16_t> labels = signature_.truth(data_.training, rows_).labels;
+    const std::vector<std::uint16_t> labels = signature_.ground_truth(data_.training, rows_).labels;
     std::vector<double> sums(signature_.labels.size());
     for (std::size_t n = 0; n < rows_.size(); ++n) {
       sums[labels[n]] += weights_[rows_[n]];
     }
     std::vector<double> factors(sums.size(), 1);
-    for (const auto& [label, factor] : wishes_.class_weights.by_label) {
-      factors[place_of_label(signature_.labels, label, "--class-weight")] = factor;
+    for (const auto& [label, factor] : options_.class_weights.by_label) {
+      factors[find_class_index(signature_.labels, label, "--class-weight")] = factor;
     }
     for (std::size_t n = 0; n < rows_.size(); ++n) {
       weights_[rows_[n]] *=
-          wishes_.class_weights.balanced ? 1 / sums[labels[n]] : factors[labels[n]];
+          options_.class_weights.balanced ? 1 / sums[labels[n]] : factors[labels[n]];
     }
   }
 
   void choose_shards() {
-    if (wishes_.keeps_files()) {
-      shards_ = by_file(rows_, data_.training);
-      warn(uneven_labels_warning(data_, signature_, shards_));
+    if (options_.shards_by_file()) {
+      shards_ = split_by_file(rows_, data_.training);
+      warn(class_skew_warning(data_, signature_, shards_));
       std::erase(shards_, Rows());
     } else {
-      shards_ = dealt(rows_,
-                      plan().is_ensemble() ? 1
-                                           : shard_count(rows_.size() + held_out_.size(),
-                                                         signature_.encoder.features()));
+      shards_ = split_round_robin(
+          rows_,
+          plan().is_ensemble()
+              ? 1
+              : shard_count(rows_.size() + held_out_.size(), signature_.encoder.features()));
     }
     check_targets(
-        signature_.truth(data_.training, rows_), rows_, signature_.encoder.header().targets);
+        signature_.ground_truth(data_.training, rows_), rows_, signature_.encoder.header().targets);
   }
 
-  /// The names of the targets, and of the columns that make features.
+  /// Returns the names of the target columns, followed by those of the feature columns.
   [[nodiscard]] std::vector<std::string> used_columns() const {
     std::vector<std::string> used = signature_.encoder.header().targets;
     for (const table::EncodedColumn& column : signature_.encoder.columns()) {
@@ -365,12 +377,12 @@ class JobMaker {
     return used;
   }
 
-  /// Those of the validation table that have a label.
+  /// Prepares the validation table and returns its labelled rows.
   [[nodiscard]] Rows validation_rows() {
     const std::string& name = data_.files.validation.front();
-    signature_.adopt(*data_.validation, name);
+    signature_.prepare_table(*data_.validation, name);
     for (const std::string& line : data_.validation->notes) {
-      note("of the validation rows: " + line);
+      note("validation data: " + line);
     }
     try {
       Rows rows = signature_.labelled_rows(*data_.validation);
@@ -379,11 +391,11 @@ class JobMaker {
       }
       if (rows.size() < data_.validation->rows()) {
         warn("validation rows without a label: " +
-             std::to_string(data_.validation->rows() - rows.size()) + "; they are left out");
+             std::to_string(data_.validation->rows() - rows.size()) + "; these rows are excluded");
       }
       if (const std::string unknown = signature_.unknown_labels(*data_.validation, rows);
           !unknown.empty()) {
-        warn("validation rows with a label that no training row has: " + unknown);
+        warn("validation rows with a label not seen in training: " + unknown);
       }
       return rows;
     } catch (const Error& error) {
@@ -391,8 +403,8 @@ class JobMaker {
     }
   }
 
-  /// Whether the encoder puts a median in for a feature of one of these rows.
-  [[nodiscard]] bool fills_gaps(const table::Table& table, const Rows& rows) const {
+  /// Returns whether any of `rows` has a feature value that must be imputed.
+  [[nodiscard]] bool needs_imputation(const table::Table& table, const Rows& rows) const {
     const std::vector<std::string>& targets = signature_.encoder.header().targets;
     return std::ranges::any_of(table.columns, [&](const table::Column& column) {
       return std::ranges::any_of(
@@ -406,50 +418,52 @@ class JobMaker {
     const table::Table& table = data_.validation ? *data_.validation : data_.training;
     if (!has_classes()) {
       const std::size_t all = rows.size();
-      warn(leave_out_far_rows(data_.training, rows_, table, rows, signature_.encoder, plan()));
+      warn(exclude_validation_outliers(
+          data_.training, rows_, table, rows, signature_.encoder, plan()));
       plan().table.lacks_far_rows = rows.size() < all;
     }
-    if (plan().table.encoder.empty() && fills_gaps(table, rows)) {
-      // Without its medians the model would have no answer for rows that its error counts.
+    if (plan().table.encoder.empty() && needs_imputation(table, rows)) {
+      // Store the medians, or the model could not predict rows that its validation error includes.
       plan().table.encoder = signature_.encoder.text();
     }
     const std::vector<std::string> used = used_columns();
-    const RowKeys of_training = table::row_keys(data_.training, used);
-    const RowKeys of_validation = data_.validation ? table::row_keys(table, used) : RowKeys();
+    const RowKeys of_training = table::row_hashes(data_.training, used);
+    const RowKeys of_validation = data_.validation ? table::row_hashes(table, used) : RowKeys();
     const RowKeys& keys = data_.validation ? of_validation : of_training;
-    if (std::string same = same_files_warning(data_, of_training, keys); !same.empty()) {
+    if (std::string same = duplicate_files_warning(data_, of_training, keys); !same.empty()) {
       warn(std::move(same));
     } else {
-      const RowKeys learned = sorted_keys(of_training, rows_);
-      warn(data_.validation ? leak_warning(learned, sorted_keys(keys, rows))
-                            : copies_warning(learned));
+      const RowKeys training_rows = sorted_keys(of_training, rows_);
+      warn(data_.validation ? leakage_warning(training_rows, sorted_keys(keys, rows))
+                            : duplicate_rows_warning(training_rows));
     }
-    const RowKeys whole = table::row_keys(table, with_targets_last(signature_.encoder.header()));
+    const RowKeys whole = table::row_hashes(table, with_targets_last(signature_.encoder.header()));
     plan().table.validation_rows =
         sha256(ml::bytes_from<std::uint64_t>(sorted_keys(whole, rows.empty() ? rows_ : rows)));
     std::sort(rows.begin(), rows.end(), [&](std::uint32_t a, std::uint32_t b) {
       return keys[a] < keys[b];
     });
-    validation_shards_ = wishes_.keeps_files()
-                             ? by_file(rows, table)
-                             : dealt(rows, shard_count(rows.size(), signature_.encoder.features()));
+    validation_shards_ =
+        options_.shards_by_file()
+            ? split_by_file(rows, table)
+            : split_round_robin(rows, shard_count(rows.size(), signature_.encoder.features()));
     std::erase(validation_shards_, Rows());
   }
 
-  /// The table shrinks as the shards grow, so that only one of them is there twice.
+  /// Encodes `table` shard by shard, freeing each part so that only one shard is held twice.
   void encode(table::Table table, std::vector<Rows> shards) {
     const std::vector<std::string> names = used_columns();
     const std::set<std::string> used(names.begin(), names.end());
     std::erase_if(table.columns,
                   [&](const table::Column& one) { return !used.contains(one.name); });
-    for (table::Table& part : table::split_up(std::move(table), std::move(shards))) {
+    for (table::Table& part : table::split_table(std::move(table), std::move(shards))) {
       give_back_freed_memory();
       encoded_.push_back(signature_.shard(part, rows_from(0, part.rows())));
       part = {};
     }
   }
 
-  /// No table is left after this.
+  /// Encodes the training and validation tables into shards, consuming both tables.
   void encode_tables() {
     std::vector<Rows> of_training = shards_;
     if (!data_.validation) {
@@ -471,28 +485,28 @@ class JobMaker {
     for (const ml::Shard& shard : training_shards()) {
       are_bytes = are_bytes && std::holds_alternative<std::vector<std::uint8_t>>(shard.values);
     }
-    // The default was found on small whole numbers as they are. On others the slow start of gd
-    // looks like its end.
-    if (wishes_.keeps_files() && !wishes_.given.contains("min-loss-change") &&
-        (!are_bytes || wishes_.standardize != Standardize::kNo)) {
+    // The default tolerance was tuned on small unscaled integers. On other data it mistakes the
+    // slow start of gradient descent for convergence.
+    if (options_.shards_by_file() && !options_.given.contains("min-loss-change") &&
+        (!are_bytes || options_.standardize != Standardize::kNo)) {
       plan().rule.min_loss_change = 0;
     }
-    if (wishes_.quorum) {
-      plan().quorum = quorum_of(*wishes_.quorum, shards_.size());
-      plan().round_deadline = wishes_.round_deadline;
+    if (options_.quorum) {
+      plan().quorum = quorum_of(*options_.quorum, shards_.size());
+      plan().round_deadline = options_.round_deadline;
     }
   }
 
-  /// Weights mean nothing without the standardization that they were trained with, so a model
-  /// brings its own. Targets are always standardized, whatever their unit.
+  /// Chooses the standardization. A warm start must reuse the one its weights were trained with.
+  /// Otherwise regression targets are always standardized, and features only on request.
   void standardize() {
     ml::Standardization& all = plan().rule.standardization;
-    if (start_) {
-      all = start_->standardization();
-    } else if (wishes_.standardize != Standardize::kNo) {
+    if (warm_start_) {
+      all = warm_start_->standardization();
+    } else if (options_.standardize != Standardize::kNo) {
       all = ml::standardization_of(training_shards());
     } else if (!has_classes()) {
-      all = ml::standardization_of(targets_alone(training_shards()));
+      all = ml::standardization_of(targets_only(training_shards()));
       all.mean.insert(all.mean.begin(), signature_.encoder.features(), 0);
       all.deviation.insert(all.deviation.begin(), signature_.encoder.features(), 1);
     }
@@ -510,62 +524,62 @@ class JobMaker {
         plan().validation.push_back(ref);
       }
     }
-    if (start_) {
-      plan().initial_weights = job_.blobs.emplace_back(start_->weights(plan().rule)).ref;
+    if (warm_start_) {
+      plan().initial_weights = job_.blobs.emplace_back(warm_start_->weights(plan().rule)).ref;
     }
   }
 
   void describe() {
-    if (const std::vector<std::string>& files = data_.files.left_out; !files.empty()) {
-      note("files that are left out, since others are called train: " +
-           std::to_string(files.size()) + ", as " + files.front());
+    if (const std::vector<std::string>& files = data_.files.ignored; !files.empty()) {
+      note("files ignored because they are not named like the train* files: " +
+           std::to_string(files.size()) + ", e.g. " + files.front());
     }
     if (damped_ > 0) {
-      note("columns that tell nothing of the label by themselves: " + std::to_string(damped_) +
-           "; they get less weight");
+      note("columns with no individual relation to the label: " + std::to_string(damped_) +
+           "; they are down-weighted");
     }
     if (!held_out_.empty()) {
       note(std::to_string(held_out_.size()) +
-           " rows are held out for validation; --validation FILE names others");
+           " rows are held out for validation; use --validation FILE to supply your own");
     }
-    if (start_ && !data_.validation) {
-      warn("if " + wishes_.init_from +
-           " has learned from these rows, the validation error looks better than it is; "
-           "--validation FILE names others");
+    if (warm_start_ && !data_.validation) {
+      warn("if " + options_.init_from +
+           " was trained on these rows, the validation error is optimistic; "
+           "use --validation FILE to supply unseen rows");
     }
     const std::string topology = topology_text(plan().rule.topology);
     if (plan().rule.search > 0) {
       note("searching among " + std::to_string(plan().rule.search) + " candidates of up to " +
            topology + ": " + std::to_string(plan().rounds) + " fits, of which the last " +
-           std::to_string(ml::network_count(plan().rule)) + " make the model");
+           std::to_string(ml::network_count(plan().rule)) + " form the ensemble");
     } else if (plan().is_ensemble()) {
       note("training " + std::to_string(plan().rule.members) + " networks of " + topology +
-           ", each without its share of the rows");
-    } else if (wishes_.follows_recipe()) {
+           ", one per cross-validation fold");
+    } else if (options_.uses_default_recipe()) {
       note("the table is large: training one network of " + topology + " in " +
            std::to_string(plan().rounds) + " rounds over " + std::to_string(shards_.size()) +
-           " shards; --members N makes an ensemble all the same");
+           " shards; use --members N to train an ensemble instead");
     }
   }
 
   DataSet data_;
-  TrainingWishes wishes_;
-  std::optional<WarmStart> start_;
+  TrainingOptions options_;
+  std::optional<WarmStart> warm_start_;
   Signature signature_;
-  Rows rows_;                            // to learn from
-  Rows held_out_;                        // of the same table
-  std::vector<Rows> shards_;             // of rows_
-  std::vector<Rows> validation_shards_;  // of held_out_, or of the validation table
-  std::vector<ml::Shard> encoded_;       // of both, in this order, until they are blobs
-  std::vector<double> weights_;          // of all rows of the table, or none
-  std::size_t damped_ = 0;               // columns, by the encoder
+  Rows rows_;                            // Training rows.
+  Rows held_out_;                        // Rows of the training table reserved for validation.
+  std::vector<Rows> shards_;             // Partition of rows_.
+  std::vector<Rows> validation_shards_;  // Partition of held_out_ or of the validation table.
+  std::vector<ml::Shard> encoded_;       // Training shards, then validation shards.
+  std::vector<double> weights_;          // Sample weight per table row; empty if unweighted.
+  std::size_t damped_ = 0;               // Number of columns that the encoder down-weights.
   TrainingJob job_;
 };
 
 }  // namespace
 
-TrainingJob make_training_job(DataSet data, TrainingWishes wishes) {
-  return JobMaker(std::move(data), std::move(wishes)).make();
+TrainingJob make_training_job(DataSet data, TrainingOptions options) {
+  return TrainingJobBuilder(std::move(data), std::move(options)).make();
 }
 
 }  // namespace gradmill::engine

@@ -1,24 +1,26 @@
-// From tables and wishes to a job, which gives the same bits in this process and on any nodes.
+// Builds a training job from data and options. The same job can run locally or on a cluster.
 #pragma once
 
 #include <vector>
 
 #include "base/blob.h"
 #include "engine/data_set.h"
-#include "engine/wishes.h"
+#include "engine/training_options.h"
 #include "protocol/job_specification.h"
 
 namespace gradmill::engine {
 
 struct TrainingJob {
   JobSpecification specification;
-  std::vector<Blob> blobs;  ///< Of the specification.
-  table::Schema schema;     ///< What was understood and decided, and what looks wrong.
+  std::vector<Blob> blobs;  ///< The shards and initial weights that the specification refers to.
+  table::Schema schema;     ///< The inferred schema, with notes and warnings for the user.
 };
 
-/// Unless the wishes keep files, the job depends on which rows there are, and not on their files,
-/// order or dialect. Throws Error(kInvalidInput) for tables that nothing can be learned from, and
-/// for whatever a coordinator would refuse.
-[[nodiscard]] TrainingJob make_training_job(DataSet data, TrainingWishes wishes);
+/// Infers the schema, fits the encoder, chooses a training plan and encodes the data into shards.
+///
+/// Except with full-batch gradient descent, the job does not depend on row order, file boundaries
+/// or CSV dialect. Throws Error(kInvalidInput) if the data is unusable (for example, a single class
+/// or too few rows) or if a coordinator would reject the job.
+[[nodiscard]] TrainingJob make_training_job(DataSet data, TrainingOptions options);
 
 }  // namespace gradmill::engine

@@ -13,59 +13,62 @@
 
 namespace gradmill::engine {
 
-WarmStart::WarmStart(TrainingWishes& wishes)
-    : path_(wishes.init_from),
+WarmStart::WarmStart(TrainingOptions& options)
+    : path_(options.init_from),
       model_(exchange::read_model_file(path_)),
       signature_(Signature::of(model_, path_)) {
-  take_targets(wishes);
-  take_network(wishes);
-  if (wishes.rule.smooth_start > 0) {
-    refuse("its weights already, which --smooth-start would spoil");
+  inherit_targets(options);
+  inherit_architecture(options);
+  if (options.rule.smooth_start > 0) {
+    throw_conflict("trained weights, so --smooth-start cannot be used");
   }
-  if (wishes.standardize == Standardize::kAsked &&
+  if (options.standardize == Standardize::kRequested &&
       !ml::changes_features(model_.standardization, model_.topology.features())) {
-    throw invalid_input("--standardize does not go with --init-from " + path_ +
-                        ": that model was trained without");
+    throw invalid_input("--standardize cannot be used with --init-from " + path_ +
+                        ": that model was trained without standardization");
   }
 }
 
-void WarmStart::refuse(const std::string& has) const {
+void WarmStart::throw_conflict(const std::string& has) const {
   throw invalid_input("--init-from: " + path_ + " has " + has);
 }
 
-void WarmStart::take_targets(TrainingWishes& wishes) const {
+void WarmStart::inherit_targets(TrainingOptions& options) const {
   const table::Task task =
       signature_.labels.empty() ? table::Task::kRegression : table::Task::kClassification;
-  if (wishes.columns.task.value_or(task) != task) {
-    refuse("the objective " + std::string(name_of(formats::objective_of(model_.metadata, path_))) +
-           ", the job " + std::string(name_of(wishes.rule.objective)));
+  if (options.columns.task.value_or(task) != task) {
+    throw_conflict("the objective " +
+                   std::string(name_of(formats::objective_of(model_.metadata, path_))) +
+                   ", but the job uses " + std::string(name_of(options.rule.objective)));
   }
-  wishes.columns.task = task;
-  if (wishes.columns.label.empty() && wishes.amounts == 0) {
+  options.columns.task = task;
+  if (options.columns.label.empty() && options.target_count == 0) {
     for (const std::string& target : signature_.encoder.header().targets) {
-      wishes.columns.label += (wishes.columns.label.empty() ? "" : ",") + target;
+      options.columns.label += (options.columns.label.empty() ? "" : ",") + target;
     }
   }
 }
 
-void WarmStart::take_network(TrainingWishes& wishes) const {
+void WarmStart::inherit_architecture(TrainingOptions& options) const {
   const std::vector<std::uint32_t> hidden(model_.topology.units.begin() + 1,
                                           model_.topology.units.end() - 1);
-  if (!wishes.given.insert("hidden").second && wishes.hidden != hidden) {
+  if (!options.given.insert("hidden").second && options.hidden != hidden) {
     ml::Topology asked = {{model_.topology.features(), model_.topology.outputs()}};
-    asked.units.insert(asked.units.begin() + 1, wishes.hidden.begin(), wishes.hidden.end());
-    refuse("the topology " + topology_text(model_.topology) + ", the job " + topology_text(asked));
+    asked.units.insert(asked.units.begin() + 1, options.hidden.begin(), options.hidden.end());
+    throw_conflict("the topology " + topology_text(model_.topology) + ", but the job uses " +
+                   topology_text(asked));
   }
-  wishes.hidden = hidden;
+  options.hidden = hidden;
   const ml::Activation activation =
-      formats::activation_of(model_, path_).value_or(wishes.rule.activation);
-  if (wishes.given.contains("activation") && wishes.rule.activation != activation) {
-    refuse("the activation " + std::string(name_of(activation)) + ", the job " +
-           std::string(name_of(wishes.rule.activation)));
+      formats::activation_of(model_, path_).value_or(options.rule.activation);
+  if (options.given.contains("activation") && options.rule.activation != activation) {
+    throw_conflict("the activation " + std::string(name_of(activation)) + ", but the job uses " +
+                   std::string(name_of(options.rule.activation)));
   }
-  wishes.rule.activation = activation;
-  if (model_.members > 1 && wishes.follows_recipe() && wishes.given.insert("members").second) {
-    wishes.rule.members = model_.members;
+  options.rule.activation = activation;
+  if (model_.members > 1 && options.uses_default_recipe() &&
+      options.given.insert("members").second) {
+    options.rule.members = model_.members;
   }
 }
 

@@ -1,34 +1,35 @@
-// A training that goes on from a model.
+// Warm start: continues training from an existing model.
 #pragma once
 
 #include <string>
 
 #include "base/blob.h"
 #include "engine/signature.h"
-#include "engine/wishes.h"
+#include "engine/training_options.h"
 
 namespace gradmill::engine {
 
-/// The model of --init-from, which brings its topology, labels, encoder and standardization along.
-/// All functions throw Error(kInvalidInput) that names the file, and what does not go with it.
+/// The model given by --init-from. The new job inherits its weights, topology, class labels,
+/// encoder and standardization.
 class WarmStart {
  public:
-  /// Reads the model, and makes `wishes` say what it is.
-  explicit WarmStart(TrainingWishes& wishes);
+  /// Reads the model file and updates `options` to match its task and architecture. Throws
+  /// Error(kInvalidInput), naming the file, if it is unreadable or conflicts with explicit options.
+  explicit WarmStart(TrainingOptions& options);
 
   [[nodiscard]] const Signature& signature() const { return signature_; }
   [[nodiscard]] const ml::Standardization& standardization() const {
     return model_.standardization;
   }
 
-  /// The weights for a job of `rule`. Classes that the model lacks start unlikely; the networks of
-  /// the job take those of the model in turn.
+  /// Returns the initial weights for a job that uses `rule`. New classes start with zero weights
+  /// and the lowest existing bias. Ensemble members cycle through the members of the source model.
   [[nodiscard]] Blob weights(const ml::TrainingRule& rule) const;
 
  private:
-  void take_network(TrainingWishes& wishes) const;
-  void take_targets(TrainingWishes& wishes) const;
-  [[noreturn]] void refuse(const std::string& has) const;
+  void inherit_architecture(TrainingOptions& options) const;
+  void inherit_targets(TrainingOptions& options) const;
+  [[noreturn]] void throw_conflict(const std::string& has) const;
 
   std::string path_;
   formats::ModelFile model_;

@@ -14,8 +14,9 @@
 namespace gradmill::evaluation {
 namespace {
 
-/// Whether the kernels' numbers hold these targets; if not, a round's validation leaves them out.
-bool holds_targets(const ml::TrainingRule& rule, std::span<const double> targets) {
+/// Returns whether the standardized targets fit the kernel's precision. Per-round validation skips
+/// rows that do not, and the metrics must agree with it.
+bool targets_fit_precision(const ml::TrainingRule& rule, std::span<const double> targets) {
   std::size_t column = rule.topology.features();
   return rule.precision != ml::Precision::kFloat ||
          std::all_of(targets.begin(), targets.end(), [&](double target) {
@@ -43,25 +44,25 @@ void Measurement::begin() {
   const auto add = [&](const BlobRef& ref,
                        std::string_view parameters,
                        std::uint32_t first,
-                       std::uint32_t apart) {
+                       std::uint32_t stride) {
     const std::optional<Blob> shard = blobs_.find(ref.digest);
     if (!shard) {
-      throw Error(ErrorCode::kUnavailable, "the shard is no longer here");
+      throw Error(ErrorCode::kUnavailable, "the shard is no longer available");
     }
     const std::uint32_t rows =
-        (formats::view_shard(*shard->bytes).rows - first + apart - 1) / apart;
-    parts_.push_back({*shard, parameters, first, rows, apart});
+        (formats::view_shard(*shard->bytes).rows - first + stride - 1) / stride;
+    parts_.push_back({*shard, parameters, first, rows, stride});
     all += rows;
   };
-  const std::string_view trained = trained_part(plan, round_, *weights_.bytes);
+  const std::string_view trained = trained_weights(plan, round_, *weights_.bytes);
   for (const BlobRef& shard : plan.validation) {
     add(shard, trained, 0, 1);
   }
   if (plan.is_ensemble() && plan.validation.empty()) {
-    const std::uint64_t of_fold = ml::weight_bytes(plan.rule) / plan.rule.members;
-    for (std::uint32_t fold = 0; fold * of_fold < trained.size(); ++fold) {
+    const std::uint64_t fold_bytes = ml::weight_bytes(plan.rule) / plan.rule.members;
+    for (std::uint32_t fold = 0; fold * fold_bytes < trained.size(); ++fold) {
       add(specification_->shards.front(),
-          trained.substr(fold * of_fold, of_fold),
+          trained.substr(fold * fold_bytes, fold_bytes),
           fold,
           plan.rule.members);
     }
@@ -69,21 +70,21 @@ void Measurement::begin() {
   const auto every = static_cast<std::uint32_t>(1 + all / rows_max_);
   for (Part& part : parts_) {
     part.rows = (part.rows + every - 1) / every;
-    part.apart *= every;
+    part.stride *= every;
   }
   scores_.emplace(labels_of(plan), all / every);
 }
 
 bool Measurement::advance() {
-  // Bytes of weights that a thread multiplies with rows in about a millisecond.
+  // Work per call, in weight bytes times rows: about one millisecond on one core.
   constexpr std::uint64_t kBytesAtOnce = 80'000'000;
-  // Softmax and scores cost for each output of a row what so many bytes of weights do.
+  // Cost of softmax and scoring per output, in equivalent weight bytes.
   constexpr std::uint64_t kBytesOfOutput = 500;
   if (!scores_) {
     begin();
   }
   if (part_ == parts_.size()) {
-    return scores_->rank();
+    return scores_->advance_auc();
   }
   Part& part = parts_[part_];
   const ml::TrainingRule& rule = specification_->training().rule;
@@ -96,12 +97,14 @@ bool Measurement::advance() {
                                                                 rule.standardization,
                                                                 std::string(part.parameters)}));
   }
-  const std::uint64_t of_row = part.parameters.size() + kBytesOfOutput * rule.topology.outputs();
-  const auto at_once =
-      static_cast<std::uint32_t>(std::clamp<std::uint64_t>(kBytesAtOnce / of_row, 16, 2048));
-  const std::uint32_t rows = std::min(part.rows, at_once);
-  score(formats::decode_rows(formats::view_shard(*part.shard.bytes), part.first, rows, part.apart));
-  part.first += rows * part.apart;
+  const std::uint64_t cost_per_row =
+      part.parameters.size() + kBytesOfOutput * rule.topology.outputs();
+  const auto chunk_rows =
+      static_cast<std::uint32_t>(std::clamp<std::uint64_t>(kBytesAtOnce / cost_per_row, 16, 2048));
+  const std::uint32_t rows = std::min(part.rows, chunk_rows);
+  score(
+      formats::decode_rows(formats::view_shard(*part.shard.bytes), part.first, rows, part.stride));
+  part.first += rows * part.stride;
   part.rows -= rows;
   if (part.rows == 0 && ++part_ < parts_.size() &&
       parts_[part_].parameters.data() != part.parameters.data()) {
@@ -116,22 +119,23 @@ void Measurement::score(const ml::Shard& rows) {
   ml::RowsView view = {.rows = rows.rows, .features = rows.features, .values = {}};
   std::visit([&](const auto& values) { view.values = values.data(); }, rows.values);
   std::vector<double> outputs(std::size_t{rows.rows} * width);
-  predictor_->tell(view, outputs.data());
+  predictor_->predict_outputs(view, outputs.data());
   for (std::size_t row = 0; row < rows.rows; ++row) {
-    const std::span<const double> said(&outputs[row * width], width);
-    const bool has_none = std::isnan(said.front());
-    if (rows.amounts > 0 &&
-        (has_none || !holds_targets(rule, {&rows.targets[row * width], width}))) {
+    const std::span<const double> row_outputs(&outputs[row * width], width);
+    const bool has_none = std::isnan(row_outputs.front());
+    if (rows.target_count > 0 &&
+        (has_none || !targets_fit_precision(rule, {&rows.targets[row * width], width}))) {
       ++rows_left_out_;
-    } else if (rows.amounts > 0) {
-      scores_->add({&rows.targets[row * width], width}, said);
+    } else if (rows.target_count > 0) {
+      scores_->add({&rows.targets[row * width], width}, row_outputs);
     } else if (has_none) {
       scores_->add(rows.labels[row], width, {});
     } else {
       scores_->add(
           rows.labels[row],
-          static_cast<std::uint32_t>(std::max_element(said.begin(), said.end()) - said.begin()),
-          said);
+          static_cast<std::uint32_t>(std::max_element(row_outputs.begin(), row_outputs.end()) -
+                                     row_outputs.begin()),
+          row_outputs);
     }
   }
 }

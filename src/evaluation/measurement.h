@@ -1,4 +1,4 @@
-// All metrics of the weights of a job.
+// Computes the full set of validation metrics for a job's weights.
 #pragma once
 
 #include <cstddef>
@@ -15,35 +15,34 @@
 
 namespace gradmill::evaluation {
 
-/// Takes the validation rows of a job through its model after a round, a piece at a time. An
-/// ensemble without such rows is measured by cross-validation: each member so far on its fold. For
-/// one thread at a time.
+/// Incrementally evaluates a job's model on its validation rows. An ensemble without validation
+/// rows is cross-validated: each trained member predicts its held-out fold. Not thread-safe.
 class Measurement {
  public:
-  /// The job's shards must be in `blobs` at the first advance(), or that throws
-  /// Error(kUnavailable). Of more rows than `rows_max` it takes an even sample.
+  /// Prepares to evaluate `weights` as of `round`, subsampling evenly to about `rows_max` rows. The
+  /// first advance() throws Error(kUnavailable) if the job's shards are not in `blobs`.
   Measurement(std::shared_ptr<const JobSpecification> specification,
               BlobCache& blobs,
               std::uint32_t round,
               Blob weights,
               std::uint64_t rows_max = UINT64_MAX);
 
-  /// Does about a millisecond of it; whether there is more to do.
+  /// Performs about one millisecond of evaluation. Returns true while work remains.
   [[nodiscard]] bool advance();
 
-  /// Once nothing is left.
+  /// Returns the accumulated scores. Call only after advance() has returned false.
   [[nodiscard]] const Scores& scores() const { return *scores_; }
-  /// Rows whose amounts are too large for the model, and which the scores lack.
+  /// Returns the number of regression rows skipped because a target or prediction overflowed.
   [[nodiscard]] std::uint64_t rows_left_out() const { return rows_left_out_; }
 
  private:
-  /// Rows of a shard that are still to go through the same networks.
+  /// A strided range of shard rows that remain to be evaluated with the same parameters.
   struct Part {
     Blob shard;
     std::string_view parameters;
     std::uint32_t first = 0;
     std::uint32_t rows = 0;
-    std::uint32_t apart = 1;
+    std::uint32_t stride = 1;
   };
 
   void begin();

@@ -13,7 +13,7 @@ namespace {
 constexpr std::uint64_t kProbabilitiesKept = 1U << 20U;
 constexpr std::uint64_t kExamplesKept = 1000;
 
-/// The mean of some values; not a number of none.
+/// A running mean, which is NaN until a value is added.
 struct Mean {
   double sum = 0;
   double count = 0;
@@ -27,7 +27,7 @@ struct Mean {
   }
 };
 
-Metrics finite_ones(Metrics metrics) {
+Metrics finite_metrics(Metrics metrics) {
   std::erase_if(metrics, [](const auto& one) { return !std::isfinite(one.second); });
   return metrics;
 }
@@ -40,18 +40,20 @@ Scores::Scores(std::vector<std::string> labels, std::uint64_t rows)
       example_every_(1 + rows / kExamplesKept),
       classes_(labels_.size()) {}
 
-void Scores::add(std::uint32_t label, std::uint32_t answer, std::span<const double> probabilities) {
+void Scores::add(std::uint32_t label,
+                 std::uint32_t predicted,
+                 std::span<const double> probabilities) {
   constexpr double kLeast = 1e-15;
   const bool is_known = label < classes_.size();
   ++rows_;
   if (is_known) {
     ++classes_[label].rows;
-    classes_[label].right += label == answer ? 1 : 0;
+    classes_[label].correct += label == predicted ? 1 : 0;
   }
-  if (answer < classes_.size()) {
-    ++classes_[answer].answers;
+  if (predicted < classes_.size()) {
+    ++classes_[predicted].predictions;
     if (is_known) {
-      ++confusions_[{label, answer}];
+      ++confusions_[{label, predicted}];
     }
   }
   if (probabilities.empty()) {
@@ -61,30 +63,30 @@ void Scores::add(std::uint32_t label, std::uint32_t answer, std::span<const doub
   log_loss_ -= ml::exact_log(is_known ? std::max(probabilities[label], kLeast) : kLeast);
   for (std::size_t k = 0; k < classes_.size(); ++k) {
     if (k == label) {
-      classes_[k].roc.add_own(static_cast<float>(probabilities[k]));
+      classes_[k].roc.add_positive(static_cast<float>(probabilities[k]));
     } else if (is_sampled) {
-      classes_[k].roc.add_other(static_cast<float>(probabilities[k]));
+      classes_[k].roc.add_negative(static_cast<float>(probabilities[k]));
     }
   }
 }
 
-void Scores::add(std::span<const double> targets, std::span<const double> amounts) {
+void Scores::add(std::span<const double> targets, std::span<const double> predicted) {
   targets_.resize(targets.size());
   if (rows_++ % example_every_ == 0) {
-    examples_.emplace_back(targets.front(), amounts.front());
+    examples_.emplace_back(targets.front(), predicted.front());
   }
   for (std::size_t k = 0; k < targets.size(); ++k) {
-    OfTarget& sums = targets_[k];
+    TargetSums& sums = targets_[k];
     const long double target = targets[k];
     const long double from_mean = target - sums.mean;  // Welford, 1962.
     sums.mean += from_mean / static_cast<long double>(rows_);
     sums.spread += from_mean * (target - sums.mean);
-    sums.squares += (amounts[k] - target) * (amounts[k] - target);
-    sums.distances += std::abs(amounts[k] - target);
+    sums.squares += (predicted[k] - target) * (predicted[k] - target);
+    sums.absolute_errors += std::abs(predicted[k] - target);
   }
 }
 
-bool Scores::rank() {
+bool Scores::advance_auc() {
   if (ranked_ < classes_.size() && !classes_[ranked_].roc.advance()) {
     ++ranked_;
   }
@@ -92,23 +94,25 @@ bool Scores::rank() {
 }
 
 Metrics Scores::metrics() const {
-  return rows_ == 0 ? Metrics() : finite_ones(classes_.empty() ? of_amounts() : of_classes());
+  return rows_ == 0
+             ? Metrics()
+             : finite_metrics(classes_.empty() ? regression_metrics() : classification_metrics());
 }
 
-Metrics Scores::of_classes() const {
+Metrics Scores::classification_metrics() const {
   Metrics all;
-  double right = 0;
+  double correct = 0;
   Mean recall;
   Mean f1;
   Mean auc;
   for (std::size_t k = 0; k < classes_.size(); ++k) {
-    const OfClass& one = classes_[k];
-    right += one.right;
+    const ClassCounts& one = classes_[k];
+    correct += one.correct;
     if (one.rows > 0) {
-      recall.add(one.right / one.rows);
+      recall.add(one.correct / one.rows);
     }
-    if (one.rows + one.answers > 0) {
-      const double own_f1 = 2 * one.right / (one.rows + one.answers);
+    if (one.rows + one.predictions > 0) {
+      const double own_f1 = 2 * one.correct / (one.rows + one.predictions);
       f1.add(own_f1);
       if (classes_.size() <= kClassesNamed) {
         all[std::string(kF1Of) + labels_[k]] = own_f1;
@@ -119,8 +123,8 @@ Metrics Scores::of_classes() const {
     }
   }
   const auto rows = static_cast<double>(rows_);
-  all["error"] = (rows - right) / rows;
-  all["accuracy"] = right / rows;
+  all["error"] = (rows - correct) / rows;
+  all["accuracy"] = correct / rows;
   all["balanced_accuracy"] = recall.value();
   all["f1"] = f1.value();
   all["auc"] = auc.value();
@@ -128,36 +132,46 @@ Metrics Scores::of_classes() const {
   return all;
 }
 
-Metrics Scores::of_amounts() const {
+Metrics Scores::regression_metrics() const {
   const auto count = static_cast<long double>(rows_ * targets_.size());
   long double squares = 0;
-  long double distances = 0;
+  long double absolute_errors = 0;
   Mean r2;
-  for (const OfTarget& one : targets_) {
+  for (const TargetSums& one : targets_) {
     squares += one.squares;
-    distances += one.distances;
+    absolute_errors += one.absolute_errors;
     r2.add(one.spread > 0 ? static_cast<double>(1 - one.squares / one.spread) : 0);
   }
   return {{"rmse", static_cast<double>(std::sqrt(squares / count))},
-          {"mae", static_cast<double>(distances / count)},
+          {"mae", static_cast<double>(absolute_errors / count)},
           {"r2", r2.value()}};
+}
+
+double Scores::auc_null_standard_error() const {
+  Mean mean;
+  for (const ClassCounts& one : classes_) {
+    if (const std::optional<double> error = one.roc.null_standard_error()) {
+      mean.add(*error);
+    }
+  }
+  return mean.value();
 }
 
 Metrics Scores::baseline() const {
   const auto rows = static_cast<double>(rows_);
   if (!targets_.empty()) {
     long double spread = 0;
-    for (const OfTarget& one : targets_) {
+    for (const TargetSums& one : targets_) {
       spread += one.spread / static_cast<long double>(targets_.size());
     }
-    return finite_ones({{"rmse", static_cast<double>(std::sqrt(spread / rows))}, {"r2", 0}});
+    return finite_metrics({{"rmse", static_cast<double>(std::sqrt(spread / rows))}, {"r2", 0}});
   }
-  double commonest = 0;
+  double majority = 0;
   double entropy = 0;
   double classes = 0;
-  for (const OfClass& one : classes_) {
+  for (const ClassCounts& one : classes_) {
     if (one.rows > 0) {
-      commonest = std::max(commonest, one.rows / rows);
+      majority = std::max(majority, one.rows / rows);
       entropy -= one.rows / rows * ml::exact_log(one.rows / rows);
       ++classes;
     }
@@ -165,10 +179,10 @@ Metrics Scores::baseline() const {
   if (classes == 0) {
     return {};
   }
-  return {{"error", 1 - commonest},
-          {"accuracy", commonest},
+  return {{"error", 1 - majority},
+          {"accuracy", majority},
           {"balanced_accuracy", 1 / classes},
-          {"f1", 2 * commonest / (1 + commonest) / classes},
+          {"f1", 2 * majority / (1 + majority) / classes},
           {"auc", 0.5},
           {"log_loss", entropy}};
 }

@@ -1,4 +1,4 @@
-// From answers and what is true to metrics, as scikit-learn defines them.
+// Classification and regression metrics, following the definitions of scikit-learn.
 #pragma once
 
 #include <cstddef>
@@ -9,61 +9,66 @@
 #include <utility>
 #include <vector>
 
-#include "evaluation/roc_area.h"
+#include "evaluation/roc_auc.h"
 #include "protocol/metric.h"
 
 namespace gradmill::evaluation {
 
-/// Collects the answers of one model, a row at a time. Its arithmetic is the same on all machines.
-/// Not thread-safe.
+/// Accumulates a model's predictions row by row and computes metrics from them. Results are
+/// reproducible across machines. Not thread-safe.
 class Scores {
  public:
-  /// Rows by their label and the class that the model says.
+  /// A sparse confusion matrix: row counts keyed by (actual class, predicted class).
   using Confusions = std::map<std::pair<std::uint32_t, std::uint32_t>, std::uint64_t>;
 
-  /// `labels` are those of the model, none if it tells amounts; about `rows` rows are to come.
+  /// Creates an accumulator for the class `labels` (empty for regression). `rows` is the expected
+  /// number of rows and determines the subsampling rates.
   Scores(std::vector<std::string> labels, std::uint64_t rows);
 
-  /// A label or an answer beyond the classes is one that the model does not know, or none, and
-  /// wrong. `probabilities` are those of all classes, or empty.
-  void add(std::uint32_t label, std::uint32_t answer, std::span<const double> probabilities);
-  void add(std::span<const double> targets, std::span<const double> amounts);
+  /// Adds one classification result. An out-of-range index denotes an unknown label or a missing
+  /// prediction and counts as an error. `probabilities` has one entry per class, or is empty.
+  void add(std::uint32_t label, std::uint32_t predicted, std::span<const double> probabilities);
+  /// Adds one regression result. Both spans have one entry per target.
+  void add(std::span<const double> targets, std::span<const double> predicted);
 
-  /// For who must not be busy for long: after the last row, does a part of what would take
-  /// metrics() long. A part sorts half a million probabilities at most. Whether there is more to
-  /// do.
-  [[nodiscard]] bool rank();
+  /// Performs a bounded part of the AUC computation, so that a later metrics() call is fast. Call
+  /// it, optionally, after adding the last row. Returns true while work remains.
+  [[nodiscard]] bool advance_auc();
 
   [[nodiscard]] std::uint64_t rows() const { return rows_; }
   [[nodiscard]] const Confusions& confusions() const { return confusions_; }
 
-  /// The first target and its amount, of evenly spread rows: 1000 at most.
+  /// Returns (actual, predicted) pairs of the first regression target for up to 1000 sampled rows.
   [[nodiscard]] const std::vector<std::pair<double, double>>& examples() const { return examples_; }
-  /// Those of kMetrics that the rows allow. auc, of each class against the rest, f1 and
-  /// balanced_accuracy are means over the classes, r2 is one over the targets. Beyond a million
-  /// probabilities, auc compares the rows of a class with an even sample of the others.
+  /// Returns all metrics that are defined for the rows added so far.
+  ///
+  /// `auc` (one-vs-rest), `f1` and `balanced_accuracy` are macro averages; `r2` is averaged over
+  /// the targets. Beyond a million probabilities, `auc` subsamples the negative examples.
   [[nodiscard]] Metrics metrics() const;
-  /// What one gets who does not look at the features: always the commonest label, or the mean. It
-  /// lacks mae.
+  /// Returns an upper bound on the standard error of `auc` for an uninformative model, exact for
+  /// two classes without ties. Returns NaN if `auc` is undefined.
+  [[nodiscard]] double auc_null_standard_error() const;
+  /// Returns the metrics, except `mae`, of a baseline that ignores the features and predicts the
+  /// majority class or the mean.
   [[nodiscard]] Metrics baseline() const;
 
  private:
-  struct OfClass {
+  struct ClassCounts {
     double rows = 0;
-    double answers = 0;
-    double right = 0;
-    RocArea roc;  // by its probability
+    double predictions = 0;
+    double correct = 0;
+    RocAuc roc;  // Scored by the predicted probability of this class.
   };
-  /// The square of a double may be too large for one.
-  struct OfTarget {
+  /// Running sums for one regression target, in long double because squares can overflow a double.
+  struct TargetSums {
     long double mean = 0;
-    long double spread = 0;   // squares about the mean
-    long double squares = 0;  // of the errors
-    long double distances = 0;
+    long double spread = 0;   // Sum of squared deviations from the mean.
+    long double squares = 0;  // Sum of squared errors.
+    long double absolute_errors = 0;
   };
 
-  [[nodiscard]] Metrics of_classes() const;
-  [[nodiscard]] Metrics of_amounts() const;
+  [[nodiscard]] Metrics classification_metrics() const;
+  [[nodiscard]] Metrics regression_metrics() const;
 
   std::vector<std::string> labels_;
   std::uint64_t sampled_every_;
@@ -71,9 +76,9 @@ class Scores {
   std::uint64_t rows_ = 0;
   std::uint64_t rows_with_probabilities_ = 0;
   double log_loss_ = 0;
-  std::vector<OfClass> classes_;
-  std::size_t ranked_ = 0;  // classes
-  std::vector<OfTarget> targets_;
+  std::vector<ClassCounts> classes_;
+  std::size_t ranked_ = 0;  // Number of classes whose AUC is complete.
+  std::vector<TargetSums> targets_;
   Confusions confusions_;
   std::vector<std::pair<double, double>> examples_;
 };

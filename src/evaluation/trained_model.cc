@@ -31,35 +31,50 @@ std::string rounded_text(double value) {
   return text.str();
 }
 
-/// By how much luck alone beats guessing: a standard error of a share of rows, else a hundredth.
-double margin_of(const Metric& metric, double guessed, std::uint64_t rows) {
+/// Returns the gain over the baseline that chance can explain: one binomial standard error for a
+/// proportion, and 1% for other metrics.
+double chance_margin(const Metric& metric, double baseline_value, std::uint64_t rows) {
   if (ml::has_classes(metric.objective) && metric.name != "log_loss") {
-    return std::sqrt(guessed * (1 - guessed) / static_cast<double>(rows));
+    return std::sqrt(baseline_value * (1 - baseline_value) / static_cast<double>(rows));
   }
-  return guessed / 100;
+  return baseline_value / 100;
 }
 
-/// The same where each member has kept the epoch that suited its own fold best, which makes noise
-/// look learnt: on random labels that gained up to three standard errors.
-double margin_of_folds(const Metric& metric, double guessed, std::uint64_t rows) {
+/// Returns the chance margin for out-of-fold metrics. They are optimistic because each member keeps
+/// the best epoch on its own fold; on random labels this gained up to three standard errors.
+double out_of_fold_margin(const Metric& metric, double baseline_value, std::uint64_t rows) {
   const double of_epochs = ml::has_classes(metric.objective) && metric.name != "log_loss"
-                               ? 3 * margin_of(metric, guessed, rows)
-                               : guessed * std::max(0.01, 8 / static_cast<double>(rows));
-  const double to_perfect = metric.higher_is_better ? 1 - guessed : guessed;
+                               ? 3 * chance_margin(metric, baseline_value, rows)
+                               : baseline_value * std::max(0.01, 8 / static_cast<double>(rows));
+  const double to_perfect = metric.higher_is_better ? 1 - baseline_value : baseline_value;
   return std::min(of_epochs, 0.75 * to_perfect);
 }
 
-const char* advice_against_guessing(const TrainingPlan& plan, double error_of_guessing) {
+/// Returns whether the classes are imbalanced and the AUC is clearly above chance. A calibrated
+/// model may never predict a rare class, so its error rate can equal the baseline's even though its
+/// probabilities are useful.
+bool ranks_rare_classes_well(const Scores& scores, const Metrics& metrics, double baseline_error) {
+  constexpr double kMinorityShareMax = 1.0 / 3;
+  constexpr double kAucGainMin = 0.1;
+  constexpr double kStandardErrors = 4;  // Allows for selecting the best epoch on the same rows.
+  const auto auc = metrics.find("auc");
+  return auc != metrics.end() && baseline_error < kMinorityShareMax &&
+         auc->second - 0.5 >
+             std::max(kAucGainMin, kStandardErrors * scores.auc_null_standard_error());
+}
+
+const char* poor_model_advice(const TrainingPlan& plan, double baseline_error) {
   constexpr double kRare = 0.2;
   if (plan.rule.optimizer == ml::Optimizer::kGd && plan.rule.min_loss_change > 0) {
-    return "try more rounds, or --min-loss-change 0, so that no task ends early";
+    return "try more rounds, or --min-loss-change 0 so that tasks do not stop early";
   }
   if (!plan.is_ensemble()) {
-    return "try it without hyper-parameters";
+    return "try the default hyperparameters";
   }
-  const bool has_rare_classes = ml::has_classes(plan.rule.objective) && error_of_guessing < kRare;
-  return has_rare_classes && plan.metric.empty() ? "for rare classes try --class-weight balanced"
-                                                 : "do the columns tell anything of the label?";
+  const bool has_rare_classes = ml::has_classes(plan.rule.objective) && baseline_error < kRare;
+  return has_rare_classes && plan.metric.empty()
+             ? "for rare classes try --class-weight balanced"
+             : "check that the features are related to the label";
 }
 
 }  // namespace
@@ -70,16 +85,17 @@ std::vector<std::string> labels_of(const TrainingPlan& plan) {
              : plan.table.labels;
 }
 
-std::string_view trained_part(const TrainingPlan& plan,
-                              std::uint32_t round,
-                              std::string_view weights) {
+std::string_view trained_weights(const TrainingPlan& plan,
+                                 std::uint32_t round,
+                                 std::string_view weights) {
   return plan.is_ensemble()
              ? weights.substr(0,
                               ml::networks_after(plan.rule, round) * ml::network_bytes(plan.rule))
              : weights;
 }
 
-formats::ModelFile model_frame(const JobSpecification& specification, const Outcome& outcome) {
+formats::ModelFile model_without_weights(const JobSpecification& specification,
+                                         const Outcome& outcome) {
   const TrainingPlan& plan = specification.training();
   const ml::TrainingRule& rule = plan.rule;
   formats::ModelFile model;
@@ -88,12 +104,12 @@ formats::ModelFile model_frame(const JobSpecification& specification, const Outc
   model.standardization = rule.standardization;
   model.members = plan.is_ensemble() ? ml::networks_after(rule, outcome.round) : 1;
   if (model.members == 0) {
-    throw Error(ErrorCode::kNotFound, "the search ended before it had a model");
+    throw Error(ErrorCode::kNotFound, "the search ended before it produced a model");
   }
   const bool is_bare =
       model.members == 1 && plan.table.encoder.empty() && plan.table.labels.empty();
   auto& metadata = model.metadata;
-  metadata["format"] = is_bare ? formats::kFormatOfNetwork : formats::kFormatOfTableModel;
+  metadata["format"] = is_bare ? formats::kNetworkFormat : formats::kTableModelFormat;
   metadata["topology"] = topology_text(rule.topology);
   metadata["activation"] = name_of(rule.activation);
   metadata["job"] = outcome.job;
@@ -127,7 +143,7 @@ void check_model_fits_file(const JobSpecification& specification) {
   if (specification.prediction() != nullptr) {
     return;
   }
-  // For the other metrics, and for the layers that a search chooses.
+  // Reserve header space for the remaining metrics and for the layers that a search may choose.
   constexpr std::size_t kSpareBytes = 256U << 10U;
   const TrainingPlan& plan = specification.training();
   Outcome last = {.job = std::string(kSpareBytes, ' '), .round = plan.rounds};
@@ -136,19 +152,19 @@ void check_model_fits_file(const JobSpecification& specification) {
       last.metrics[std::string(kF1Of) + label] = 0;
     }
   }
-  const formats::ModelFile model = model_frame(specification, last);
+  const formats::ModelFile model = model_without_weights(specification, last);
   try {
     static_cast<void>(formats::encode_model_header(model));
   } catch (const Error&) {
     throw invalid_input(
-        "the labels of the classes and the names and words of the columns are together too long "
-        "for a model file; shorten them, or leave out columns by --ignore");
+        "the class labels, column names and categories are together too long "
+        "for a model file; shorten them, or use --ignore to exclude columns");
   }
 }
 
-Metrics metrics_in(const formats::ModelFile& model) try {
-  constexpr std::size_t kBytesMax = 1U << 20U;  // An answer must hold them.
-  return formats::parse_strict_json(model.said("metrics").substr(0, kBytesMax), "metrics")
+Metrics stored_metrics(const formats::ModelFile& model) try {
+  constexpr std::size_t kBytesMax = 1U << 20U;  // The metrics must fit in an RPC response.
+  return formats::parse_strict_json(model.metadata_value("metrics").substr(0, kBytesMax), "metrics")
       .get<Metrics>();
 } catch (const Error&) {
   return {};
@@ -156,12 +172,13 @@ Metrics metrics_in(const formats::ModelFile& model) try {
   return {};
 }
 
-std::vector<std::pair<std::string, std::string>> rule_in(const formats::ModelFile& model) {
-  // An answer must hold them.
+std::vector<std::pair<std::string, std::string>> stored_hyperparameters(
+    const formats::ModelFile& model) {
+  // The hyperparameters must fit in an RPC response.
   constexpr std::size_t kPartsMax = 64;
   constexpr std::size_t kPartBytesMax = 1'000;
   std::vector<std::pair<std::string, std::string>> rule;
-  const std::string text = model.said("hyperparameters");
+  const std::string text = model.metadata_value("hyperparameters");
   for (std::size_t begin = 0; begin < text.size() && rule.size() < kPartsMax;) {
     const std::string part = text.substr(begin, text.find(", ", begin) - begin);
     begin += part.size() + 2;
@@ -173,8 +190,8 @@ std::vector<std::pair<std::string, std::string>> rule_in(const formats::ModelFil
   return rule;
 }
 
-std::string metric_in(const formats::ModelFile& model, ml::Objective objective) {
-  for (const auto& [name, value] : rule_in(model)) {
+std::string stored_selection_metric(const formats::ModelFile& model, ml::Objective objective) {
+  for (const auto& [name, value] : stored_hyperparameters(model)) {
     for (const Metric& metric : kMetrics) {
       if (name == "metric" && metric.name == value && metric.objective == objective) {
         return value;
@@ -184,51 +201,57 @@ std::string metric_in(const formats::ModelFile& model, ml::Objective objective) 
   return "";
 }
 
-std::string doubt_about(const TrainingPlan& plan,
-                        const Scores& scores,
-                        const Metrics& metrics,
-                        std::span<const double> errors) {
+std::string quality_warning(const TrainingPlan& plan,
+                            const Scores& scores,
+                            const Metrics& metrics,
+                            std::span<const double> errors) {
   const bool has_classes = ml::has_classes(plan.rule.objective);
   const Metrics baseline = scores.baseline();
   const Metric& error = metric_called("", plan.rule.objective);
-  const double error_of_guessing = value_of(error, baseline).value_or(0);
+  const double baseline_error = value_of(error, baseline).value_or(0);
   if (has_classes && plan.rule.topology.classes() == 1) {
-    return "the model has one class alone; is the label in another column? --label NAME says so";
+    return "the model has only one class; use --label NAME if the label is in another column";
   }
   if (has_classes && baseline.empty() && scores.rows() > 0) {
-    return "no validation row has a label that the model knows; are the labels spelled alike?";
+    return "no validation row has a label that the model knows; check the spelling of the labels";
   }
-  if (error_of_guessing == 0) {
-    return "";  // Validation rows that are all alike tell nothing about that.
+  if (baseline_error == 0) {
+    return "";  // No model can beat the baseline on constant validation labels.
   }
-  constexpr double kFar = 0.2;  // Of the way from no error to that of guessing.
+  constexpr double kFar = 0.2;  // Tolerated deterioration, as a fraction of the baseline error.
   const auto best = std::min_element(errors.begin(), errors.end());
   if (!plan.is_ensemble() && (plan.metric.empty() || !plan.takes_best_round()) && !errors.empty() &&
-      errors.back() - *best > kFar * std::max(error_of_guessing, *best) +
-                                  margin_of(error, error_of_guessing, scores.rows())) {
-    return "the training ended far worse than its best: validation error " +
-           rounded_text(errors.back()) + " after " + rounded_text(*best) +
-           (plan.takes_best_round() ? ", which is kept" : "; --early-stop N keeps the best") +
-           "; a smaller --eta may help";
+      errors.back() - *best > kFar * std::max(baseline_error, *best) +
+                                  chance_margin(error, baseline_error, scores.rows())) {
+    return "training ended far worse than its best round: final validation error " +
+           rounded_text(errors.back()) + ", best " + rounded_text(*best) +
+           (plan.takes_best_round() ? " (the best round is kept)"
+                                    : "; use --early-stop N to keep the best round") +
+           "; a smaller --learning-rate may help";
   }
-  if (!has_classes && value_of(error, metrics) > 10 * error_of_guessing) {
-    return "the model is far worse than always guessing the mean; a smaller --eta may help, unless "
-           "the validation rows are unlike all others";
+  if (!has_classes && value_of(error, metrics) > 10 * baseline_error) {
+    return "the model is far worse than always guessing the mean; try a smaller --learning-rate, "
+           "and check that the validation data resembles the training data";
   }
   const Metric& asked = metric_called(plan.metric, plan.rule.objective);
   const Metric& metric = has_classes && value_of(asked, metrics) ? asked : error;
-  const double guessed = *value_of(metric, baseline);
-  const double reached = value_of(metric, metrics).value_or(guessed);
-  const double gain = metric.cost(guessed) - metric.cost(reached);
-  const bool seems_better = gain > margin_of(metric, guessed, scores.rows());
+  const double baseline_value = *value_of(metric, baseline);
+  const double reached = value_of(metric, metrics).value_or(baseline_value);
+  const double gain = metric.cost(baseline_value) - metric.cost(reached);
+  const bool seems_better = gain > chance_margin(metric, baseline_value, scores.rows());
   if (seems_better && (!plan.validation.empty() || !plan.is_ensemble() ||
-                       gain > margin_of_folds(metric, guessed, scores.rows()))) {
+                       gain > out_of_fold_margin(metric, baseline_value, scores.rows()))) {
     return "";
   }
-  return std::string(seems_better ? "by so few rows the model may be" : "the model is") +
-         " no better than always guessing the " + (has_classes ? "commonest label: " : "mean: ") +
-         std::string(metric.name) + ' ' + rounded_text(reached) + " against " +
-         rounded_text(guessed) + "; " + advice_against_guessing(plan, error_of_guessing);
+  // A good ranking does not excuse predictions that are significantly worse than the baseline.
+  if (gain > -3 * chance_margin(metric, baseline_value, scores.rows()) &&
+      ranks_rare_classes_well(scores, metrics, baseline_error)) {
+    return "";
+  }
+  return std::string(seems_better ? "with so few rows, the model may be" : "the model is") +
+         " no better than always guessing the " + (has_classes ? "majority class: " : "mean: ") +
+         std::string(metric.name) + ' ' + rounded_text(reached) + " versus " +
+         rounded_text(baseline_value) + "; " + poor_model_advice(plan, baseline_error);
 }
 
 }  // namespace gradmill::evaluation

@@ -1,4 +1,4 @@
-// What a training came to: its model file, and whether that is to be trusted.
+// The result of training: model metadata and diagnostics of model quality.
 #pragma once
 
 #include <cstdint>
@@ -15,47 +15,53 @@
 
 namespace gradmill::evaluation {
 
-/// The round whose weights are the result of a job.
+/// Identifies the round selected as a job's result, together with its validation metrics.
 struct Outcome {
-  std::string job;  ///< Empty: it ran without a coordinator.
+  std::string job;  ///< The job ID; empty for local training.
   std::uint32_t round = 0;
   std::optional<double> validation_error{};
   Metrics metrics{};
 };
 
-/// Of the classes; none for amounts.
+/// Returns the class labels by class index, or an empty list for regression.
 [[nodiscard]] std::vector<std::string> labels_of(const TrainingPlan& plan);
 
-/// What is trained of a job's weights after a round: all, or the members of an ensemble so far.
-[[nodiscard]] std::string_view trained_part(const TrainingPlan& plan,
-                                            std::uint32_t round,
-                                            std::string_view weights);
+/// Returns the prefix of `weights` that is trained after `round`: the completed members of an
+/// ensemble, or all weights of a single network.
+[[nodiscard]] std::string_view trained_weights(const TrainingPlan& plan,
+                                               std::uint32_t round,
+                                               std::string_view weights);
 
-/// The model without its parameters. Whoever writes the file, it has the same bytes. Throws
-/// Error(kNotFound) for a search that has no member yet.
-[[nodiscard]] formats::ModelFile model_frame(const JobSpecification& specification,
-                                             const Outcome& outcome);
+/// Builds a model file with topology and metadata but no parameters. Client and coordinator both
+/// use it, so they write identical files. Throws Error(kNotFound) if a hyperparameter search has
+/// not trained an ensemble member yet.
+[[nodiscard]] formats::ModelFile model_without_weights(const JobSpecification& specification,
+                                                       const Outcome& outcome);
 
-/// Throws Error(kInvalidInput) if the model of a job that check_specification() has seen could not
-/// be written. Labels and encoder have bounds of their own, but a file has both, and escapes them.
+/// Throws Error(kInvalidInput) if the job's class labels and encoder, once escaped, would together
+/// exceed the size limit of a model header. The job must have passed check_specification().
 void check_model_fits_file(const JobSpecification& specification);
 
-/// Those that a model's file has; none if it has none that can be read.
-[[nodiscard]] Metrics metrics_in(const formats::ModelFile& model);
+/// Returns the metrics stored in a model's metadata; empty if they are absent or malformed.
+[[nodiscard]] Metrics stored_metrics(const formats::ModelFile& model);
 
-/// Name and value of each hyper-parameter that a model's file has.
-[[nodiscard]] std::vector<std::pair<std::string, std::string>> rule_in(
+/// Returns the hyperparameters stored in a model's metadata, as (name, value) pairs.
+[[nodiscard]] std::vector<std::pair<std::string, std::string>> stored_hyperparameters(
     const formats::ModelFile& model);
 
-/// The metric that the training of the model was told to judge by; empty if its file names none
-/// that `objective` has.
-[[nodiscard]] std::string metric_in(const formats::ModelFile& model, ml::Objective objective);
+/// Returns the name of the selection metric that the model was trained with. Returns an empty
+/// string if the metadata names no metric that is valid for `objective`.
+[[nodiscard]] std::string stored_selection_metric(const formats::ModelFile& model,
+                                                  ml::Objective objective);
 
-/// A sentence for people if the result is no better than guessing, or the training ended far worse
-/// than it once was; else empty. `errors` are those of the validated rounds, in order.
-[[nodiscard]] std::string doubt_about(const TrainingPlan& plan,
-                                      const Scores& scores,
-                                      const Metrics& metrics,
-                                      std::span<const double> errors);
+/// Returns a warning if the model does not beat a constant baseline or if training ended far worse
+/// than its best round, and an empty string otherwise.
+///
+/// With imbalanced classes, an AUC clearly above chance counts as beating the baseline. `metrics`
+/// is scores.metrics(); `errors` holds the error of each validated round, in order.
+[[nodiscard]] std::string quality_warning(const TrainingPlan& plan,
+                                          const Scores& scores,
+                                          const Metrics& metrics,
+                                          std::span<const double> errors);
 
 }  // namespace gradmill::evaluation

@@ -16,56 +16,56 @@ namespace {
 
 // Multiplications that a thread does in about a millisecond.
 constexpr std::uint64_t kWork = 20'000'000;
-// Fewer rows would cost more for the weights, which pass through the cache once a piece.
+// Every chunk streams all weights through the CPU cache, which would dominate with fewer rows.
 constexpr std::uint64_t kRowsMin = 16;
 
-/// Rows of a piece: whole blocks, if there are enough for one.
-std::uint32_t rows_at_once(const ml::Topology& topology) {
-  const std::uint64_t of_row = ml::parameter_count(topology) + topology.features();
-  const std::uint64_t rows = std::max(kRowsMin, kWork / of_row);
+/// Returns the number of rows per chunk, rounded down to whole kernel blocks where possible.
+std::uint32_t rows_per_chunk(const ml::Topology& topology) {
+  const std::uint64_t cost_per_row = ml::parameter_count(topology) + topology.features();
+  const std::uint64_t rows = std::max(kRowsMin, kWork / cost_per_row);
   return static_cast<std::uint32_t>(rows < ml::kBlockRows ? rows
                                                           : rows / ml::kBlockRows * ml::kBlockRows);
 }
 
 }  // namespace
 
-void ValidationRows::cut() {
-  const std::uint32_t at_once = rows_at_once(specification_->training().rule.topology);
+void ValidationRows::split_into_chunks() {
+  const std::uint32_t chunk_rows = rows_per_chunk(specification_->training().rule.topology);
   for (const BlobRef& ref : specification_->training().validation) {
     const std::optional<Blob> shard = blobs_.find(ref.digest);
     if (!shard) {
-      throw Error(ErrorCode::kUnavailable, "the shard is no longer here");
+      throw Error(ErrorCode::kUnavailable, "the shard is no longer available");
     }
     const std::uint32_t rows = formats::view_shard(*shard->bytes).rows;
-    for (std::uint32_t first = 0; first < rows; first += std::min(at_once, rows - first)) {
-      pieces_.push_back({*shard, first, std::min(at_once, rows - first), nullptr});
+    for (std::uint32_t first = 0; first < rows; first += std::min(chunk_rows, rows - first)) {
+      chunks_.push_back({*shard, first, std::min(chunk_rows, rows - first), nullptr});
     }
   }
 }
 
-std::shared_ptr<const ml::Samples> ValidationRows::piece(std::size_t number) {
-  if (pieces_.empty()) {
-    cut();
+std::shared_ptr<const ml::Samples> ValidationRows::chunk(std::size_t number) {
+  if (chunks_.empty()) {
+    split_into_chunks();
   }
-  if (number >= pieces_.size()) {
+  if (number >= chunks_.size()) {
     return nullptr;
   }
-  Piece& piece = pieces_[number];
-  if (piece.kept != nullptr) {
-    return piece.kept;
+  Chunk& chunk = chunks_[number];
+  if (chunk.cached != nullptr) {
+    return chunk.cached;
   }
-  const formats::ShardView shard = formats::view_shard(*piece.shard.bytes);
+  const formats::ShardView shard = formats::view_shard(*chunk.shard.bytes);
   auto samples = std::make_shared<const ml::Samples>(ml::prepare_samples(
-      formats::decode_rows(shard, piece.first, piece.count), specification_->training().rule));
-  if (room_.take(bytes_kept_, samples->bytes())) {
-    bytes_kept_ += samples->bytes();
-    piece.kept = samples;
+      formats::decode_rows(shard, chunk.first, chunk.count), specification_->training().rule));
+  if (budget_.try_reserve(cached_bytes_, samples->bytes())) {
+    cached_bytes_ += samples->bytes();
+    chunk.cached = samples;
   }
   return samples;
 }
 
 std::vector<ml::EvaluatedRow> ValidationPass::next() {
-  const std::shared_ptr<const ml::Samples> samples = rows_->piece(piece_++);
+  const std::shared_ptr<const ml::Samples> samples = rows_->chunk(chunk_++);
   if (samples == nullptr) {
     return {};
   }

@@ -1,4 +1,4 @@
-// Validating rounds, in pieces that a thread can take between other work.
+// Per-round validation, split into short chunks that a thread can interleave with other work.
 #pragma once
 
 #include <cstddef>
@@ -18,22 +18,22 @@
 
 namespace gradmill::evaluation {
 
-/// How many bytes of rows may stay laid out for their kernels, of all jobs together. Thread-safe.
-class RowRoom {
+/// A memory budget, shared by all jobs, for caching validation rows in kernel layout. Thread-safe.
+class ValidationCacheBudget {
  public:
-  explicit RowRoom(std::uint64_t bytes_max) : bytes_max_(bytes_max) {}
-  /// Takes room for `more` bytes if there is any for a job that has taken `own`: that is half of
-  /// what the others leave, so that large sets never push out those to come.
-  [[nodiscard]] bool take(std::uint64_t own, std::uint64_t more) {
+  explicit ValidationCacheBudget(std::uint64_t bytes_max) : bytes_max_(bytes_max) {}
+  /// Tries to reserve `more` bytes for a job that already holds `held` bytes. A job may hold at
+  /// most half of what other jobs leave free, so that a large job cannot starve later ones.
+  [[nodiscard]] bool try_reserve(std::uint64_t held, std::uint64_t more) {
     const std::lock_guard lock(mutex_);
-    const std::uint64_t others = taken_ - own;
-    if (others >= bytes_max_ || own + more > (bytes_max_ - others) / 2) {
+    const std::uint64_t others = taken_ - held;
+    if (others >= bytes_max_ || held + more > (bytes_max_ - others) / 2) {
       return false;
     }
     taken_ += more;
     return true;
   }
-  void give_back(std::uint64_t bytes) {
+  void release(std::uint64_t bytes) {
     const std::lock_guard lock(mutex_);
     taken_ -= bytes;
   }
@@ -44,79 +44,81 @@ class RowRoom {
   std::uint64_t taken_ = 0;  // guarded by mutex_
 };
 
-/// The rows of one job, laid out piece by piece when they are first asked for. What finds no room
-/// is laid out anew each time. For one thread at a time, but for the constructor.
+/// A job's validation rows, converted lazily to kernel layout in chunks. Chunks are cached while
+/// the memory budget allows and are otherwise rebuilt on each use. Not thread-safe.
 class ValidationRows {
  public:
-  /// The job's shards must be in `blobs` when the first piece is asked for.
+  /// Reads no data yet. The job's shards must be in `blobs` when the first chunk is requested.
   ValidationRows(std::shared_ptr<const JobSpecification> specification,
                  BlobCache& blobs,
-                 RowRoom& room)
-      : specification_(std::move(specification)), blobs_(blobs), room_(room) {}
+                 ValidationCacheBudget& budget)
+      : specification_(std::move(specification)), blobs_(blobs), budget_(budget) {}
   ValidationRows(const ValidationRows&) = delete;
   ValidationRows& operator=(const ValidationRows&) = delete;
-  ~ValidationRows() { room_.give_back(bytes_kept_); }
+  ~ValidationRows() { budget_.release(cached_bytes_); }
 
   [[nodiscard]] const JobSpecification& specification() const { return *specification_; }
-  /// For all metrics of the weights after a round.
+  /// Creates a Measurement that computes all metrics for the weights of `round`.
   [[nodiscard]] Measurement measurement(std::uint32_t round, Blob weights) const {
     return {specification_, blobs_, round, std::move(weights)};
   }
-  /// Takes a network about a millisecond; null behind the last one.
-  [[nodiscard]] std::shared_ptr<const ml::Samples> piece(std::size_t number);
+  /// Returns the chunk with index `number`, or null past the end. Evaluating a chunk takes about a
+  /// millisecond. Throws Error(kUnavailable) if a validation shard is missing.
+  [[nodiscard]] std::shared_ptr<const ml::Samples> chunk(std::size_t number);
 
  private:
-  struct Piece {
+  struct Chunk {
     Blob shard;
     std::uint32_t first = 0;
     std::uint32_t count = 0;
-    std::shared_ptr<const ml::Samples> kept;
+    std::shared_ptr<const ml::Samples> cached;
   };
-  void cut();
+  void split_into_chunks();
 
   const std::shared_ptr<const JobSpecification> specification_;
   BlobCache& blobs_;
-  RowRoom& room_;
-  std::vector<Piece> pieces_;
-  std::uint64_t bytes_kept_ = 0;
+  ValidationCacheBudget& budget_;
+  std::vector<Chunk> chunks_;
+  std::uint64_t cached_bytes_ = 0;
 };
 
-/// Takes the validation rows of a job through a network, piece by piece. For one thread at a time.
+/// One forward pass over a job's validation rows, chunk by chunk. Not thread-safe.
 class ValidationPass {
  public:
   ValidationPass(std::shared_ptr<ValidationRows> rows, Blob weights)
       : rows_(std::move(rows)), weights_(std::move(weights)) {}
-  /// The next rows, in order; none once all are through.
+  /// Evaluates the next chunk and returns its per-row results, or an empty vector at the end.
   [[nodiscard]] std::vector<ml::EvaluatedRow> next();
 
  private:
   const std::shared_ptr<ValidationRows> rows_;
   const Blob weights_;
   std::optional<ml::Evaluator> network_;
-  std::size_t piece_ = 0;
+  std::size_t chunk_ = 0;
 };
 
-/// Finds how good the weights of a round are, by the job's metric, a part at a
-/// time. Its calls must not overlap.
+/// Incrementally computes the validation error and selection metric for the weights of a round.
+/// Does nothing if the plan does not validate that round. Not thread-safe.
 class Validator {
  public:
   Validator(std::uint32_t round, const Blob& weights, const std::shared_ptr<ValidationRows>& rows);
 
-  /// Does about a millisecond of it; whether there is more to do.
+  /// Performs about one millisecond of validation. Returns true while work remains.
   [[nodiscard]] bool advance();
-  /// Once nothing is left.
+  /// Returns the validation result. Call only after advance() has returned false.
   [[nodiscard]] ValidationResult result() const;
 
  private:
   [[nodiscard]] bool count_errors();
-  /// Else the error of one network is all that is asked, for which kernels have a shorter way.
+  /// Returns whether full network outputs are needed. The plain error of a single network can be
+  /// computed by a faster kernel path.
   [[nodiscard]] bool needs_outputs() const { return plan_.is_ensemble() || !plan_.metric.empty(); }
 
   const TrainingPlan& plan_;
   const bool is_due_;
   ValidationPass pass_;
   Measurement measurement_;
-  std::uint64_t rows_ = 0;  // so far, as the next one
+  std::uint64_t rows_ = 0;  // Number of rows scored so far.
   std::uint64_t rows_left_out_ = 0;
   double errors_ = 0;
   double seconds_ = 0;

@@ -17,13 +17,13 @@ namespace {
 
 constexpr std::size_t kModelBytesMax = std::size_t{1} << 30U;
 
-constexpr std::array<std::pair<std::string_view, ModelFormat>, 3> kEndings = {{
+constexpr std::array<std::pair<std::string_view, ModelFormat>, 3> kExtensions = {{
     {".safetensors", ModelFormat::kSafetensors},
     {".npz", ModelFormat::kNpz},
     {".onnx", ModelFormat::kOnnx},
 }};
 
-/// What goes before `model.parameters` in its file, or the whole file.
+/// A serialised model: the whole file, or only the header that precedes the parameters.
 struct Encoded {
   std::string bytes;
   bool whole = true;
@@ -43,17 +43,18 @@ Encoded encoded(const formats::ModelFile& model, ModelFormat format) {
 
 }  // namespace
 
-bool names_format(const std::string& path) {
-  return std::any_of(
-      kEndings.begin(), kEndings.end(), [&](const auto& one) { return path.ends_with(one.first); });
+bool has_model_extension(const std::string& path) {
+  return std::any_of(kExtensions.begin(), kExtensions.end(), [&](const auto& one) {
+    return path.ends_with(one.first);
+  });
 }
 
-bool is_own_model(const std::string& path) try {
+bool is_gradmill_model(const std::string& path) try {
   const std::string bytes = read_file(path, kModelBytesMax);
   switch (model_format_of(path)) {
     case ModelFormat::kNpz:
-      return formats::decode_npz(bytes, path).said("format").starts_with("gradmill ");
-    case ModelFormat::kOnnx:  // Its second field is the name of the producer.
+      return formats::decode_npz(bytes, path).metadata_value("format").starts_with("gradmill ");
+    case ModelFormat::kOnnx:  // The second protobuf field is producer_name.
       return bytes.find("\x12\x08gradmill") == 2;
     case ModelFormat::kSafetensors:
       break;
@@ -65,8 +66,8 @@ bool is_own_model(const std::string& path) try {
 }
 
 ModelFormat model_format_of(const std::string& path) {
-  for (const auto& [ending, format] : kEndings) {
-    if (path.ends_with(ending)) {
+  for (const auto& [extension, format] : kExtensions) {
+    if (path.ends_with(extension)) {
       return format;
     }
   }
@@ -87,14 +88,14 @@ void write_model_file(const std::string& path, const formats::ModelFile& model) 
 
 formats::ModelFile read_model_file(const std::string& path) {
   formats::ModelFile model = read_model_as_written(path);
-  formats::widen_logistic(model, path);
+  formats::convert_logistic_to_softmax(model, path);
   return model;
 }
 
 formats::ModelFile read_model_as_written(const std::string& path) {
   const ModelFormat format = model_format_of(path);
   if (format == ModelFormat::kOnnx) {
-    throw invalid_input(path + ": ONNX is only written; .safetensors and .npz are read");
+    throw invalid_input(path + ": ONNX is export-only; use a .safetensors or .npz file");
   }
   const std::string bytes = read_file(path, kModelBytesMax);
   return format == ModelFormat::kNpz ? formats::decode_npz(bytes, path)

@@ -1,5 +1,5 @@
-// All numbers make one matrix of doubles. Each kind of feature is calculated for all its columns at
-// once, and one Gather puts the features into the encoder's order.
+// To keep the graph small, all numeric columns form one matrix of doubles. Each kind of feature is
+// computed for all its columns at once, and a final Gather restores the encoder's feature order.
 #include "exchange/onnx_encoder.h"
 
 #include <algorithm>
@@ -16,19 +16,19 @@ namespace {
 using onnx::TensorProto;
 using Element = GraphInput::Element;
 
-/// Whether rounding to float would cost the column its digits, by the rule in onnx_file.h.
-bool needs_double(const table::NumberInput& input) {
-  const auto is_coarse = [](double place, double width) {
-    return std::abs(place) > std::min(0x1p24, 1000 * width) || width < 1e-30 || width > 1e30;
+/// Returns whether a float input would lose too much precision. onnx_file.h states the rule.
+bool needs_double(const table::NumericInput& input) {
+  const auto is_coarse = [](double position, double width) {
+    return std::abs(position) > std::min(0x1p24, 1000 * width) || width < 1e-30 || width > 1e30;
   };
   for (std::size_t n = 1; n < input.edges.size(); ++n) {
     if (is_coarse(input.edges[n], input.edges[n] - input.edges[n - 1])) {
       return true;
     }
   }
-  // A column that is not scaled has a mean only if floats were found too coarse for it.
+  // An unscaled column has an offset only if the encoder found float too coarse for it.
   return !input.date_format.empty() || is_coarse(input.mean, input.deviation) ||
-         (!input.is_bent && input.mean != 0);
+         (!input.is_clipped && input.mean != 0);
 }
 
 OnnxGraph::Type type_of(Element element) {
@@ -38,16 +38,16 @@ OnnxGraph::Type type_of(Element element) {
 }
 
 Element element_of(const table::EncodedColumn& column) {
-  const auto* const number = std::get_if<table::NumberInput>(&column.input);
+  const auto* const number = std::get_if<table::NumericInput>(&column.input);
   if (number == nullptr) {
     return Element::kText;
   }
   return needs_double(*number) ? Element::kDouble : Element::kFloat;
 }
 
-/// The column's own name, unless that is an output's or empty.
+/// Returns a column's graph input name, adding underscores if it is empty or names an output.
 std::string input_name(std::string name, const std::vector<table::EncodedColumn>& columns) {
-  if (name.empty() || name == kProbabilities || name == kAmounts || name == kLabel) {
+  if (name.empty() || name == kProbabilities || name == kRegressionOutput || name == kLabel) {
     do {
       name += '_';
     } while (std::any_of(
@@ -58,107 +58,110 @@ std::string input_name(std::string name, const std::vector<table::EncodedColumn>
 
 /// Features of one kind, each a function of (x - offset) / unit.
 struct FeatureGroup {
-  std::vector<std::int64_t> sources;  ///< The column of x among the numbers.
-  std::vector<std::size_t> places;    ///< Among the encoder's features.
+  std::vector<std::int64_t> sources;  ///< Column index of each x in the numeric input matrix.
+  std::vector<std::size_t> indices;   ///< Index of each feature in the encoder's output.
   std::vector<double> offsets;
   std::vector<double> units;
 
-  void add(std::int64_t source, std::size_t place, double offset = 0, double unit = 1) {
+  void add(std::int64_t source, std::size_t position, double offset = 0, double unit = 1) {
     sources.push_back(source);
-    places.push_back(place);
+    indices.push_back(position);
     offsets.push_back(offset);
     units.push_back(unit);
   }
 };
 
-/// Collects the features of columns. `place` is that of a column's first among all.
+/// Builds the graph nodes that encode columns. `position` is the index of a column's first feature.
 class FeatureNodes {
  public:
   FeatureNodes(OnnxGraph& graph, std::size_t features) : graph_(graph), order_(features) {}
 
-  void plan_number(const table::NumberInput& input, std::size_t place) {
-    const std::int64_t source = std::ssize(middles_);
-    middles_.push_back(input.middle.value_or(std::numeric_limits<double>::quiet_NaN()));
-    (input.is_bent ? bent_ : straight_).add(source, place++, input.mean, input.deviation);
-    if (input.has_gaps) {
-      gaps_.add(source, place++);
+  void plan_number(const table::NumericInput& input, std::size_t position) {
+    const std::int64_t source = std::ssize(medians_);
+    medians_.push_back(input.median.value_or(std::numeric_limits<double>::quiet_NaN()));
+    (input.is_clipped ? soft_clipped_ : linear_)
+        .add(source, position++, input.mean, input.deviation);
+    if (input.has_missing_indicator) {
+      missing_.add(source, position++);
     }
     for (std::size_t n = 0; n + 1 < input.edges.size(); ++n) {
-      bins_.add(source, place++, input.edges[n], input.edges[n + 1] - input.edges[n]);
+      bins_.add(source, position++, input.edges[n], input.edges[n + 1] - input.edges[n]);
     }
     for (const double period : input.periods) {
-      turns_.add(source, place++, 0, period);
-      turns_.add(source, place++, -period / 4, period);
+      periodic_.add(source, position++, 0, period);
+      periodic_.add(source, position++, -period / 4, period);
     }
   }
 
-  /// `numbers` is double [N, planned columns].
+  /// Adds the nodes for all columns passed to plan_number(). `numbers` is double [N, columns].
   void add_numbers(const std::string& numbers) {
     // Only NaN differs from itself; older runtimes have no IsNaN for doubles.
     const std::string known = graph_.node("Equal", "known", {numbers, numbers});
     const std::string filled =
-        graph_.node("Where", "filled", {known, numbers, graph_.list("medians", middles_)});
-    if (!straight_.places.empty()) {
-      keep(scaled("straight", filled, straight_), straight_.places);
+        graph_.node("Where", "filled", {known, numbers, graph_.list("medians", medians_)});
+    if (!linear_.indices.empty()) {
+      keep(scaled("straight", filled, linear_), linear_.indices);
     }
-    if (!bent_.places.empty()) {
-      const std::string z = clipped(scaled("bent", filled, bent_), -1e9, 1e9);
+    if (!soft_clipped_.indices.empty()) {
+      const std::string z = clipped(scaled("bent", filled, soft_clipped_), -1e9, 1e9);
       const std::string third = with("Div", "bent.third", z, 3);
       const std::string square = graph_.node("Mul", "bent.square", {third, third});
       const std::string root =
           graph_.node("Sqrt", "bent.root", {with("Add", "bent.sum", square, 1)});
-      keep(graph_.node("Div", "bent", {z, root}), bent_.places);
+      keep(graph_.node("Div", "bent", {z, root}), soft_clipped_.indices);
     }
-    if (!gaps_.places.empty()) {
-      keep(graph_.node("Not", "gaps", {picked("gaps.known", known, gaps_.sources)}), gaps_.places);
+    if (!missing_.indices.empty()) {
+      keep(graph_.node("Not", "gaps", {gather_columns("gaps.known", known, missing_.sources)}),
+           missing_.indices);
     }
-    if (!bins_.places.empty()) {
-      keep(with("Sub", "bins", clipped(scaled("bins", filled, bins_), 0, 1), 0.5), bins_.places);
+    if (!bins_.indices.empty()) {
+      keep(with("Sub", "bins", clipped(scaled("bins", filled, bins_), 0, 1), 0.5), bins_.indices);
     }
-    if (!turns_.places.empty()) {
-      // The encoder's wave is 1 - 4 |p - round(p)|, which needs no Floor of doubles.
-      const std::string p = scaled("turns", filled, turns_);
+    if (!periodic_.indices.empty()) {
+      // The triangle wave is written as 1 - 4 |p - round(p)| to avoid Floor on doubles.
+      const std::string p = scaled("turns", filled, periodic_);
       const std::string rest =
           graph_.node("Sub", "turns.rest", {p, graph_.node("Round", "turns.whole", {p})});
       const std::string distance = graph_.node("Abs", "turns.distance", {rest});
-      keep(with("Add", "turns", with("Mul", "turns.fall", distance, -4), 1), turns_.places);
+      keep(with("Add", "turns", with("Mul", "turns.fall", distance, -4), 1), periodic_.indices);
     }
   }
 
   void add_category(const table::EncodedColumn& column,
-                    const std::string& words,
-                    std::size_t place) {
-    const std::vector<std::string>& values = std::get<table::CategoryInput>(column.input).values;
-    std::vector<std::size_t> places(column.features());
-    std::iota(places.begin(), places.end(), place);
-    if (places.empty()) {
+                    const std::string& categories,
+                    std::size_t position) {
+    const std::vector<std::string>& values = std::get<table::CategoricalInput>(column.input).values;
+    std::vector<std::size_t> indices(column.features());
+    std::iota(indices.begin(), indices.end(), position);
+    if (indices.empty()) {
       return;
     }
     if (values.empty()) {
-      keep(graph_.look_up(words, {""}, {1}, 1), places);  // All words are others.
-    } else if (places.size() < values.size()) {
-      keep(graph_.look_up(words, values, {-1, 1}, 0), places);
+      keep(graph_.look_up(categories, {""}, {1}, 1), indices);  // Every category maps to "other".
+    } else if (indices.size() < values.size()) {
+      keep(graph_.look_up(categories, values, {-1, 1}, 0), indices);
     } else {
-      std::vector<float> codes(places.size());
+      std::vector<float> codes(indices.size());
       std::iota(codes.begin(), codes.end(), 0.0F);
       const std::string all =
-          graph_.tensor(words + ".codes", {std::ssize(codes)}, ml::bytes_from<float>(codes));
+          graph_.tensor(categories + ".codes", {std::ssize(codes)}, ml::bytes_from<float>(codes));
       codes.resize(values.size());
       const std::string code =
-          graph_.look_up(words, values, codes, static_cast<float>(values.size()));
-      keep(graph_.node("Equal", words + ".one_hot", {code, all}), places);
+          graph_.look_up(categories, values, codes, static_cast<float>(values.size()));
+      keep(graph_.node("Equal", categories + ".one_hot", {code, all}), indices);
     }
   }
 
   std::string joined() {
     const std::string all = graph_.node("Concat", "encoded", parts_, {{"axis", 1}});
-    return std::is_sorted(order_.begin(), order_.end()) ? all : picked("ordered", all, order_);
+    return std::is_sorted(order_.begin(), order_.end()) ? all
+                                                        : gather_columns("ordered", all, order_);
   }
 
  private:
-  std::string picked(const std::string& name,
-                     const std::string& matrix,
-                     const std::vector<std::int64_t>& columns) {
+  std::string gather_columns(const std::string& name,
+                             const std::string& matrix,
+                             const std::vector<std::int64_t>& columns) {
     return graph_.node(
         "Gather", name, {matrix, graph_.list(name + ".columns", columns)}, {{"axis", 1}});
   }
@@ -166,7 +169,7 @@ class FeatureNodes {
   std::string scaled(const std::string& name,
                      const std::string& numbers,
                      const FeatureGroup& group) {
-    const std::string x = picked(name + ".numbers", numbers, group.sources);
+    const std::string x = gather_columns(name + ".numbers", numbers, group.sources);
     const std::string centered =
         graph_.node("Sub", name + ".centered", {x, graph_.list(name + ".offsets", group.offsets)});
     return graph_.node(
@@ -186,18 +189,18 @@ class FeatureNodes {
                        {x, graph_.scalar(x + ".low", low), graph_.scalar(x + ".high", high)});
   }
 
-  void keep(const std::string& part, const std::vector<std::size_t>& places) {
+  void keep(const std::string& part, const std::vector<std::size_t>& indices) {
     parts_.push_back(graph_.node("Cast", part + ".float", {part}, {{"to", TensorProto::FLOAT}}));
-    for (const std::size_t place : places) {
-      order_[place] = kept_++;
+    for (const std::size_t position : indices) {
+      order_[position] = kept_++;
     }
   }
 
   OnnxGraph& graph_;
-  std::vector<double> middles_;
-  FeatureGroup straight_, bent_, gaps_, bins_, turns_;
+  std::vector<double> medians_;
+  FeatureGroup linear_, soft_clipped_, missing_, bins_, periodic_;
   std::vector<std::string> parts_;
-  std::vector<std::int64_t> order_;  ///< Where each feature is among the columns of the parts.
+  std::vector<std::int64_t> order_;  ///< Column index of each feature in the concatenated parts.
   std::int64_t kept_ = 0;
 };
 
@@ -205,8 +208,8 @@ std::string as_doubles(OnnxGraph& graph, const std::string& numbers) {
   return graph.node("Cast", numbers + ".double", {numbers}, {{"to", TensorProto::DOUBLE}});
 }
 
-bool is_amount(const table::EncodedColumn& column) {
-  const auto* const number = std::get_if<table::NumberInput>(&column.input);
+bool is_plain_numeric(const table::EncodedColumn& column) {
+  const auto* const number = std::get_if<table::NumericInput>(&column.input);
   return number != nullptr && number->date_format.empty();
 }
 
@@ -214,7 +217,7 @@ bool is_amount(const table::EncodedColumn& column) {
 
 std::vector<GraphInput> graph_inputs(const table::Encoder& encoder) {
   const std::vector<table::EncodedColumn>& columns = encoder.columns();
-  if (std::all_of(columns.begin(), columns.end(), is_amount)) {
+  if (std::all_of(columns.begin(), columns.end(), is_plain_numeric)) {
     const bool is_double = std::any_of(columns.begin(), columns.end(), [](const auto& one) {
       return element_of(one) == Element::kDouble;
     });
@@ -230,7 +233,7 @@ std::vector<GraphInput> graph_inputs(const table::Encoder& encoder) {
 
 std::string add_encoder(OnnxGraph& graph, const table::Encoder& encoder) {
   const std::vector<table::EncodedColumn>& columns = encoder.columns();
-  const bool is_matrix = std::all_of(columns.begin(), columns.end(), is_amount);
+  const bool is_matrix = std::all_of(columns.begin(), columns.end(), is_plain_numeric);
   std::vector<std::string> inputs;
   std::vector<std::string> numbers;
   for (const GraphInput& input : graph_inputs(encoder)) {
@@ -240,17 +243,17 @@ std::string add_encoder(OnnxGraph& graph, const table::Encoder& encoder) {
     numbers.push_back(as_doubles(graph, inputs.front()));
   }
   FeatureNodes features(graph, encoder.features());
-  std::size_t place = 0;
+  std::size_t position = 0;
   for (std::size_t n = 0; n < columns.size(); ++n) {
-    if (const auto* const number = std::get_if<table::NumberInput>(&columns[n].input)) {
-      features.plan_number(*number, place);
+    if (const auto* const number = std::get_if<table::NumericInput>(&columns[n].input)) {
+      features.plan_number(*number, position);
       if (!is_matrix) {
         numbers.push_back(as_doubles(graph, inputs[n]));
       }
     } else {
-      features.add_category(columns[n], inputs[n], place);
+      features.add_category(columns[n], inputs[n], position);
     }
-    place += columns[n].features();
+    position += columns[n].features();
   }
   if (!numbers.empty()) {
     features.add_numbers(graph.node("Concat", "numbers", numbers, {{"axis", 1}}));

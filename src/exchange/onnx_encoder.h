@@ -1,4 +1,4 @@
-// What table::Encoder::encode() does, as nodes of an ONNX graph.
+// Translates a table::Encoder into equivalent ONNX graph nodes.
 #pragma once
 
 #include <string>
@@ -8,8 +8,8 @@
 
 namespace gradmill::exchange {
 
-/// Gives an empty graph the inputs that onnx_file.h describes. Returns the name of the features,
-/// float [N, encoder.features()].
+/// Adds the inputs and feature-encoding nodes of `encoder` to an empty graph. Returns the name of
+/// the encoded tensor, float [N, encoder.features()]. onnx_file.h describes the inputs.
 [[nodiscard]] std::string add_encoder(OnnxGraph& graph, const table::Encoder& encoder);
 
 }  // namespace gradmill::exchange

@@ -25,7 +25,7 @@ constexpr std::int64_t kIrVersion = 7;
 constexpr std::int64_t kOpset = 13;
 constexpr std::int64_t kMlOpset = 2;
 
-/// The operator of an activation; null for the one that is the identity.
+/// Returns the ONNX operator for an activation, or null if the activation is the identity.
 const char* operator_of(ml::Activation activation) {
   switch (activation) {
     case ml::Activation::kRelu:
@@ -52,7 +52,7 @@ std::string as_floats(const std::vector<double>& values, const std::string& what
   return ml::bytes_from<float>(floats);
 }
 
-/// `count` parameters from `first` on, as floats.
+/// Returns `count` parameters, starting at index `first`, as raw float32 bytes.
 std::string parameters(const formats::ModelFile& model,
                        std::size_t first,
                        std::size_t count,
@@ -66,7 +66,7 @@ std::string parameters(const formats::ModelFile& model,
   return as_floats(ml::parameters_from<double>(bytes), tensor);
 }
 
-/// What the standardization says of the features, or of the amounts behind them.
+/// Returns a slice of a standardization, which lists features first and regression targets last.
 ml::Standardization part_of(const ml::Standardization& all, std::size_t first, std::size_t count) {
   const auto part = [&](const std::vector<double>& numbers) {
     const auto begin = numbers.begin() + static_cast<std::ptrdiff_t>(first);
@@ -77,25 +77,25 @@ ml::Standardization part_of(const ml::Standardization& all, std::size_t first, s
 
 std::string deviations_as_floats(const std::vector<double>& deviations) {
   for (const double one : deviations) {
-    // Below this a float has fewer digits, or none.
+    // Smaller values become subnormal or zero as floats.
     if (one < std::numeric_limits<float>::min()) {
-      throw invalid_input("a deviation of the model is too small for ONNX in float");
+      throw invalid_input("a standard deviation of the model is too small for ONNX in float");
     }
   }
-  return as_floats(deviations, "a deviation");
+  return as_floats(deviations, "a standard deviation");
 }
 
-/// The amounts as they were before they were standardized.
-void add_amounts(OnnxGraph& graph,
-                 const ml::Standardization& standardization,
-                 const std::string& sums) {
+/// Adds the nodes that convert standardized regression outputs back to their original units.
+void add_regression_output(OnnxGraph& graph,
+                           const ml::Standardization& standardization,
+                           const std::string& sums) {
   const auto& [mean, deviation] = standardization;
-  const auto amounts = static_cast<std::int64_t>(mean.size());
-  const std::string means = graph.tensor("amount_mean", {amounts}, as_floats(mean, "a mean"));
+  const auto target_count = static_cast<std::int64_t>(mean.size());
+  const std::string means = graph.tensor("amount_mean", {target_count}, as_floats(mean, "a mean"));
   const std::string deviations =
-      graph.tensor("amount_std", {amounts}, deviations_as_floats(deviation));
+      graph.tensor("amount_std", {target_count}, deviations_as_floats(deviation));
   const std::string scaled = graph.node("Mul", "scaled", {sums, deviations});
-  graph.node("Add", kAmounts, {scaled, means});
+  graph.node("Add", kRegressionOutput, {scaled, means});
 }
 
 std::string add_standardization(OnnxGraph& graph,
@@ -106,8 +106,8 @@ std::string add_standardization(OnnxGraph& graph,
   const std::string means = graph.tensor("mean", {features}, as_floats(mean, "a mean"));
   const std::string deviations = graph.tensor("std", {features}, deviations_as_floats(deviation));
   std::string centered = graph.node("Sub", "centered", {input, means});
-  // A float far from zero is less exact than the deviations from it, so what it lacks comes after
-  // it.
+  // Rounding a large mean to float can cause an error comparable to the standard deviation, so the
+  // rounding residual is subtracted in a second step.
   std::vector<double> rest(mean.size());
   std::transform(mean.begin(), mean.end(), rest.begin(), [](double one) {
     return one - static_cast<double>(static_cast<float>(one));
@@ -119,7 +119,7 @@ std::string add_standardization(OnnxGraph& graph,
   return graph.node("Div", "standardized", {centered, deviations});
 }
 
-/// Returns the sums of the member's last layer.
+/// Adds the layers of one ensemble member. Returns the name of its raw output (logits).
 std::string add_member(OnnxGraph& graph,
                        const formats::ModelFile& model,
                        std::uint32_t member,
@@ -148,17 +148,17 @@ std::string add_member(OnnxGraph& graph,
   return last;
 }
 
-/// Returns what the first layer takes.
+/// Adds the inputs, encoder and standardization. Returns the name of the first layer's input.
 std::string add_inputs(OnnxGraph& graph, const formats::ModelFile& model) {
   const std::uint32_t features = model.topology.features();
   std::string last;
-  if (const std::string text = model.said("encoder"); text.empty()) {
+  if (const std::string text = model.metadata_value("encoder"); text.empty()) {
     last = graph.input(kFeatures, onnx::TensorProto::FLOAT, features);
   } else {
     const table::Encoder encoder = table::Encoder::from_text(text);
     if (encoder.features() != features) {
-      throw invalid_input("the model's encoder makes " + std::to_string(encoder.features()) +
-                          " features, but its tensors take " + std::to_string(features));
+      throw invalid_input("the model's encoder produces " + std::to_string(encoder.features()) +
+                          " features, but its first layer expects " + std::to_string(features));
     }
     last = add_encoder(graph, encoder);
   }
@@ -167,7 +167,7 @@ std::string add_inputs(OnnxGraph& graph, const formats::ModelFile& model) {
              : add_standardization(graph, part_of(model.standardization, 0, features), last);
 }
 
-/// `members` has the last sums of each.
+/// Adds the classification outputs. `members` names the logits of each ensemble member.
 void add_classes(OnnxGraph& graph,
                  const formats::ModelFile& model,
                  std::vector<std::string> members) {
@@ -179,7 +179,7 @@ void add_classes(OnnxGraph& graph,
     graph.node("Mean", kProbabilities, members);
   }
   graph.output(kProbabilities, onnx::TensorProto::FLOAT, model.topology.outputs());
-  if (!model.said("encoder").empty()) {
+  if (!model.metadata_value("encoder").empty()) {
     const std::string best =
         graph.node("ArgMax", "class", {kProbabilities}, {{"axis", 1}, {"keepdims", 0}});
     graph.node("Gather", kLabel, {graph.list("labels", formats::labels_of(model)), best});
@@ -206,7 +206,7 @@ std::string encode_onnx(const formats::ModelFile& model) {
   GRADMILL_CHECK(ml::parameter_count(model.topology) != 0);
   const auto activation = formats::activation_of(model, "the model");
   if (!activation) {
-    throw invalid_input("the model does not say its activation, which ONNX needs");
+    throw invalid_input("the model does not specify its activation, which ONNX needs");
   }
   onnx::ModelProto file;
   file.set_ir_version(kIrVersion);
@@ -230,18 +230,19 @@ std::string encode_onnx(const formats::ModelFile& model) {
   if (ml::has_classes(formats::objective_of(model.metadata, "the model"))) {
     add_classes(graph, model, sums);
   } else {
-    // To restore amounts is linear, so it is done once, to their mean.
+    // Undoing the standardization is affine, so it can be applied once, after averaging.
     const std::string last = sums.size() == 1 ? sums.front() : graph.node("Mean", "sums", sums);
-    graph.output(kAmounts, onnx::TensorProto::FLOAT, model.topology.outputs());
+    graph.output(kRegressionOutput, onnx::TensorProto::FLOAT, model.topology.outputs());
     const ml::Standardization& all = model.standardization;
-    add_amounts(graph,
-                all.empty() ? ml::Standardization{std::vector<double>(model.topology.outputs(), 0),
-                                                  std::vector<double>(model.topology.outputs(), 1)}
-                            : part_of(all, model.topology.features(), model.topology.outputs()),
-                last);
+    add_regression_output(
+        graph,
+        all.empty() ? ml::Standardization{std::vector<double>(model.topology.outputs(), 0),
+                                          std::vector<double>(model.topology.outputs(), 1)}
+                    : part_of(all, model.topology.features(), model.topology.outputs()),
+        last);
   }
   std::string bytes;
-  GRADMILL_CHECK(file.SerializeToString(&bytes));  // The caps keep it far below 2 GiB.
+  GRADMILL_CHECK(file.SerializeToString(&bytes));  // Model size limits keep this below 2 GiB.
   return bytes;
 }
 

@@ -1,15 +1,19 @@
-// A model as ONNX, for other runtimes: opset 13, IR version 7, and ai.onnx.ml 2 for categories. The
-// graph has the encoder, the standardization, each member's layers, and their mean. Its output is
-// `probabilities` or `amounts`, float [N, outputs]; with an encoder, classes also come as `label`,
-// string [N]. ModelFile::metadata becomes metadata_props.
+// ONNX export: opset 13, IR version 7, and ai.onnx.ml 2 for categorical columns.
 //
-// A model of numbers alone takes `features` [N, used columns]. One with categories or dates takes
-// [N, 1] a column, by its name, with an underscore behind that of an output. Categories are
-// strings, dates are seconds since 1970, and NaN and "" are gaps.
+// The graph contains the encoder, the standardization, and the average of the ensemble members. Its
+// output is "probabilities" (classification) or "amounts" (regression), float [N, outputs]. A
+// classifier with an encoder also outputs "label", string [N]. Metadata becomes metadata_props.
 //
-// Numbers are float unless that costs a column its digits. Double are: dates; columns whose mean,
-// or a bin, lies beyond 2^24 or over 1000 deviations, or widths of the bin, from 0; those of a
-// scale outside 1e-30 to 1e30; unscaled ones with an offset; and `features` with any of these.
+// A purely numeric model has one input, "features" [N, used columns]. A model with categories or
+// dates has one [N, 1] input per column, named after the column; an underscore is appended if that
+// name belongs to an output. Categories are strings and dates are Unix times in seconds. NaN and ""
+// denote missing values.
+//
+// Numeric inputs are float, except that an input is double if any of its columns:
+// - holds dates;
+// - has a mean or bin edge whose magnitude exceeds 2^24, or 1000 standard deviations or bin widths;
+// - has a scale outside [1e-30, 1e30]; or
+// - is unscaled but has an offset.
 #pragma once
 
 #include <string>
@@ -20,13 +24,14 @@
 
 namespace gradmill::exchange {
 
-/// The whole file; the same bytes for the same model. Layers compute in float: the weights of a
-/// double model, and any mean and deviation, are rounded to it. Throws Error(kInvalidInput) if a
-/// number is too large for that (a deviation also if too small), the model does not say its
-/// activation, its encoder does not fit it, or its metadata is not UTF-8.
+/// Serialises `model` as an ONNX file, deterministically.
+///
+/// Weights and standardization are rounded to float. Throws Error(kInvalidInput) if a value is out
+/// of float range, the activation is unspecified, the encoder does not match the first layer, or
+/// the metadata is not UTF-8.
 [[nodiscard]] std::string encode_onnx(const formats::ModelFile& model);
 
-/// A tensor [N, columns] that the graph takes.
+/// Describes one input tensor of an exported graph, with shape [N, columns].
 struct GraphInput {
   enum class Element { kFloat, kDouble, kText };
   std::string name;
@@ -34,7 +39,7 @@ struct GraphInput {
   std::size_t columns = 1;
 };
 
-/// One for all columns of the encoder, or one for each.
+/// Returns the graph's inputs: one matrix if all columns are numeric, otherwise one per column.
 [[nodiscard]] std::vector<GraphInput> graph_inputs(const table::Encoder& encoder);
 
 }  // namespace gradmill::exchange

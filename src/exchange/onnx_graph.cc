@@ -20,7 +20,7 @@ std::string describe(onnx::ValueInfoProto& value,
 }  // namespace
 
 std::string OnnxGraph::input(const std::string& name, Type type, std::size_t columns) {
-  return describe(*graph_.add_input(), take(name), type, columns);
+  return describe(*graph_.add_input(), unique_name(name), type, columns);
 }
 
 void OnnxGraph::output(const std::string& name, Type type, std::optional<std::size_t> columns) {
@@ -65,7 +65,7 @@ std::string OnnxGraph::node(const char* type,
                             const std::vector<Attribute>& attributes) {
   onnx::NodeProto& added = *graph_.add_node();
   added.set_op_type(type);
-  added.set_name(take(name));
+  added.set_name(unique_name(name));
   added.mutable_input()->Add(inputs.begin(), inputs.end());
   added.add_output(added.name());
   for (const Attribute& one : attributes) {
@@ -74,11 +74,11 @@ std::string OnnxGraph::node(const char* type,
   return added.name();
 }
 
-std::string OnnxGraph::look_up(const std::string& words,
+std::string OnnxGraph::look_up(const std::string& categories,
                                const std::vector<std::string>& keys,
                                const std::vector<float>& values,
                                float other) {
-  std::string name = node("LabelEncoder", words + ".code", {words});
+  std::string name = node("LabelEncoder", categories + ".code", {categories});
   graph_.mutable_node()->rbegin()->set_domain(kMlDomain);
   uses_ml_domain_ = true;
   attribute("keys_strings", onnx::AttributeProto::STRINGS)
@@ -91,7 +91,7 @@ std::string OnnxGraph::look_up(const std::string& words,
   return name;
 }
 
-std::string OnnxGraph::take(std::string name) {
+std::string OnnxGraph::unique_name(std::string name) {
   while (!names_.insert(name).second) {
     name += '_';
   }
@@ -102,7 +102,7 @@ onnx::TensorProto& OnnxGraph::constant(const std::string& name,
                                        Type type,
                                        const std::vector<std::int64_t>& shape) {
   onnx::TensorProto& added = *graph_.add_initializer();
-  added.set_name(take(name));
+  added.set_name(unique_name(name));
   added.set_data_type(type);
   added.mutable_dims()->Add(shape.begin(), shape.end());
   return added;

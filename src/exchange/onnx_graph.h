@@ -1,4 +1,4 @@
-// The parts of which ONNX graphs are made.
+// A small builder for ONNX graphs.
 #pragma once
 
 #include <cstddef>
@@ -14,23 +14,25 @@ namespace gradmill::exchange {
 
 inline constexpr const char* kFeatures = "features";
 inline constexpr const char* kProbabilities = "probabilities";
-inline constexpr const char* kAmounts = "amounts";
+inline constexpr const char* kRegressionOutput = "amounts";
 inline constexpr const char* kLabel = "label";
 inline constexpr const char* kMlDomain = "ai.onnx.ml";
 
-/// Adds values to a graph that somebody else owns, and returns their names. A name that is taken
-/// gets underscores behind it, so inputs are added first. For one thread at a time.
+/// Adds inputs, constants and nodes to a caller-owned ONNX graph. Methods return the name of the
+/// new value, with underscores appended if needed for uniqueness; add inputs first so that they
+/// keep their names. Not thread-safe.
 class OnnxGraph {
  public:
   using Type = onnx::TensorProto::DataType;
 
   explicit OnnxGraph(onnx::GraphProto& graph) : graph_(graph) {}
 
-  /// A matrix of any number of rows.
+  /// Adds a graph input of shape [N, columns], where N is the dynamic batch size.
   std::string input(const std::string& name, Type type, std::size_t columns);
-  /// Declares the node of this name an output: a matrix, or without columns a vector.
+  /// Marks the value `name` as a graph output of shape [N, columns], or [N] without `columns`.
   void output(const std::string& name, Type type, std::optional<std::size_t> columns);
 
+  /// Adds a constant tensor from raw little-endian float32 bytes.
   std::string tensor(const std::string& name,
                      const std::vector<std::int64_t>& shape,
                      const std::string& floats);
@@ -43,13 +45,14 @@ class OnnxGraph {
     const char* name;
     std::int64_t value;
   };
-  /// A node, whose output has its name.
+  /// Adds a node that applies the operator `type`. The node and its single output share a name.
   std::string node(const char* type,
                    const std::string& name,
                    const std::vector<std::string>& inputs,
                    const std::vector<Attribute>& attributes = {});
-  /// For each of the `words` the value at its place among the keys, or else `other`.
-  std::string look_up(const std::string& words,
+  /// Adds a LabelEncoder node that maps each string of the tensor `categories` from `keys[i]` to
+  /// `values[i]`, and any unlisted string to `other`.
+  std::string look_up(const std::string& categories,
                       const std::vector<std::string>& keys,
                       const std::vector<float>& values,
                       float other);
@@ -57,11 +60,11 @@ class OnnxGraph {
   [[nodiscard]] bool uses_ml_domain() const { return uses_ml_domain_; }
 
  private:
-  std::string take(std::string name);
+  std::string unique_name(std::string name);
   onnx::TensorProto& constant(const std::string& name,
                               Type type,
                               const std::vector<std::int64_t>& shape);
-  /// Of the newest node.
+  /// Adds an attribute to the most recently added node.
   onnx::AttributeProto& attribute(const char* name, onnx::AttributeProto::AttributeType type);
 
   onnx::GraphProto& graph_;

@@ -25,7 +25,7 @@ wire::FaultState FaultInjector::set(const FaultSettings& faults) {
                         {"corrupt", faults.corrupt},
                         {"slow", faults.slow},
                         {"crash_after", faults.crash_after}},
-             .message = "a client chose the faults to inject"});
+             .message = "a client changed the fault injection settings"});
   std::unique_lock lock(mutex_);
   faults_ = faults;
   drawn_ = {};

@@ -15,22 +15,22 @@ constexpr std::array kIdxDtypes = {">u1", ">i1", ">i2", ">i4", ">f4", ">f8"};
 
 }  // namespace
 
-bool begins_as_idx(std::string_view bytes) {
+bool has_idx_magic(std::string_view bytes) {
   return bytes.size() >= kIdxWordBytes && bytes[0] == 0 && bytes[1] == 0 &&
          kIdxTypes.find(bytes[2]) != std::string_view::npos && bytes[3] > 0 &&
          bytes[3] <= kIdxAxesMax;
 }
 
 NpyArray parse_idx(std::string bytes, const std::string& what) {
-  if (!begins_as_idx(bytes)) {
-    throw invalid_input(what + " is no IDX file");
+  if (!has_idx_magic(bytes)) {
+    throw invalid_input(what + " is not an IDX file");
   }
   NpyArray array;
   array.dtype = kIdxDtypes[kIdxTypes.find(bytes[2])];
   array.shape.resize(static_cast<unsigned char>(bytes[3]));
   array.header_bytes = kIdxWordBytes * (1 + array.shape.size());
   if (bytes.size() < array.header_bytes) {
-    throw invalid_input(what + " is cut off amid its header");
+    throw invalid_input(what + " has a truncated header");
   }
   for (std::size_t at = kIdxWordBytes; at < array.header_bytes; ++at) {
     std::uint64_t& size = array.shape[at / kIdxWordBytes - 1];

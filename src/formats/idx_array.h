@@ -1,5 +1,5 @@
-// An array as an IDX file, the format of MNIST: two zeros, the type, the number of axes, their
-// sizes, then the elements, all big-endian.
+// Reader for IDX, the array format of MNIST. A file has two zero bytes, a type code, the number of
+// dimensions, the size of each dimension and then the elements. All numbers are big-endian.
 #pragma once
 
 #include <string>
@@ -9,10 +9,11 @@
 
 namespace gradmill::formats {
 
-[[nodiscard]] bool begins_as_idx(std::string_view bytes);
+/// Returns whether `bytes` starts with the magic number of an IDX file of one to four dimensions.
+[[nodiscard]] bool has_idx_magic(std::string_view bytes);
 
-/// The array in NumPy's terms; its elements are not looked at. Throws Error(kInvalidInput) starting
-/// with `what` unless the bytes have a whole header.
+/// Parses an IDX header and describes the array by a NumPy dtype and shape. The elements are not
+/// validated. Throws Error(kInvalidInput), prefixed with `what`, if the header is invalid.
 [[nodiscard]] NpyArray parse_idx(std::string bytes, const std::string& what);
 
 }  // namespace gradmill::formats

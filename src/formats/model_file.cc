@@ -25,12 +25,12 @@ namespace {
 
 using nlohmann::json;
 
-static_assert(std::endian::native == std::endian::little, "numbers are copied as they lie");
+static_assert(std::endian::native == std::endian::little, "requires a little-endian host");
 
 constexpr std::size_t kLengthBytes = sizeof(std::uint64_t);
 constexpr std::size_t kAlignment = 8;
-// The metadata of the widest model, two numbers a feature, is some megabytes; safetensors itself
-// allows 100 MB.
+// Standardization stores two numbers per feature, so the header of the widest model takes several
+// megabytes. The safetensors format itself allows 100 MB.
 constexpr std::size_t kHeaderBytesMax = std::size_t{16} << 20U;
 constexpr const char* kMetadataKey = "__metadata__";
 constexpr const char* kMeanKey = "standardization_mean";
@@ -40,14 +40,14 @@ const char* dtype_of(ml::Precision precision) {
   return precision == ml::Precision::kFloat ? "F32" : "F64";
 }
 
-/// One tensor of the header, not yet checked against the others.
+/// A tensor's entry in the header, with its byte range in the data section.
 struct Tensor {
   TensorInfo info;
   std::uint64_t begin = 0;
   std::uint64_t end = 0;
 };
 
-/// The member `key` of `object` as `count` unsigned integers, if it is that.
+/// Returns `object[key]` if it is an array of exactly `count` unsigned integers.
 std::optional<std::vector<std::uint64_t>> read_integers(const json& object,
                                                         const char* key,
                                                         std::size_t count) {
@@ -66,7 +66,7 @@ std::optional<std::vector<std::uint64_t>> read_integers(const json& object,
 }
 
 Tensor read_tensor(const std::string& key, const json& value, const std::string& name) {
-  Tensor tensor{.info = tensor_named(key, name)};
+  Tensor tensor{.info = parse_tensor_name(key, name)};
   const auto dtype = value.is_object() ? value.find("dtype") : value.end();
   if (dtype == value.end() || !dtype->is_string() || value.size() != 3) {
     throw not_a_model(name, key + " needs dtype, shape and data_offsets, and nothing else");
@@ -91,8 +91,8 @@ Tensor read_tensor(const std::string& key, const json& value, const std::string&
   return tensor;
 }
 
-/// The list of `count` numbers under `key`, which goes from `metadata`; empty if there is no such
-/// key.
+/// Removes `key` from `metadata` and parses its value as a JSON array of `count` numbers. Returns
+/// an empty vector if the key is absent.
 std::vector<double> take_numbers(std::map<std::string, std::string>& metadata,
                                  const char* key,
                                  std::size_t count,
@@ -103,7 +103,7 @@ std::vector<double> take_numbers(std::map<std::string, std::string>& metadata,
   }
   const auto wrong = [&] {
     return not_a_model(name,
-                       "its metadata " + in_quotes(key) + " is no list of " +
+                       "its metadata " + in_quotes(key) + " is not a list of " +
                            std::to_string(count) + " finite numbers");
   };
   const std::string text = std::move(found->second);
@@ -112,7 +112,7 @@ std::vector<double> take_numbers(std::map<std::string, std::string>& metadata,
   if (commas + 1 != count || text.find('\0') != std::string::npos) {
     throw wrong();
   }
-  // The number of commas bounds the values; this bounds the depth.
+  // The comma count above limits the number of values; the callback limits the nesting depth.
   const json list = json::parse(
       text,
       [&](int depth, json::parse_event_t event, const json& /*parsed*/) {
@@ -150,18 +150,19 @@ ml::Standardization take_standardization(std::map<std::string, std::string>& met
   return result;
 }
 
-/// The labels that the metadata have: any texts as a list in JSON, or plain ones between commas.
-std::vector<std::string> said_labels(const ModelFile& model) {
-  if (const std::string list = model.said("labels"); !list.empty()) {
+/// Reads class labels from the metadata key `labels` (a JSON array) or, if that is absent, from
+/// `class_labels` (comma-separated text).
+std::vector<std::string> labels_from_metadata(const ModelFile& model) {
+  if (const std::string list = model.metadata_value("labels"); !list.empty()) {
     try {
       return parse_strict_json("{\"all\":" + list + '}', "the model file's list of labels")
           .at("all");
     } catch (const json::exception&) {
-      throw invalid_input("the labels of the model file are no list of texts");
+      throw invalid_input("the model file's class labels are not a list of strings");
     }
   }
   std::vector<std::string> labels;
-  const std::string text = model.said("class_labels");
+  const std::string text = model.metadata_value("class_labels");
   for (std::size_t begin = 0; !text.empty() && begin <= text.size();
        begin += labels.back().size() + 1) {
     labels.push_back(text.substr(begin, text.find(',', begin) - begin));
@@ -173,11 +174,11 @@ std::vector<std::string> said_labels(const ModelFile& model) {
   return labels;
 }
 
-/// Checks that `tensors` tile the `data_bytes` of the data section, in file order.
+/// Checks that `tensors` cover the data section in file order, without gaps or overlaps.
 void check_layout(std::vector<Tensor> tensors, std::uint64_t data_bytes, const std::string& name) {
   for (const Tensor& tensor : tensors) {
     if (tensor.end < tensor.begin || tensor.end - tensor.begin != tensor.info.bytes()) {
-      throw not_a_model(name, "data_offsets of " + tensor.info.name() + " do not fit its shape");
+      throw not_a_model(name, "data_offsets of " + tensor.info.name() + " do not match its shape");
     }
   }
   const bool ordered =
@@ -198,13 +199,13 @@ void check_layout(std::vector<Tensor> tensors, std::uint64_t data_bytes, const s
   if (next != data_bytes) {
     throw not_a_model(name,
                       "its data section has " + std::to_string(data_bytes) +
-                          " bytes; its header asks for " + std::to_string(next));
+                          " bytes; its header declares " + std::to_string(next));
   }
   if (!ordered) {
     throw not_a_model(
         name,
-        "the order of the tensors in its data section is not supported; ascending layers, "
-        "weight before bias, is");
+        "the order of the tensors in its data section is not supported; store them by layer, "
+        "with each weight before its bias");
   }
 }
 
@@ -232,11 +233,11 @@ std::string encode_model_header(const ModelFile& model) {
   try {
     text = header.dump();
   } catch (const json::exception&) {
-    throw invalid_input("the metadata of the model is not UTF-8");
+    throw invalid_input("the model's metadata is not valid UTF-8");
   }
   text.resize((text.size() + kAlignment - 1) / kAlignment * kAlignment, ' ');
   if (text.size() > kHeaderBytesMax) {
-    throw invalid_input("the metadata of the model is too large");
+    throw invalid_input("the model's metadata exceeds the limit of 16 MiB");
   }
   const std::uint64_t length = text.size();
   std::array<char, kLengthBytes> prefix{};
@@ -252,7 +253,7 @@ std::optional<ml::Activation> activation_of(const ModelFile& model, const std::s
   const auto& names = ml::kActivationNames;
   const auto found = std::find(names.begin(), names.end(), text->second);
   if (found == names.end()) {
-    throw not_a_model(name, "its activation " + in_quotes(text->second) + " is not known");
+    throw not_a_model(name, "its activation " + in_quotes(text->second) + " is not supported");
   }
   return static_cast<ml::Activation>(found - names.begin());
 }
@@ -270,27 +271,28 @@ std::vector<std::string> labels_of(const ModelFile& model) {
     return {};
   }
   const std::uint32_t classes = model.topology.classes();
-  std::vector<std::string> labels = said_labels(model);
+  std::vector<std::string> labels = labels_from_metadata(model);
   if (labels.empty()) {
     return numbered_labels(classes);
   }
   if (labels.size() != classes) {
     throw invalid_input("the model file has " + std::to_string(labels.size()) +
-                        " class labels, but its tensors make " + std::to_string(classes) +
+                        " class labels, but its output layer has " + std::to_string(classes) +
                         " classes");
   }
   std::vector<std::string> sorted = labels;
   std::sort(sorted.begin(), sorted.end());
-  if (const auto twice = std::adjacent_find(sorted.begin(), sorted.end()); twice != sorted.end()) {
-    throw invalid_input("the model file has the class label " + in_quotes(*twice) + " twice");
+  if (const auto duplicate = std::adjacent_find(sorted.begin(), sorted.end());
+      duplicate != sorted.end()) {
+    throw invalid_input("the model file has the class label " + in_quotes(*duplicate) + " twice");
   }
   return labels;
 }
 
-bool widen_logistic(ModelFile& model, const std::string& name) {
+bool convert_logistic_to_softmax(ModelFile& model, const std::string& name) {
   if (model.topology.outputs() != 1 || model.members != 1 ||
       !ml::has_classes(objective_of(model.metadata, name)) ||
-      model.said("format").starts_with("gradmill")) {
+      model.metadata_value("format").starts_with("gradmill")) {
     return false;
   }
   const ml::LayerView last = ml::layer_views(model.topology).back();
@@ -305,7 +307,7 @@ bool widen_logistic(ModelFile& model, const std::string& name) {
 ml::Network network_of(ModelFile model) {
   const std::optional<ml::Activation> activation = activation_of(model, "the model");
   if (!activation) {
-    throw invalid_input("the model does not say in its metadata which activation it has");
+    throw invalid_input("the model's metadata does not specify an activation function");
   }
   return {.topology = std::move(model.topology),
           .objective = objective_of(model.metadata, "the model"),
@@ -313,7 +315,7 @@ ml::Network network_of(ModelFile model) {
           .precision = model.precision,
           .standardization = std::move(model.standardization),
           .parameters = std::move(model.parameters),
-          .tells_all = model.members > 1 || model.metadata.contains("encoder")};
+          .returns_all_probabilities = model.members > 1 || model.metadata.contains("encoder")};
 }
 
 ModelFile decode_model(std::string_view bytes, const std::string& name) {
@@ -324,9 +326,10 @@ ModelFile decode_model(std::string_view bytes, const std::string& name) {
   std::memcpy(&length, bytes.data(), sizeof length);
   if (length > bytes.size() - kLengthBytes || length > kHeaderBytesMax) {
     throw not_a_model(name,
-                      "its header would have " + std::to_string(length) + " of its " +
+                      "the declared header length is " + std::to_string(length) + " of its " +
                           std::to_string(bytes.size()) +
-                          " bytes: it is cut off, too large, or no safetensors file");
+                          " bytes: the file is truncated, has an oversized header, or is not in "
+                          "safetensors format");
   }
   const json header =
       parse_strict_json(bytes.substr(kLengthBytes, length), name + ": is not a model: its header");
@@ -336,18 +339,18 @@ ModelFile decode_model(std::string_view bytes, const std::string& name) {
   std::vector<Tensor> tensors;
   for (const auto& [key, value] : header.items()) {
     if (key == kMetadataKey) {
-      model.metadata = strings_of(value, name + ": is not a model: its metadata");
+      model.metadata = to_string_map(value, name + ": is not a model: its metadata");
       check_model_format(model.metadata, name);
     } else {
       tensors.push_back(read_tensor(key, value, name));
     }
   }
-  const std::vector<TensorInfo> infos = put_in_file_order(tensors);
+  const std::vector<TensorInfo> infos = sort_into_file_order(tensors);
   model.topology = topology_of(infos, name);
   check_layout(tensors, data.size(), name);
   model.precision = infos.front().precision;
   model.members = infos.back().member.value_or(0) + 1;
-  if (const auto wrong = first_not_finite(data, model.precision)) {
+  if (const auto wrong = find_non_finite(data, model.precision)) {
     throw not_a_model(name, "parameter " + std::to_string(*wrong) + " is not finite");
   }
   model.standardization = take_standardization(

@@ -1,10 +1,13 @@
-// The model file: safetensors, tensors `layers.N.weight` [out, in] and `layers.N.bias` [out], N
-// ascending, weight before bias, little endian. The data section is the flat parameter block, so
-// its SHA-256 is `parameters_sha256`. A model of standardized features has them in its metadata:
-// `standardization_mean` and `standardization_deviation`, JSON lists of a number a column: the
-// features, and then the amounts of a model that tells these.
-// A model of several networks has `members.M.` before each name, M ascending first. A model of a
-// table has `encoder` in its metadata, and `labels`, both JSON.
+// The native model format, a safetensors file.
+//
+// The data section holds the little-endian tensors `layers.N.weight` [out, in] and `layers.N.bias`
+// [out], ordered by layer with the weight before the bias. It is identical to the flat parameter
+// vector, so its SHA-256 is `parameters_sha256`. An ensemble prefixes each name with `members.M.`
+// and is ordered by member first.
+//
+// The metadata keys `standardization_mean` and `standardization_deviation` are optional JSON arrays
+// with one number per feature, followed by one per regression target. A model trained on a table
+// also has the JSON values `encoder` and `labels`.
 #pragma once
 
 #include <map>
@@ -20,57 +23,65 @@
 
 namespace gradmill::formats {
 
-/// `format` of the metadata. A model with members, an encoder or labels has the second, since older
-/// releases would misread it.
-inline constexpr std::string_view kFormatOfNetwork = "gradmill 1";
-inline constexpr std::string_view kFormatOfTableModel = "gradmill 3";
+/// The `format` metadata value of a single network with no encoder or `labels` key.
+inline constexpr std::string_view kNetworkFormat = "gradmill 1";
+/// The `format` metadata value of a model with several ensemble members, an encoder or `labels`.
+/// The higher version keeps older releases from misreading such a model.
+inline constexpr std::string_view kTableModelFormat = "gradmill 3";
 
-/// A trained model: the flat parameter block and what is known about it.
+/// The in-memory contents of a model file: architecture, parameters and metadata.
 struct ModelFile {
   ml::Topology topology;
   ml::Precision precision = ml::Precision::kFloat;
-  ml::Standardization standardization;          ///< Of the columns, wherever the model is used.
-  std::map<std::string, std::string> metadata;  ///< The rest of `__metadata__`: string to string.
-  std::string parameters;                       ///< Data section: the flat block of each member.
-  std::uint32_t members = 1;                    ///< Networks, whose answers are averaged.
+  /// The per-column scaling to apply whenever the model is used. Empty if there is none.
+  ml::Standardization standardization;
+  /// All entries of the file's `__metadata__` except the standardization.
+  std::map<std::string, std::string> metadata;
+  /// The raw bytes of every ensemble member's flat parameter vector, concatenated.
+  std::string parameters;
+  /// The number of ensemble members. Their predictions are averaged.
+  std::uint32_t members = 1;
 
-  /// A value of the metadata; empty if there is none.
-  [[nodiscard]] std::string said(const std::string& key) const {
+  /// Returns the metadata value for `key`, or an empty string if the key is absent.
+  [[nodiscard]] std::string metadata_value(const std::string& key) const {
     const auto found = metadata.find(key);
     return found == metadata.end() ? "" : found->second;
   }
 };
 
-/// The function of the model's hidden units: `activation` of its metadata. Nothing if that does not
-/// say; throws Error(kInvalidInput) starting with "name: " if it says what nobody knows.
+/// Returns the hidden layers' activation function, or nullopt if the metadata does not specify it.
+/// Throws Error(kInvalidInput), prefixed with the file name `name`, for an unknown activation.
 [[nodiscard]] std::optional<ml::Activation> activation_of(const ModelFile& model,
                                                           const std::string& name);
 
-/// The label of each class: as the metadata say, else numbers from 0; none for amounts. Throws
-/// Error(kInvalidInput) unless there is one of its own for each class.
+/// Returns the class labels from the metadata, defaulting to "0", "1", and so on. The result is
+/// empty for regression. Throws Error(kInvalidInput) unless each class has one unique label.
 [[nodiscard]] std::vector<std::string> labels_of(const ModelFile& model);
 
-/// 0, 1, 2, ...
+/// Returns the default class labels "0", "1", ..., up to `classes - 1`.
 [[nodiscard]] std::vector<std::string> numbered_labels(std::uint32_t classes);
 
-/// A classifier with one output z, as scikit-learn has for two classes, means the logistic function
-/// of it. That is softmax of 0 and z, so this gives it such outputs. Returns whether it was one.
-bool widen_logistic(ModelFile& model, const std::string& name);
+/// Converts an imported binary classifier with a single logit z, as scikit-learn produces, to the
+/// two outputs (0, z), whose softmax gives the same probabilities. Returns whether `model` changed.
+bool convert_logistic_to_softmax(ModelFile& model, const std::string& name);
 
-/// What the kernels need of it. Throws Error(kInvalidInput) if it does not say its activation.
+/// Converts a model file to the ml::Network used for prediction. Throws Error(kInvalidInput) if the
+/// metadata does not specify a known activation function.
 [[nodiscard]] ml::Network network_of(ModelFile model);
 
-/// The bytes before the data section: u64 length and the JSON header, padded with blanks to 8. The
-/// same for the same topology, precision and metadata; `parameters` are not looked at. Throws
-/// Error(kInvalidInput) if the metadata is not UTF-8 or makes a header of more than 16 MiB.
+/// Serialises the part of a safetensors file that precedes the data section: a 64-bit length and
+/// the JSON header, padded with spaces to a multiple of 8 bytes.
+///
+/// The output is deterministic and independent of `model.parameters`. Throws Error(kInvalidInput)
+/// if the metadata is not valid UTF-8 or the header would exceed 16 MiB.
 [[nodiscard]] std::string encode_model_header(const ModelFile& model);
 
-/// Reads a whole safetensors file. Throws Error(kInvalidInput) starting with "name: " unless it
-/// is a model as described above, every size checked against the file before anything is
-/// allocated: header length (at most 16 MiB), names, dtype F32 or F64 (one for all), shapes,
-/// offsets without gap or overlap, total size, finite values, a finite mean and a deviation above 0
-/// a feature if there are any. The header may name the tensors in
-/// any order, but their data must lie in the order above.
+/// Parses and validates a complete safetensors model file. Safe for untrusted input: sizes are
+/// checked against the file before memory is allocated.
+///
+/// All tensors must have the same dtype (F32 or F64), consistent shapes and finite values. The
+/// header may list them in any order, but their data must be contiguous and in layer order.
+/// Throws Error(kInvalidInput), prefixed with the file name `name`, if the file is invalid.
 [[nodiscard]] ModelFile decode_model(std::string_view bytes, const std::string& name);
 
 }  // namespace gradmill::formats

@@ -12,9 +12,9 @@
 namespace gradmill::formats {
 namespace {
 
-constexpr std::string_view kOurs = "gradmill ";
+constexpr std::string_view kFormatPrefix = "gradmill ";
 
-/// Whether the number at `bytes` is finite, by its exponent bits: these must not all be one.
+/// Returns whether the IEEE 754 value at `bytes` is finite, that is, its exponent is not all ones.
 template <typename Bits>
 bool is_finite(const char* bytes, Bits exponent) {
   Bits value = 0;
@@ -59,13 +59,13 @@ std::vector<TensorInfo> tensors_of(const ml::Topology& topology,
   return all;
 }
 
-TensorInfo tensor_named(std::string_view key, const std::string& name) {
-  constexpr std::string_view kOfMember = "members.";
+TensorInfo parse_tensor_name(std::string_view key, const std::string& name) {
+  constexpr std::string_view kMemberPrefix = "members.";
   constexpr std::string_view kPrefix = "layers.";
   const std::string_view whole = key;
   TensorInfo tensor;
-  if (key.starts_with(kOfMember)) {
-    key.remove_prefix(kOfMember.size());
+  if (key.starts_with(kMemberPrefix)) {
+    key.remove_prefix(kMemberPrefix.size());
     tensor.member = parse_integer<std::uint32_t>(key.substr(0, key.find('.')));
     key.remove_prefix(key.find('.') + 1);
   }
@@ -81,7 +81,8 @@ TensorInfo tensor_named(std::string_view key, const std::string& name) {
     }
   }
   throw not_a_model(
-      name, in_quotes(whole) + " is no tensor of a model; layers.N.weight and layers.N.bias are");
+      name,
+      in_quotes(whole) + " is not a valid tensor name; expected layers.N.weight or layers.N.bias");
 }
 
 void set_shape(TensorInfo& tensor, std::span<const std::uint64_t> shape, const std::string& name) {
@@ -115,14 +116,15 @@ ml::Topology topology_of_network(std::span<const TensorInfo> tensors, const std:
     }
     const TensorInfo& tensor = tensors[i];
     if (tensor.precision != tensors.front().precision) {
-      throw not_a_model(name, tensor.name() + " has another dtype than " + tensors.front().name());
-    }
-    const std::uint32_t meets = bias ? tensor.shape[0] : tensor.shape[1];
-    if (topology.units.empty()) {
-      topology.units.push_back(meets);
-    } else if (meets != topology.units.back()) {
       throw not_a_model(name,
-                        tensor.name() + " does not fit the shape of " + tensors[i - 1].name());
+                        tensor.name() + " has a different dtype from " + tensors.front().name());
+    }
+    const std::uint32_t shared_dimension = bias ? tensor.shape[0] : tensor.shape[1];
+    if (topology.units.empty()) {
+      topology.units.push_back(shared_dimension);
+    } else if (shared_dimension != topology.units.back()) {
+      throw not_a_model(name,
+                        tensor.name() + " does not match the shape of " + tensors[i - 1].name());
     }
     if (!bias) {
       topology.units.push_back(tensor.shape[0]);
@@ -143,10 +145,11 @@ ml::Topology topology_of(std::span<const TensorInfo> tensors, const std::string&
     return one.member != tensors.front().member;
   });
   ml::Topology topology = topology_of_network({tensors.begin(), second}, name);
-  const std::vector<TensorInfo> due =
+  const std::vector<TensorInfo> expected =
       tensors_of(topology, tensors.front().precision, tensors.back().member.value_or(0) + 1);
-  if (!std::equal(due.begin(), due.end(), tensors.begin(), tensors.end())) {
-    throw not_a_model(name, "its members are not two or more of one shape, numbered from 0");
+  if (!std::equal(expected.begin(), expected.end(), tensors.begin(), tensors.end())) {
+    throw not_a_model(name,
+                      "an ensemble needs at least two members of the same shape, numbered from 0");
   }
   return topology;
 }
@@ -154,11 +157,12 @@ ml::Topology topology_of(std::span<const TensorInfo> tensors, const std::string&
 void check_model_format(const std::map<std::string, std::string>& metadata,
                         const std::string& name) {
   const auto format = metadata.find("format");
-  if (format != metadata.end() && format->second.starts_with(kOurs) &&
-      format->second != kFormatOfNetwork && format->second != kFormatOfTableModel) {
+  if (format != metadata.end() && format->second.starts_with(kFormatPrefix) &&
+      format->second != kNetworkFormat && format->second != kTableModelFormat) {
     throw not_a_model(name,
-                      "its format is " + in_quotes(format->second) + ", and this release reads " +
-                          in_quotes(kFormatOfNetwork) + " and " + in_quotes(kFormatOfTableModel));
+                      "its format is " + in_quotes(format->second) +
+                          ", but this release supports only " + in_quotes(kNetworkFormat) +
+                          " and " + in_quotes(kTableModelFormat));
   }
 }
 
@@ -171,18 +175,18 @@ ml::Objective objective_of(const std::map<std::string, std::string>& metadata,
   const auto& names = ml::kObjectiveNames;
   const auto found = std::find(names.begin(), names.end(), text->second);
   if (found == names.end()) {
-    throw not_a_model(name, "its objective " + in_quotes(text->second) + " is not known");
+    throw not_a_model(name, "its objective " + in_quotes(text->second) + " is not supported");
   }
   return static_cast<ml::Objective>(found - names.begin());
 }
 
 void check_deviation(std::span<const double> deviation, const std::string& name) {
   if (!std::all_of(deviation.begin(), deviation.end(), [](double one) { return one > 0; })) {
-    throw not_a_model(name, "a deviation of its standardization is not above 0");
+    throw not_a_model(name, "its standard deviations must all be positive");
   }
 }
 
-std::optional<std::size_t> first_not_finite(std::string_view data, ml::Precision precision) {
+std::optional<std::size_t> find_non_finite(std::string_view data, ml::Precision precision) {
   const std::size_t element = ml::element_bytes(precision);
   for (std::size_t offset = 0; offset < data.size(); offset += element) {
     const char* at = data.data() + offset;

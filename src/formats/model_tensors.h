@@ -1,4 +1,5 @@
-// The tensors of a model as its file names them, whatever the format.
+// Tensor naming and validation shared by the model file formats. Throughout this header, the
+// parameter `name` is the file name to use in error messages.
 #pragma once
 
 #include <algorithm>
@@ -17,43 +18,47 @@
 
 namespace gradmill::formats {
 
-/// One tensor, not yet checked against the others.
+/// Describes one weight or bias tensor of a model file.
 struct TensorInfo {
   std::size_t layer = 0;
   bool bias = false;
   ml::Precision precision = ml::Precision::kFloat;
-  std::vector<std::uint32_t> shape;       ///< weight [out, in], bias [out].
-  std::optional<std::uint32_t> member{};  ///< Of a model of several networks.
+  std::vector<std::uint32_t> shape;       ///< [out, in] for a weight, [out] for a bias.
+  std::optional<std::uint32_t> member{};  ///< Ensemble member index; unset for a single network.
 
+  /// Returns the tensor's name in the file, such as "members.0.layers.1.bias".
   [[nodiscard]] std::string name() const;
-  /// Below 2^36, since units are capped.
+  /// Returns the size of the tensor's data. The limit on layer width keeps it below 2^36 bytes.
   [[nodiscard]] std::uint64_t bytes() const;
 
   friend bool operator==(const TensorInfo&, const TensorInfo&) = default;
 };
 
-/// What all refusals of the model file `name` begin with.
+/// Creates the Error(kInvalidInput) that reports why the file `name` is not a valid model.
 [[nodiscard]] Error not_a_model(const std::string& name, const std::string& why);
 
+/// Returns the tensor name "layers.N.weight" or "layers.N.bias".
 [[nodiscard]] std::string tensor_name(std::size_t layer, bool bias);
 
-/// The tensors of so many networks of one topology, in file order.
+/// Lists the tensors of an ensemble of `members` networks with the given topology, in file order.
 [[nodiscard]] std::vector<TensorInfo> tensors_of(const ml::Topology& topology,
                                                  ml::Precision precision,
                                                  std::uint32_t members);
 
-/// The tensor whose one spelling is `key`, without precision and shape. Throws not_a_model().
-[[nodiscard]] TensorInfo tensor_named(std::string_view key, const std::string& name);
+/// Parses a tensor name such as "layers.0.bias", leaving precision and shape unset. Throws
+/// Error(kInvalidInput) unless `key` is a canonical name; leading zeros, for example, are rejected.
+[[nodiscard]] TensorInfo parse_tensor_name(std::string_view key, const std::string& name);
 
-/// Sets the shape of `tensor`. Throws not_a_model() if it has the wrong rank or breaks a cap.
+/// Sets the shape of `tensor`. Throws Error(kInvalidInput) if the rank is wrong or a dimension is
+/// outside [1, ml::kUnitsMax].
 void set_shape(TensorInfo& tensor, std::span<const std::uint64_t> shape, const std::string& name);
 
-/// Ascending members and layers, weight before bias.
+/// Orders tensors as they are stored: by ensemble member, then by layer, weight before bias.
 [[nodiscard]] bool in_file_order(const TensorInfo& a, const TensorInfo& b);
 
-/// Puts `tensors`, each with its `info`, in file order; returns what they are.
+/// Sorts `tensors` into file order by their `info` field and returns those fields in that order.
 template <class Tensor>
-[[nodiscard]] std::vector<TensorInfo> put_in_file_order(std::vector<Tensor>& tensors) {
+[[nodiscard]] std::vector<TensorInfo> sort_into_file_order(std::vector<Tensor>& tensors) {
   std::sort(tensors.begin(), tensors.end(), [](const Tensor& a, const Tensor& b) {
     return in_file_order(a.info, b.info);
   });
@@ -65,27 +70,28 @@ template <class Tensor>
   return infos;
 }
 
-/// The topology of `tensors`, which are in file order. Throws not_a_model() unless each layer is
-/// there once and whole, its inputs the outputs of the layer before, all of one precision and
-/// within the caps, and all members are alike.
+/// Infers the layer sizes from `tensors`, which must be in file order.
+///
+/// Throws Error(kInvalidInput) if a tensor is missing or duplicated, adjacent shapes do not match,
+/// precisions differ, the network is too large, or ensemble members differ in shape.
 [[nodiscard]] ml::Topology topology_of(std::span<const TensorInfo> tensors,
                                        const std::string& name);
 
-/// Throws not_a_model() if `metadata` says that the model has another format of gradmill's; that of
-/// other writers may say anything.
+/// Throws Error(kInvalidInput) if the `format` metadata names an unsupported gradmill version.
+/// Values written by other tools, such as PyTorch's "pt", are accepted.
 void check_model_format(const std::map<std::string, std::string>& metadata,
                         const std::string& name);
 
-/// What the network of a model file learned at its outputs: `objective` of the metadata, without
-/// which it tells classes. Throws not_a_model() if nobody knows what it says.
+/// Returns the training objective recorded in the metadata, defaulting to cross-entropy. Throws
+/// Error(kInvalidInput) for an unknown objective.
 [[nodiscard]] ml::Objective objective_of(const std::map<std::string, std::string>& metadata,
                                          const std::string& name);
 
-/// Throws not_a_model() unless each of a standardization's deviations is above 0.
+/// Throws Error(kInvalidInput) unless every standard deviation is positive.
 void check_deviation(std::span<const double> deviation, const std::string& name);
 
-/// The index of the first element of `data` that is nan or infinite.
-[[nodiscard]] std::optional<std::size_t> first_not_finite(std::string_view data,
-                                                          ml::Precision precision);
+/// Returns the index of the first NaN or infinite element of `data`, or nullopt if all are finite.
+[[nodiscard]] std::optional<std::size_t> find_non_finite(std::string_view data,
+                                                         ml::Precision precision);
 
 }  // namespace gradmill::formats

@@ -8,7 +8,7 @@
 namespace gradmill::formats {
 namespace {
 
-/// Cuts the run of digits off the front of `text`; returns it without leading zeros.
+/// Removes the leading digits from `text` and returns them without leading zeros.
 std::string_view take_number(std::string_view& text) {
   const auto* const end = std::find_if_not(text.begin(), text.end(), is_digit);
   std::string_view digits = text.substr(0, static_cast<std::size_t>(end - text.begin()));
@@ -17,8 +17,8 @@ std::string_view take_number(std::string_view& text) {
   return digits;
 }
 
-/// Below, at or above zero as number `a` is less than, equal to or greater than `b`. Numbers are
-/// compared as text because a run of digits may be of any length.
+/// Compares two decimal numbers and returns a result like strcmp(). They are compared as text
+/// because they may be too long for an integer type.
 int compare_numbers(std::string_view a, std::string_view b) {
   if (a.size() != b.size()) {
     return a.size() < b.size() ? -1 : 1;

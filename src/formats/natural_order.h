@@ -1,12 +1,12 @@
-// The order in which people number files: 1, 2, ..., 10, 11.
+// Natural sort order for file names, in which "part2" precedes "part10".
 #pragma once
 
 #include <string_view>
 
 namespace gradmill::formats {
 
-/// Whether `a` comes before `b`: runs of digits compare as numbers, all else byte by byte; names
-/// that differ only in leading zeros compare as plain text. A strict total order.
+/// Returns whether `a` sorts before `b`. Runs of digits are compared numerically and other text
+/// bytewise. Names that differ only in leading zeros are compared bytewise, so the order is total.
 [[nodiscard]] bool natural_less(std::string_view a, std::string_view b);
 
 }  // namespace gradmill::formats

@@ -17,7 +17,7 @@ constexpr std::size_t kHostBytesMax = 253;  // The longest name that DNS allows.
 
 bool is_graphic(char byte) { return byte > ' ' && byte < '\x7F'; }
 
-/// The address in `line`; throws Error starting with `where`.
+/// Parses a `host,port` line. Error messages are prefixed with `where`.
 Address parse_address(std::string_view line, const std::string& where) {
   const std::size_t comma = line.find(',');
   if (comma == std::string_view::npos || line.find(',', comma + 1) != std::string_view::npos) {
@@ -35,7 +35,7 @@ Address parse_address(std::string_view line, const std::string& where) {
   for (const char byte : host) {
     if (!is_graphic(byte)) {
       throw invalid_input(where + "host " + in_quotes(host) +
-                          " has a blank or another character that no host name has");
+                          " contains whitespace or another invalid character");
     }
   }
   const auto port = parse_integer<std::uint16_t>(port_text);
@@ -70,7 +70,7 @@ NodeList parse_node_list(std::string_view text, const std::string& name) {
     if (seen.insert(address).second) {
       list.nodes.push_back(std::move(address));
     } else {
-      list.warnings.push_back(where + address.text() + " is listed twice; it counts once");
+      list.warnings.push_back(where + address.text() + " is listed twice; ignoring the duplicate");
     }
   }
   return list;

@@ -1,4 +1,4 @@
-// The list of compute nodes: `host,port` a line.
+// Parser for compute_nodes.txt, which lists one `host,port` per line.
 #pragma once
 
 #include <string>
@@ -11,14 +11,15 @@ namespace gradmill::formats {
 
 /// A parsed node list.
 struct NodeList {
-  std::vector<Address> nodes;         ///< In file order, without duplicates.
-  std::vector<std::string> warnings;  ///< One line each: "name:line: ... is listed twice".
+  std::vector<Address> nodes;         ///< Node addresses in file order, without duplicates.
+  std::vector<std::string> warnings;  ///< One message for each duplicate line.
 };
 
-/// Parses `text` as the content of file `name`. Blank lines, comments from `#` to the end of the
-/// line, `address,port` as a header above all nodes, LF and CRLF, a byte-order mark and blanks
-/// around fields are accepted. Throws Error(kInvalidInput) "name:line: ..." for anything else, also
-/// a port outside 1..65535.
+/// Parses `text`, the contents of the node list file `name`.
+///
+/// Accepts blank lines, `#` comments, a leading `address,port` header, LF or CRLF, a byte-order
+/// mark and whitespace around fields. Throws Error(kInvalidInput), prefixed with "name:line: ", for
+/// a malformed line or a port outside 1..65535.
 [[nodiscard]] NodeList parse_node_list(std::string_view text, const std::string& name);
 
 }  // namespace gradmill::formats

@@ -13,12 +13,12 @@ namespace gradmill::formats {
 namespace {
 
 constexpr std::string_view kMagic = "\x93NUMPY";
-constexpr std::size_t kAlignment = 64;
+constexpr std::size_t kNpyAlignment = 64;
 constexpr std::size_t kDictBytesMax = 10'000;  // NumPy's own limit.
 constexpr std::size_t kDimensionsMax = 32;     // NumPy's own limit.
 
-/// The little-endian number that `bytes` are.
-std::size_t number_of(std::string_view bytes) {
+/// Decodes `bytes` as a little-endian unsigned integer.
+std::size_t read_little_endian(std::string_view bytes) {
   std::size_t value = 0;
   for (std::size_t i = bytes.size(); i-- > 0;) {
     value = value << 8U | static_cast<unsigned char>(bytes[i]);
@@ -26,11 +26,11 @@ std::size_t number_of(std::string_view bytes) {
   return value;
 }
 
-/// The part of Python's syntax that a header may have, read from its front. Every function skips
-/// blanks first, and takes nothing if it does not find what it is for.
-class DictText {
+/// Scans the subset of Python literal syntax used in .npy headers. Every method skips leading
+/// spaces and returns false or nullopt if the expected token is not next.
+class DictScanner {
  public:
-  explicit DictText(std::string_view text) : rest_(text) {}
+  explicit DictScanner(std::string_view text) : rest_(text) {}
 
   bool take(std::string_view token) {
     skip_blanks();
@@ -41,7 +41,7 @@ class DictText {
     return true;
   }
 
-  /// A string between quotes of one kind, without escapes.
+  /// Consumes a single- or double-quoted string. Escape sequences are not supported.
   std::optional<std::string> take_string() {
     skip_blanks();
     if (!rest_.starts_with('\'') && !rest_.starts_with('"')) {
@@ -63,7 +63,7 @@ class DictText {
     return take("False") ? std::optional(false) : std::nullopt;
   }
 
-  /// A tuple of numbers: `()`, `(3,)`, `(3, 4)`, `(3, 4,)`.
+  /// Consumes a tuple of integers, such as `()`, `(3,)` or `(3, 4)`.
   std::optional<std::vector<std::uint64_t>> take_tuple() {
     std::vector<std::uint64_t> numbers;
     if (!take("(")) {
@@ -80,11 +80,11 @@ class DictText {
       numbers.push_back(*number);
       comma = take(",");
     }
-    // `(3)` is a number in Python.
+    // In Python, `(3)` is an integer rather than a tuple.
     return numbers.size() == 1 && !comma ? std::nullopt : std::optional(std::move(numbers));
   }
 
-  /// Whether nothing but blanks and the last line's end is left.
+  /// Returns whether only spaces and the final newline remain.
   bool at_end() {
     skip_blanks();
     return rest_ == "\n";
@@ -96,7 +96,7 @@ class DictText {
   std::string_view rest_;
 };
 
-/// The dict's members; nothing if it is not the one that NumPy writes.
+/// The fields of a .npy header. A field is unset until its key has been parsed.
 struct Dict {
   std::optional<std::string> descr;
   std::optional<bool> fortran_order;
@@ -104,7 +104,7 @@ struct Dict {
 };
 
 std::optional<Dict> parse_dict(std::string_view text) {
-  DictText rest(text);
+  DictScanner rest(text);
   Dict dict;
   if (!rest.take("{")) {
     return std::nullopt;
@@ -141,7 +141,8 @@ std::string npy_header(const std::string& dtype, const std::vector<std::uint64_t
   }
   dict += shape.size() == 1 ? ",), }" : "), }";
   std::string header = std::string(kMagic) + std::string("\1\0\0\0", 4);
-  const std::size_t end = (header.size() + dict.size()) / kAlignment * kAlignment + kAlignment;
+  const std::size_t end =
+      (header.size() + dict.size()) / kNpyAlignment * kNpyAlignment + kNpyAlignment;
   dict.resize(end - header.size() - 1, ' ');
   dict += '\n';
   GRADMILL_CHECK(dict.size() <= kDictBytesMax);
@@ -154,7 +155,7 @@ NpyArray parse_npy(std::string bytes, const std::string& what, NpyOrder order) {
   const std::string_view text = bytes;
   const std::size_t prefix = kMagic.size() + 2;
   if (!text.starts_with(kMagic) || text.size() < prefix) {
-    throw invalid_input(what + " is no NumPy array");
+    throw invalid_input(what + " is not a NumPy array");
   }
   const int major = static_cast<unsigned char>(text[kMagic.size()]);
   const int minor = static_cast<unsigned char>(text[kMagic.size() + 1]);
@@ -163,17 +164,18 @@ NpyArray parse_npy(std::string bytes, const std::string& what, NpyOrder order) {
                         std::to_string(minor) + "; 1.0 to 3.0 are supported");
   }
   const std::size_t length_bytes = major == 1 ? 2 : 4;
-  const std::size_t dict_bytes = number_of(text.substr(prefix, length_bytes));
+  const std::size_t dict_bytes = read_little_endian(text.substr(prefix, length_bytes));
   const std::size_t header_bytes = prefix + length_bytes + dict_bytes;
   if (dict_bytes > kDictBytesMax || header_bytes > text.size()) {
-    throw invalid_input(what + " would have a header of " + std::to_string(dict_bytes) + " bytes");
+    throw invalid_input(what + " declares an invalid header length of " +
+                        std::to_string(dict_bytes) + " bytes");
   }
   auto dict = parse_dict(text.substr(prefix + length_bytes, dict_bytes));
   if (!dict) {
-    throw invalid_input(what + " has a header that is not of a plain NumPy array");
+    throw invalid_input(what + " has a malformed or unsupported .npy header");
   }
   if (*dict->fortran_order && order == NpyOrder::kC) {
-    throw invalid_input(what + " is in Fortran order; numpy.ascontiguousarray makes it fit");
+    throw invalid_input(what + " is in Fortran order; convert it with numpy.ascontiguousarray");
   }
   return {.bytes = std::move(bytes),
           .header_bytes = header_bytes,
@@ -182,27 +184,27 @@ NpyArray parse_npy(std::string bytes, const std::string& what, NpyOrder order) {
           .is_fortran_order = *dict->fortran_order};
 }
 
-std::uint64_t bytes_of_shape(const NpyArray& array,
-                             std::uint64_t element_bytes,
-                             const std::string& what) {
+std::uint64_t expected_data_bytes(const NpyArray& array,
+                                  std::uint64_t element_bytes,
+                                  const std::string& what) {
   std::uint64_t needed = element_bytes;
   for (const std::uint64_t size : array.shape) {
     if (__builtin_mul_overflow(needed, size, &needed)) {
-      throw invalid_input(what + " has a shape that no file can hold");
+      throw invalid_input(what + " has a shape whose size overflows 64 bits");
     }
   }
   return needed;
 }
 
-void check_data_bytes(std::uint64_t held, std::uint64_t needed, const std::string& what) {
-  if (needed != held) {
-    throw invalid_input(what + " has " + std::to_string(held) +
-                        " bytes of data; its shape asks for " + std::to_string(needed));
+void check_data_bytes(std::uint64_t actual, std::uint64_t needed, const std::string& what) {
+  if (needed != actual) {
+    throw invalid_input(what + " has " + std::to_string(actual) +
+                        " bytes of data; its shape requires " + std::to_string(needed));
   }
 }
 
 void check_elements(const NpyArray& array, std::uint64_t element_bytes, const std::string& what) {
-  check_data_bytes(array.data().size(), bytes_of_shape(array, element_bytes, what), what);
+  check_data_bytes(array.data().size(), expected_data_bytes(array, element_bytes, what), what);
 }
 
 }  // namespace gradmill::formats

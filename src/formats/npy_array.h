@@ -1,4 +1,4 @@
-// One NumPy array as a .npy file: magic, version, a dict as Python writes it, then the elements.
+// NumPy's .npy format: a magic string, a version, a Python dict literal and then the elements.
 #pragma once
 
 #include <cstddef>
@@ -9,42 +9,45 @@
 
 namespace gradmill::formats {
 
-/// An array as it was read; its elements are not looked at.
+/// An array file with a parsed header. The elements have not been validated.
 struct NpyArray {
-  std::string bytes;                 ///< The file, as far as it was given.
-  std::size_t header_bytes = 0;      ///< Where the elements begin.
-  std::string dtype;                 ///< As NumPy names it: "<f4".
-  std::vector<std::uint64_t> shape;  ///< Empty for a scalar.
-  bool is_fortran_order = false;     ///< The first axis runs fastest.
+  std::string bytes;                 ///< The file contents, or the prefix given to the parser.
+  std::size_t header_bytes = 0;      ///< The offset of the first element in `bytes`.
+  std::string dtype;                 ///< The NumPy type string, such as "<f4".
+  std::vector<std::uint64_t> shape;  ///< The size of each dimension; empty for a scalar.
+  bool is_fortran_order = false;     ///< True if the elements are in column-major order.
 
   [[nodiscard]] std::string_view data() const {
     return std::string_view(bytes).substr(header_bytes);
   }
 };
 
-/// The bytes before the elements of an array in C order, in version 1.0, padded to 64.
+/// Returns a version 1.0 .npy header for a row-major array, padded to a multiple of 64 bytes.
 [[nodiscard]] std::string npy_header(const std::string& dtype,
                                      const std::vector<std::uint64_t>& shape);
 
-/// The orders of elements that a caller can deal with.
+/// Selects whether parse_npy() accepts only C (row-major) order or Fortran order as well.
 enum class NpyOrder { kC, kAny };
 
-/// Reads versions 1.0 to 3.0. Throws Error(kInvalidInput) starting with `what` ("m.npz: is not a
-/// model: mean") for anything that NumPy would not write, a header of more than 10,000 bytes,
-/// dtypes with fields, and an order that is not asked for.
+/// Parses the header of a .npy file of version 1.0 to 3.0.
+///
+/// Throws Error(kInvalidInput), prefixed with `what`, if the header is malformed or longer than
+/// 10,000 bytes, the dtype is structured, or `order` does not permit the array's memory layout.
 [[nodiscard]] NpyArray parse_npy(std::string bytes,
                                  const std::string& what,
                                  NpyOrder order = NpyOrder::kC);
 
-/// The bytes that the shape asks for. Throws as parse_npy() if no file can hold them.
-[[nodiscard]] std::uint64_t bytes_of_shape(const NpyArray& array,
-                                           std::uint64_t element_bytes,
-                                           const std::string& what);
+/// Returns the data size in bytes implied by the array's shape. Throws Error(kInvalidInput),
+/// prefixed with `what`, if the size overflows 64 bits.
+[[nodiscard]] std::uint64_t expected_data_bytes(const NpyArray& array,
+                                                std::uint64_t element_bytes,
+                                                const std::string& what);
 
-/// Throws as parse_npy() unless a file holds as many bytes of elements as its shape needs.
-void check_data_bytes(std::uint64_t held, std::uint64_t needed, const std::string& what);
+/// Throws Error(kInvalidInput), prefixed with `what`, if an array's data size is not as expected.
+void check_data_bytes(std::uint64_t actual, std::uint64_t needed, const std::string& what);
 
-/// Throws as parse_npy() unless the elements, of `element_bytes` each, fill the file exactly.
+/// Throws Error(kInvalidInput), prefixed with `what`, unless the array's data has exactly the size
+/// implied by its shape and `element_bytes`.
 void check_elements(const NpyArray& array, std::uint64_t element_bytes, const std::string& what);
 
 }  // namespace gradmill::formats

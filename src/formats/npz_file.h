@@ -1,7 +1,7 @@
-// A model as NumPy's .npz: a zip archive of arrays, which numpy.load opens without pickle. Arrays
-// `layers.N.weight` [out, in] and `layers.N.bias` [out], <f4 or <f8; for standardized features also
-// `mean` and `std` [features], <f8; and `metadata`, a scalar text: a JSON object of strings, those
-// of ModelFile::metadata.
+// Models in NumPy's .npz format, which numpy.load() can open without pickle. The archive contains:
+//   - `layers.N.weight` [out, in] and `layers.N.bias` [out], of dtype <f4 or <f8;
+//   - `mean` and `std`, of dtype <f8, if the features are standardized;
+//   - `metadata`, a scalar string that holds ModelFile::metadata as a JSON object.
 #pragma once
 
 #include <string>
@@ -11,16 +11,16 @@
 
 namespace gradmill::formats {
 
-/// The whole file; the same bytes for the same model. Throws Error(kInvalidInput) if the metadata
-/// is not UTF-8.
+/// Serialises `model` as a .npz file. The output is deterministic. Throws Error(kInvalidInput) if
+/// the metadata is not valid UTF-8.
 [[nodiscard]] std::string encode_npz(const ModelFile& model);
 
-/// Reads a whole file, by NumPy or by encode_npz(). `metadata`, or `mean` and `std` together, may
-/// be missing: a model that does not say its activation is for the caller to judge. Throws
-/// Error(kInvalidInput) starting with "name: " unless it is a model as above, every size checked
-/// against the file before anything is allocated: stored entries of different names, .npy headers,
-/// little-endian elements in C order, one dtype for all tensors, shapes that fit each other and
-/// their data, finite values, deviations above 0.
+/// Parses and validates a model written by encode_npz() or numpy.savez(). Safe for untrusted input:
+/// sizes are checked against the file before memory is allocated.
+///
+/// Tensors must be uncompressed, little-endian, row-major, finite and of one dtype. The metadata
+/// and standardization are optional, so the caller must handle a missing activation function.
+/// Throws Error(kInvalidInput), prefixed with the file name `name`, if the file is invalid.
 [[nodiscard]] ModelFile decode_npz(std::string_view bytes, const std::string& name);
 
 }  // namespace gradmill::formats

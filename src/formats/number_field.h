@@ -1,14 +1,15 @@
-// Numbers in the fields of text files.
+// Parsing of numeric fields in text files.
 #pragma once
 
 #include <string_view>
 
 namespace gradmill::formats {
 
-enum class NumberFault { kNone, kNotANumber, kNotFinite, kOutOfRange };
+/// The reason why a field could not be parsed as a number, or kNone on success.
+enum class NumberParseError { kNone, kNotANumber, kNotFinite, kOutOfRange };
 
-/// The double nearest to what `text` spells, without blanks around it; a number too small
-/// for one becomes zero.
-[[nodiscard]] NumberFault parse_number(std::string_view text, double& value);
+/// Parses `text`, which must have no surrounding whitespace, and stores the nearest double in
+/// `value`. Underflow yields zero; overflow, NaN and infinity are reported as errors.
+[[nodiscard]] NumberParseError parse_number(std::string_view text, double& value);
 
 }  // namespace gradmill::formats

@@ -1,9 +1,12 @@
-// The shard blob: the binary form of a shard that travels and is named by its SHA-256.
+// The binary format in which a data shard is stored and transferred, identified by its SHA-256.
 //
-// Little endian: "GMSHARD1" (8 bytes), u32 version (1; 2 with amounts), u32 rows, u32 features,
-// u32 classes, u16 element type (0: u8, 1: f32), u16 weighted (0 or 1), u32 amounts; then the
-// features [rows, features] row-major, then one u16 label a row, or f64 targets [rows, amounts]. A
-// weighted one ends with an f32 a row.
+// All numbers are little-endian. A blob consists of:
+//   - the 8 bytes "GMSHARD1";
+//   - u32 version (1 for classification, 2 for regression), u32 rows, u32 features, u32 classes,
+//     u16 feature type (0 for u8, 1 for f32), u16 weighted (0 or 1), u32 regression targets;
+//   - the row-major feature matrix [rows, features];
+//   - u16 class labels [rows], or f64 regression targets [rows, targets];
+//   - f32 sample weights [rows], if the shard is weighted.
 #pragma once
 
 #include <cstdint>
@@ -14,45 +17,46 @@
 
 namespace gradmill::formats {
 
-/// What every shard blob begins with.
+/// The magic string at the start of every shard blob.
 inline constexpr std::string_view kShardMagic = "GMSHARD1";
 
 /// Largest number of classes a shard or a job may have.
 inline constexpr std::uint32_t kClassesMax = 65'536;
 
-/// The blob of `shard`, whose sizes and classes must agree with its values and labels.
+/// Serialises `shard`. Aborts if its dimensions or class count do not match its data.
 [[nodiscard]] std::string encode_shard(const ml::Shard& shard);
 
-/// A shard blob as it lies: views of its bytes.
+/// A non-owning view of the sections of a serialised shard.
 struct ShardView {
   std::uint32_t rows = 0;
   std::uint32_t features = 0;
   std::uint32_t classes = 0;
-  std::uint32_t amounts = 0;
+  std::uint32_t target_count = 0;
   bool has_floats = false;
-  std::string_view values;   ///< Row-major.
-  std::string_view labels;   ///< 16 bits each.
-  std::string_view targets;  ///< Row-major doubles.
+  std::string_view values;   ///< Row-major features: float if `has_floats`, otherwise uint8.
+  std::string_view labels;   ///< One uint16 class label per row; empty for regression.
+  std::string_view targets;  ///< Row-major regression targets (double); empty for classification.
 };
 
-/// The parts of a blob that decode_shard() accepts. Throws Error(kInvalidInput) if sizes disagree;
-/// looks at no value.
+/// Locates the sections of a shard blob without copying or validating their values. Throws
+/// Error(kInvalidInput) if the header is invalid or does not match the blob's size.
 [[nodiscard]] ShardView view_shard(std::string_view bytes);
 
-/// Some rows of a shard whose blob decode_shard() accepts, without their weights: `count` of them
-/// from `first` on, `apart` from one to the next. It must have them.
+/// Copies `count` rows from an already validated shard, starting at row `first` and stepping by
+/// `stride`. Sample weights are omitted. Aborts if a row is out of range.
 [[nodiscard]] ml::Shard decode_rows(const ShardView& shard,
                                     std::uint32_t first,
                                     std::uint32_t count,
-                                    std::uint32_t apart = 1);
+                                    std::uint32_t stride = 1);
 
-/// The shard in `bytes`. Throws Error(kInvalidInput) unless every byte is as encode_shard writes
-/// it: sizes within caps and equal to the file's, classes exactly the largest label + 1, finite
-/// features and targets. Allocates nothing before the sizes are checked.
+/// Parses and validates a shard blob. Sizes are checked before memory is allocated.
+///
+/// Throws Error(kInvalidInput) if a size is inconsistent or too large, the class count is not the
+/// largest label plus one, a value is not finite, or a sample weight is not positive.
 [[nodiscard]] ml::Shard decode_shard(std::string_view bytes);
 
-/// As decode_shard(), but the features stay in `bytes`, which must be aligned as a string's own
-/// are.
+/// Parses a shard blob like decode_shard(), but without copying the features. `bytes` must outlive
+/// the result and be aligned for float.
 [[nodiscard]] ml::BorrowedShard borrow_shard(std::string_view bytes);
 
 }  // namespace gradmill::formats

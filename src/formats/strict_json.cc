@@ -14,17 +14,16 @@ namespace {
 
 using nlohmann::json;
 
-// Bounds what a small but dense text can make the parser allocate.
+// Limits the memory that a short input with many values can make the parser allocate.
 constexpr std::size_t kValuesMax = 100'000;
-constexpr std::size_t kDepthMax = 3;  // File, tensor, shape.
+constexpr std::size_t kDepthMax = 3;  // A safetensors header nests root, tensor and shape.
 
-/// Watches a text while it is parsed: refuses what JSON leaves open (a key twice) and what costs
-/// too much.
-class Guard {
+/// A parser callback that rejects duplicate keys and enforces the size and depth limits.
+class JsonValidator {
  public:
-  explicit Guard(const std::string& what) : what_(what) {}
+  explicit JsonValidator(const std::string& what) : what_(what) {}
 
-  void see(json::parse_event_t event, const json& parsed) {
+  void on_event(json::parse_event_t event, const json& parsed) {
     if (++values_ > kValuesMax) {
       throw invalid_input(what_ + " has too many values");
     }
@@ -54,38 +53,38 @@ class Guard {
  private:
   const std::string& what_;
   std::size_t values_ = 0;
-  std::vector<std::set<std::string>> keys_;  ///< Of each open object; empty for an array.
+  std::vector<std::set<std::string>> keys_;  ///< The keys seen so far at each nesting level.
 };
 
 }  // namespace
 
 json parse_strict_json(std::string_view text, const std::string& what) {
-  // The parser takes a NUL for the end and would not look at what follows.
+  // The parser treats NUL as the end of input and would ignore anything after it.
   if (!text.starts_with('{') || text.find('\0') != std::string_view::npos) {
     throw invalid_input(what + " is not JSON");
   }
-  Guard guard(what);
+  JsonValidator guard(what);
   const auto watch = [&guard](int /*depth*/, json::parse_event_t event, const json& parsed) {
-    guard.see(event, parsed);
+    guard.on_event(event, parsed);
     return true;
   };
   try {
     return json::parse(text.begin(), text.end(), watch);
   } catch (const json::parse_error& error) {
-    throw invalid_input(what + " is not JSON from byte " + std::to_string(error.byte));
+    throw invalid_input(what + " is not JSON: syntax error at byte " + std::to_string(error.byte));
   } catch (const json::exception&) {
     throw invalid_input(what + " is not JSON");
   }
 }
 
-std::map<std::string, std::string> strings_of(const json& object, const std::string& what) {
+std::map<std::string, std::string> to_string_map(const json& object, const std::string& what) {
   std::map<std::string, std::string> result;
   if (!object.is_object()) {
-    throw invalid_input(what + " is no object");
+    throw invalid_input(what + " is not a JSON object");
   }
   for (const auto& [key, value] : object.items()) {
     if (!value.is_string()) {
-      throw invalid_input(what + ' ' + in_quotes(key) + " is no string");
+      throw invalid_input(what + ' ' + in_quotes(key) + " is not a string");
     }
     result.emplace(key, value.get<std::string>());
   }

@@ -1,4 +1,4 @@
-// JSON of others, inside of model files.
+// Parsing of untrusted JSON embedded in model files.
 #pragma once
 
 #include <map>
@@ -9,14 +9,13 @@
 
 namespace gradmill::formats {
 
-/// The JSON object that all of `text` is. Throws Error(kInvalidInput) starting with `what`
-/// ("m.npz: is not a model: its metadata") for anything else, and for what JSON leaves open or
-/// costs too much: a key twice, nesting deeper than three, more than 100,000 values.
+/// Parses `text` as a single JSON object. Throws Error(kInvalidInput), prefixed with `what`, if it
+/// is malformed, has a duplicate key, nests more than three levels deep or exceeds 100,000 values.
 [[nodiscard]] nlohmann::json parse_strict_json(std::string_view text, const std::string& what);
 
-/// The members of `object` as text. Throws as parse_strict_json() unless it is an object of nothing
-/// but strings.
-[[nodiscard]] std::map<std::string, std::string> strings_of(const nlohmann::json& object,
-                                                            const std::string& what);
+/// Converts a JSON object to a string map. Throws Error(kInvalidInput), prefixed with `what`,
+/// unless `object` is an object whose values are all strings.
+[[nodiscard]] std::map<std::string, std::string> to_string_map(const nlohmann::json& object,
+                                                               const std::string& what);
 
 }  // namespace gradmill::formats

@@ -1,4 +1,4 @@
-// What the text formats share: lines, blanks, and safe quotes for messages.
+// Helpers shared by the text parsers: line splitting, trimming, and quoting for error messages.
 #pragma once
 
 #include <cstdint>
@@ -8,22 +8,22 @@
 
 namespace gradmill::formats {
 
-/// `text` in single quotes, fit for a one-line message: cut to 40 bytes, and written out where it
-/// is not plain.
+/// Quotes untrusted text for an error message, truncating it to 40 bytes and escaping unprintable
+/// characters.
 [[nodiscard]] std::string in_quotes(std::string_view text);
 
-/// `text` without the spaces and tabs at its ends.
+/// Returns `text` without leading and trailing spaces and tabs.
 [[nodiscard]] std::string_view trimmed(std::string_view text);
 
-/// Walks the lines of a text: skips a byte-order mark, ends lines at LF or CRLF. A CR elsewhere is
-/// part of its line.
+/// Iterates over the lines of a string, skipping a leading byte-order mark. Lines end with LF or
+/// CRLF; a lone CR is treated as an ordinary character.
 class LineReader {
  public:
   /// `text` must outlive the reader and its lines.
   explicit LineReader(std::string_view text);
-  /// The next line without its end, or nothing after the last one.
+  /// Returns the next line without its terminator, or nullopt at the end of the input.
   [[nodiscard]] std::optional<std::string_view> next();
-  /// The number of the line that next() returned last, from 1.
+  /// Returns the 1-based number of the line most recently returned by next().
   [[nodiscard]] std::uint64_t number() const { return number_; }
 
  private:

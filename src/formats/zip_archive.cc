@@ -14,13 +14,13 @@
 namespace gradmill::formats {
 namespace {
 
-// The first day that the format knows, as NumPy writes it; a clock would change the bytes.
+// A fixed timestamp (1980-01-01, as in NumPy) keeps the output deterministic.
 constexpr std::uint16_t kDosTime = 0;
 constexpr std::uint16_t kDosDate = 33;
 
-constexpr std::uint64_t kDeflateRatioMax = 1032;  // Two bits stand for 258 bytes at most.
+constexpr std::uint64_t kDeflateRatioMax = 1032;  // DEFLATE encodes at most 258 bytes in two bits.
 
-/// Writing to memory fails only for want of it.
+/// Throws std::bad_alloc on failure, since in-memory libzip operations fail for no other reason.
 void require(bool done) {
   if (!done) {
     throw std::bad_alloc();
@@ -40,7 +40,7 @@ void add(zip_t* archive, const ZipContent& content) {
   std::vector<zip_buffer_fragment_t> parts;
   for (const std::string_view bytes : {std::string_view(content.head), content.body}) {
     if (!bytes.empty()) {  // libzip 1.7 miscounts the parts when one is empty.
-      // libzip only reads what it is told not to free.
+      // The const_cast is safe: libzip never modifies a buffer that it does not own.
       auto* const data = reinterpret_cast<zip_uint8_t*>(const_cast<char*>(bytes.data()));
       parts.push_back({data, bytes.size()});
     }
@@ -50,7 +50,7 @@ void add(zip_t* archive, const ZipContent& content) {
   const zip_int64_t index =
       zip_file_add(archive, content.name.c_str(), source.get(), ZIP_FL_ENC_UTF_8);
   require(index >= 0);
-  static_cast<void>(source.release());  // The archive's now.
+  static_cast<void>(source.release());  // The archive now owns the source.
   const auto at = static_cast<zip_uint64_t>(index);
   require(zip_set_file_compression(archive, at, ZIP_CM_STORE, 0) == 0);
   require(zip_file_set_dostime(archive, at, kDosTime, kDosDate, 0) == 0);
@@ -67,7 +67,7 @@ std::string content_of(zip_source_t* source) {
   return bytes;
 }
 
-/// The archive in `bytes`, or null and why.
+/// Opens an in-memory archive. On failure, returns null and stores the libzip error in `code`.
 zip_t* open_bytes(std::string_view bytes, int flags, int& code) {
   Source source(zip_source_buffer_create(bytes.data(), bytes.size(), 0, nullptr));
   require(source != nullptr);
@@ -77,7 +77,7 @@ zip_t* open_bytes(std::string_view bytes, int flags, int& code) {
   code = zip_error_code_zip(&error);
   zip_error_fini(&error);
   if (archive != nullptr) {
-    static_cast<void>(source.release());  // The archive's now.
+    static_cast<void>(source.release());  // The archive now owns the source.
   }
   return archive;
 }
@@ -85,10 +85,10 @@ zip_t* open_bytes(std::string_view bytes, int flags, int& code) {
 }  // namespace
 
 std::string write_zip(const std::vector<ZipContent>& contents) {
-  GRADMILL_CHECK(!contents.empty());  // libzip writes no archive without entries.
+  GRADMILL_CHECK(!contents.empty());  // libzip does not write empty archives.
   const Source target(zip_source_buffer_create(nullptr, 0, 0, nullptr));
   require(target != nullptr);
-  zip_source_keep(target.get());  // The archive frees it once.
+  zip_source_keep(target.get());  // Closing the archive releases one reference.
   zip_t* const archive = zip_open_from_source(target.get(), ZIP_CREATE | ZIP_TRUNCATE, nullptr);
   if (archive == nullptr) {
     zip_source_free(target.get());
@@ -135,15 +135,15 @@ void ZipReader::read_directory(const std::function<zip_t*(int, int&)>& open,
                                std::size_t entries_max,
                                Methods methods) {
   int code = ZIP_ER_OK;
-  if (archive_bytes > 0) {  // Which libzip takes for an archive without entries.
+  if (archive_bytes > 0) {  // libzip would accept an empty file as an empty archive.
     archive_.reset(open(ZIP_CHECKCONS, code));
   }
-  if (code == ZIP_ER_EXISTS) {  // The loop below says which.
+  if (code == ZIP_ER_EXISTS) {  // Reopen, so that the loop below can name the duplicate entry.
     archive_.reset(open(0, code));
   }
   if (archive_ == nullptr) {
     require(code != ZIP_ER_MEMORY);
-    throw invalid_input(what_ + " it is no whole zip archive");
+    throw invalid_input(what_ + " it is not a complete zip archive");
   }
   const auto count = static_cast<std::uint64_t>(zip_get_num_entries(archive_.get(), 0));
   if (count > entries_max) {
@@ -169,23 +169,23 @@ void ZipReader::read_directory(const std::function<zip_t*(int, int&)>& open,
         methods == Methods::kAlsoDeflated && stat.comp_method == ZIP_CM_DEFLATE;
     if (stat.comp_method != ZIP_CM_STORE && !is_deflated) {
       throw invalid_input(what_ + ' ' + quoted +
-                          " is compressed; numpy.savez writes what can be read");
+                          " is compressed; save it uncompressed with numpy.savez");
     }
     if (stat.encryption_method != ZIP_EM_NONE) {
       throw invalid_input(what_ + ' ' + quoted + " is encrypted");
     }
-    // Entries that share bytes of the archive would make more of it than it is.
+    // Reject zip bombs: overlapping entries and impossible compression ratios.
     if (stat.comp_size > left || (is_deflated ? stat.size > stat.comp_size * kDeflateRatioMax
                                               : stat.size != stat.comp_size)) {
-      throw invalid_input(what_ + ' ' + quoted + " would have " + std::to_string(stat.size) +
-                          " bytes, more than the file");
+      throw invalid_input(what_ + ' ' + quoted + " declares " + std::to_string(stat.size) +
+                          " bytes, more than the archive can contain");
     }
     left -= stat.comp_size;
     entries_.push_back({name, stat.size});
   }
 }
 
-std::function<bool(std::string&)> ZipReader::pieces(std::size_t index) const {
+std::function<bool(std::string&)> ZipReader::chunk_reader(std::size_t index) const {
   const Entry& entry = entries_.at(index);
   const std::shared_ptr<zip_file_t> file =
       std::unique_ptr<zip_file_t, CloseFile>(zip_fopen_index(archive_.get(), index, 0));
@@ -194,7 +194,7 @@ std::function<bool(std::string&)> ZipReader::pieces(std::size_t index) const {
     left -= bytes;
     to.resize(to.size() + bytes);
     char more = 0;
-    // The second read meets the end, where libzip compares the checksum.
+    // The second read reaches the end of the entry, which makes libzip verify the checksum.
     if (file == nullptr ||
         !std::cmp_equal(zip_fread(file.get(), &to[to.size() - bytes], bytes), bytes) ||
         (left == 0 && zip_fread(file.get(), &more, 1) != 0)) {
@@ -207,7 +207,7 @@ std::function<bool(std::string&)> ZipReader::pieces(std::size_t index) const {
 std::string ZipReader::read(std::size_t index) const {
   std::string bytes;
   bytes.reserve(entries_.at(index).bytes);
-  for (const auto next = pieces(index); next(bytes);) {
+  for (const auto next = chunk_reader(index); next(bytes);) {
   }
   return bytes;
 }

@@ -1,4 +1,4 @@
-// Zip archives, by libzip.
+// Reading and writing of zip archives with libzip.
 #pragma once
 
 #include <cstddef>
@@ -15,18 +15,18 @@ struct zip;
 
 namespace gradmill::formats {
 
-/// A file to put into an archive: its content is `head`, then `body`, which the caller keeps.
+/// A file to add to an archive. Its contents are `head` followed by `body`, which is not copied.
 struct ZipContent {
   std::string name;
   std::string head;
   std::string_view body;
 };
 
-/// An archive of `contents`, at least one and of different names, stored without compression; the
-/// same bytes for the same contents.
+/// Builds an uncompressed zip archive. `contents` must be non-empty and have unique names. The
+/// output is deterministic.
 [[nodiscard]] std::string write_zip(const std::vector<ZipContent>& contents);
 
-/// Reads an archive whose entries claim no more bytes than it can hold. Not thread-safe.
+/// Reads an untrusted zip archive, checking entry sizes against the file size. Not thread-safe.
 class ZipReader {
  public:
   struct Entry {
@@ -34,26 +34,28 @@ class ZipReader {
     std::uint64_t bytes = 0;
   };
 
-  /// Reads the directory of `archive`, which must outlive this. Throws Error(kInvalidInput)
-  /// starting with `what` ("m.npz: is not a model:") unless it is a whole archive of at most
-  /// `entries_max` entries, all stored, none encrypted, each of another name, and
-  /// together no larger than the archive.
+  /// Opens an in-memory archive, which must outlive the reader.
+  ///
+  /// Throws Error(kInvalidInput), prefixed with `what`, if the archive is corrupt, has more than
+  /// `entries_max` entries, or has a compressed, encrypted or duplicate entry.
   ZipReader(std::string_view archive, std::size_t entries_max, std::string what);
-  /// The same of a regular file, whose entries may also be deflated: to a thousandth, so read them
-  /// in pieces.
+  /// Opens an archive in a regular file. Unlike the in-memory constructor, it accepts deflated
+  /// entries. These can expand a thousandfold, so read them with chunk_reader().
   ZipReader(const Descriptor& archive, std::size_t entries_max, std::string what);
 
   [[nodiscard]] const std::vector<Entry>& entries() const { return entries_; }
 
-  /// The content of entry `index`, its checksum checked. Throws as the constructor.
+  /// Returns the contents of entry `index`. Throws Error(kInvalidInput) if its checksum is wrong.
   [[nodiscard]] std::string read(std::size_t index) const;
 
-  /// As read(): each call appends a piece, and returns whether there was one. This must outlive it.
-  [[nodiscard]] std::function<bool(std::string&)> pieces(std::size_t index) const;
+  /// Returns a function that streams entry `index`. Each call appends a chunk to its argument, or
+  /// returns false at the end of the entry. It throws like read() and must not outlive the reader.
+  [[nodiscard]] std::function<bool(std::string&)> chunk_reader(std::size_t index) const;
 
  private:
   enum class Methods { kStored, kAlsoDeflated };
-  /// `open` takes flags of libzip, and gives the archive, or null and the code of the error.
+  /// Opens the archive and validates its central directory. `open` receives libzip flags; on
+  /// failure it returns null and sets the libzip error code.
   void read_directory(const std::function<struct zip*(int, int&)>& open,
                       std::uint64_t archive_bytes,
                       std::size_t entries_max,

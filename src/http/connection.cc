@@ -1,8 +1,8 @@
-// The one source that knows Boost.Beast, which takes seconds to compile.
+// Boost.Beast is slow to compile, so only this file includes it.
 #include "http/connection.h"
 
 #define BOOST_BEAST_USE_STD_STRING_VIEW
-// No handler of Asio ever runs here, and ThreadSanitizer refuses the fences around them.
+// No Asio handler runs here, and ThreadSanitizer does not support the fences that surround them.
 #define BOOST_ASIO_DISABLE_FENCED_BLOCK
 
 #include <algorithm>
@@ -16,7 +16,7 @@
 #include "base/plain_text.h"
 #include "base/spill_file.h"
 #include "http/outgoing_body.h"
-#include "http/request_room.h"
+#include "http/request_reservation.h"
 #include "rpc/framed_transport.h"
 #include "rpc/socket.h"
 
@@ -28,17 +28,16 @@ namespace beast = boost::beast;
 using apache::thrift::transport::TTransportException;
 using beast::error_code;
 using Clock = rpc::Socket::Clock;
-using Take = std::function<void(std::string_view)>;
+using BodySink = std::function<void(std::string_view)>;
 
-// So many bytes of a body must be moved within each deadline of a frame.
-constexpr std::size_t kStrideBytes = 128 << 10;
-constexpr std::chrono::seconds kPingPause{20};
-// To close a socket with unread bytes resets it, and the peer may then lose the response.
+// A client must transfer this many bytes of a body within each frame timeout.
+constexpr std::size_t kTransferChunkBytes = 128 << 10;
+constexpr std::chrono::seconds kPingInterval{20};
+// Closing a socket with unread data resets the connection, and the client may lose the response.
 constexpr std::chrono::seconds kLinger{2};
 
-// No response may be framed by another page, be taken for another type, or load anything from
-// elsewhere.
-constexpr std::string_view kGuardHeaders =
+// Sent with every response to prevent clickjacking, MIME sniffing and loading from other origins.
+constexpr std::string_view kSecurityHeaders =
     "Content-Security-Policy: default-src 'self'; frame-ancestors 'none'; base-uri 'none'; "
     "form-action 'self'\r\n"
     "X-Frame-Options: DENY\r\nX-Content-Type-Options: nosniff\r\n";
@@ -48,15 +47,15 @@ void write_text(rpc::Socket& socket, std::string_view text) {
                static_cast<std::uint32_t>(text.size()));
 }
 
-std::string head_of(const Response& response) {
+std::string serialize_headers(const Response& response) {
   std::string head;
-  head.reserve(512 + std::min(response.body.size(), kStrideBytes));
+  head.reserve(512 + std::min(response.body.size(), kTransferChunkBytes));
   head.append("HTTP/1.1 ")
       .append(std::to_string(response.status))
       .append(" ")
-      .append(phrase_of(response.status))
+      .append(reason_phrase(response.status))
       .append("\r\n")
-      .append(kGuardHeaders);
+      .append(kSecurityHeaders);
   const auto add = [&](std::string_view name, std::string_view value) {
     head.append(name).append(": ").append(value).append("\r\n");
   };
@@ -76,14 +75,14 @@ std::string head_of(const Response& response) {
   return head;
 }
 
-/// Fills a Request, and passes the body on.
+/// Parses the request line and headers into a Request and streams the body to a callback.
 class RequestParser final : public beast::http::basic_parser<true> {
  public:
   explicit RequestParser(Request& request) : request_(request) {
-    header_limit(kHeadBytesMax);
-    body_limit(UINT64_MAX);  // Whoever reads the body says how large it may be.
+    header_limit(kRequestHeaderBytesMax);
+    body_limit(UINT64_MAX);  // Connection::read() enforces the handler's own limit.
   }
-  void pass_body_to(Take take) { take_ = std::move(take); }
+  void pass_body_to(BodySink sink) { sink_ = std::move(sink); }
   [[nodiscard]] bool is_http_1_1() const { return version_ == 11; }
 
  private:
@@ -103,65 +102,65 @@ class RequestParser final : public beast::http::basic_parser<true> {
                      error_code& /*error*/) override {
     using beast::http::field;
     if (is_header_done()) {
-      return;  // Trailers come after all was decided.
+      return;  // Ignore trailers: the handler has already acted on the headers.
     }
-    // Where a proxy could take another length or host than we do, a request could be smuggled past
-    // it.
+    // Prevent request smuggling: reject any length or host that a proxy might read differently.
     const bool is_coding = known == field::transfer_encoding;
     if (is_coding && (!beast::iequals(value, "chunked") || !is_http_1_1())) {
-      throw Refusal(400, "Transfer-Encoding can only be chunked, and with HTTP/1.1");
+      throw HttpError(400,
+                      "the only supported Transfer-Encoding is chunked, which requires HTTP/1.1");
     }
     if ((is_coding || known == field::content_length) && std::exchange(has_length_, true)) {
-      throw Refusal(400, "the length of the body is given twice");
+      throw HttpError(400, "more than one Content-Length or Transfer-Encoding header");
     }
     if (known == field::host && std::exchange(has_host_, true)) {
-      throw Refusal(400, "Host is given twice");
+      throw HttpError(400, "duplicate Host header");
     }
     request_.headers.emplace_back(lower_case(name), value);
   }
-  std::size_t on_body_impl(std::string_view piece, error_code& /*error*/) override {
-    take_(piece);
-    return piece.size();
+  std::size_t on_body_impl(std::string_view chunk, error_code& /*error*/) override {
+    sink_(chunk);
+    return chunk.size();
   }
   std::size_t on_chunk_body_impl(std::uint64_t /*left*/,
-                                 std::string_view piece,
+                                 std::string_view chunk,
                                  error_code& error) override {
-    return on_body_impl(piece, error);
+    return on_body_impl(chunk, error);
   }
   void on_response_impl(int, std::string_view, int, error_code&) override {}
   void on_header_impl(error_code&) override {}
   void on_body_init_impl(const boost::optional<std::uint64_t>&, error_code&) override {}
   void on_chunk_header_impl(std::uint64_t, std::string_view extensions, error_code&) override {
-    if (extensions.find_first_of("\r\n") !=
-        std::string_view::npos) {  // A proxy may take it for the end.
-      throw Refusal(400, "the head of a chunk has the end of a line in it");
+    // A proxy might treat a line break in an extension as the end of the chunk header.
+    if (extensions.find_first_of("\r\n") != std::string_view::npos) {
+      throw HttpError(400, "a chunk extension contains a line break");
     }
   }
   void on_finish_impl(error_code&) override {}
 
   Request& request_;
-  Take take_;
+  BodySink sink_;
   int version_ = 0;
   bool has_length_ = false;
   bool has_host_ = false;
 };
 
-/// Beast's blocking read returns with a message alone, and clients send none: after their pings
-/// and pongs this gets us out of it. Beast keeps the part of a frame that has come.
+/// Thrown to leave Beast's blocking WebSocket read when no input is available. That read returns
+/// only for a data message, but clients send only control frames. Beast retains any partial frame.
 class NothingToRead final : public std::exception {};
 
-/// A socket as the stream that Beast wants. Its failures pass through Beast as they are thrown.
+/// Adapts rpc::Socket to Beast's synchronous stream concept. Exceptions propagate through Beast.
 struct BeastSocket {
   using executor_type = asio::io_context::executor_type;
 
-  /// For timers that blocking calls never start.
+  /// Beast requires an executor for its timers, although blocking calls never start them.
   static executor_type get_executor() {
     static auto* const context = new asio::io_context;  // Threads may outlive main().
     return context->get_executor();
   }
   template <class Buffers, class... Error>
   std::size_t read_some(const Buffers& buffers, Error&... /*error*/) {
-    if (socket.quiet() || Clock::now() > socket.deadline()) {
+    if (socket.is_idle() || Clock::now() > socket.deadline()) {
       throw NothingToRead();
     }
     const asio::mutable_buffer to = beast::buffers_front(buffers);
@@ -183,25 +182,25 @@ struct BeastSocket {
   rpc::Socket& socket;
 };
 
-/// Beast calls it at the end of a WebSocket.
+/// Beast's customisation point for shutting down the transport when a WebSocket closes.
 void teardown(beast::role_type /*role*/, BeastSocket& stream, error_code& /*error*/) {
-  stream.socket.end_output();
+  stream.socket.shutdown_write();
 }
 
-/// What both kinds of streams share: deadlines, and when to ping.
+/// Implements deadlines and keep-alive pings for both WebSocket and server-sent event streams.
 class TimedStream : public EventStream {
  public:
-  TimedStream(rpc::Socket& socket, const rpc::FrameBounds& bounds)
-      : socket_(socket), bounds_(bounds) {
+  TimedStream(rpc::Socket& socket, const rpc::ConnectionLimits& limits)
+      : socket_(socket), limits_(limits) {
     renew_deadline();
   }
 
   bool keep_alive() final {
     renew_deadline();
-    if (bounds_.drain->triggered() || (!socket_.quiet() && !hear_client())) {
+    if (limits_.drain->triggered() || (!socket_.is_idle() && !process_input())) {
       return false;
     }
-    if (Clock::now() >= pinged_at_ + kPingPause) {
+    if (Clock::now() >= pinged_at_ + kPingInterval) {
       pinged_at_ = Clock::now();
       ping();
     }
@@ -209,19 +208,19 @@ class TimedStream : public EventStream {
   }
 
  protected:
-  /// Returns the socket.
+  /// Restarts the I/O deadline and returns the socket.
   rpc::Socket& renew_deadline() {
-    socket_.bound(Clock::now() + bounds_.frame, bounds_.drain.get());
+    socket_.set_deadline(Clock::now() + limits_.frame, limits_.drain.get());
     return socket_;
   }
 
  private:
-  /// Something has come; whether the stream goes on.
-  virtual bool hear_client() = 0;
+  /// Processes pending input from the client. Returns false if the stream should close.
+  virtual bool process_input() = 0;
   virtual void ping() = 0;
 
   rpc::Socket& socket_;
-  const rpc::FrameBounds& bounds_;
+  const rpc::ConnectionLimits& limits_;
   Clock::time_point pinged_at_ = Clock::now();
 };
 
@@ -235,16 +234,17 @@ class ServerSentEvents final : public TimedStream {
   }
 
  private:
-  bool hear_client() override { return false; }
+  bool process_input() override { return false; }
   void ping() override { write_text(renew_deadline(), ":\n\n"); }
 };
 
 class WebSocket final : public TimedStream {
  public:
-  WebSocket(rpc::Socket& socket, const rpc::FrameBounds& bounds)
-      : TimedStream(socket, bounds), stream_(BeastSocket{socket}) {}
+  WebSocket(rpc::Socket& socket, const rpc::ConnectionLimits& limits)
+      : TimedStream(socket, limits), stream_(BeastSocket{socket}) {}
 
-  /// Shakes hands, lets `run` send, and closes. Beast answers a handshake that is none.
+  /// Performs the handshake, calls `run` to send events, and closes the WebSocket. Beast itself
+  /// sends the error response to an invalid handshake.
   void serve(const Request& request, const std::function<void(EventStream&)>& run) try {
     beast::websocket::request_type upgrade(
         beast::http::string_to_verb(request.method), request.path, 11);
@@ -259,7 +259,7 @@ class WebSocket final : public TimedStream {
       stream_.close(beast::websocket::close_code::normal, error_);
     }
   } catch (const NothingToRead&) {
-    return;  // The client's answer to the close is of no use.
+    return;  // There is no need to wait for the client's close frame.
   }
 
   void send(std::uint64_t /*id*/, std::string_view text) override {
@@ -268,7 +268,7 @@ class WebSocket final : public TimedStream {
   }
 
  private:
-  bool hear_client() override try {
+  bool process_input() override try {
     char byte = 0;
     stream_.read_some(asio::buffer(&byte, 1), error_);
     return false;
@@ -281,23 +281,26 @@ class WebSocket final : public TimedStream {
   error_code error_;
 };
 
-/// Serves the requests of one client, one after the other.
+/// Serves the requests on one HTTP connection sequentially.
 class Connection final : public Exchange {
  public:
   Connection(rpc::Socket& socket,
-             const rpc::FrameBounds& bounds,
+             const rpc::ConnectionLimits& limits,
              std::shared_ptr<ByteBudget> budget,
-             const RequestRoom::Reserves& reserves,
+             const RequestReservation::SharedBudgets& budgets,
              Handler& handler)
-      : socket_(socket), bounds_(bounds), room_(std::move(budget), reserves), handler_(handler) {
+      : socket_(socket),
+        limits_(limits),
+        reservation_(std::move(budget), budgets),
+        handler_(handler) {
     request_.peer = parse_address(socket.getOrigin()).value_or(Address()).host;
-    socket.limit_unsent(kStrideBytes);
+    socket.limit_unsent(kTransferChunkBytes);
   }
 
   void serve() {
-    // Who connects has something to say: only connections that did may be idle for long.
-    for (auto patience = bounds_.frame; await_request(patience); patience = bounds_.idle) {
-      if (!respond(answer())) {
+    // The first request must arrive promptly. The longer idle timeout applies only after that.
+    for (auto timeout = limits_.frame; await_request(timeout); timeout = limits_.idle) {
+      if (!respond(handle_request())) {
         linger();
         return;
       }
@@ -306,146 +309,154 @@ class Connection final : public Exchange {
 
   [[nodiscard]] const Request& request() const override { return request_; }
 
-  void read(std::uint64_t bytes_max, const Take& take) override {
+  void read(std::uint64_t bytes_max, const BodySink& sink) override {
     const auto check = [&](std::uint64_t bytes) {
       if (bytes > bytes_max) {
-        throw Refusal(
-            413,
-            "the body is too large: this takes at most " + std::to_string(bytes_max) + " bytes");
+        throw HttpError(413,
+                        "the body is too large: this endpoint accepts at most " +
+                            std::to_string(bytes_max) + " bytes");
       }
     };
     check(parser_->content_length().value_or(0));
-    begin_stride();
+    begin_chunk();
     if (request_.has_body && beast::iequals(request_.header("expect"), "100-continue")) {
       write_text(socket_, "HTTP/1.1 100 Continue\r\n\r\n");
     }
     std::uint64_t bytes = 0;
-    const auto count = [&](std::string_view piece) {
-      check(bytes += piece.size());
-      take(piece);
-      if (bytes % kStrideBytes < piece.size()) {
-        begin_stride();
+    const auto count = [&](std::string_view chunk) {
+      check(bytes += chunk.size());
+      sink(chunk);
+      if (bytes % kTransferChunkBytes < chunk.size()) {
+        begin_chunk();
       }
     };
     parser_->pass_body_to(std::ref(count));
     while (!parser_->is_done()) {
       parse_some();
     }
-    end_wait();
+    mark_busy();
   }
 
-  void give_way_if_abandoned() override {
-    if (room_.is_wanted() && socket_.has_hung_up()) {
-      throw Refusal(503,
-                    "the connection was closed while others waited; try again, and keep it open");
+  void abort_if_abandoned() override {
+    if (reservation_.has_waiters() && socket_.has_hung_up()) {
+      throw HttpError(503,
+                      "request cancelled because the client closed its side of the connection; "
+                      "retry and keep it open");
     }
   }
 
   [[nodiscard]] bool has_hung_up() const override { return socket_.has_hung_up(); }
 
-  void set_caller(std::string caller) override { room_.set_caller(std::move(caller)); }
+  void set_caller(std::string caller) override { reservation_.set_caller(std::move(caller)); }
 
-  void take_room(std::uint64_t bytes) override {
-    if (!room_.take(bytes, bounds_.idle)) {
-      throw Refusal(503, "too many large requests at a time; try again");
+  void reserve_memory(std::uint64_t bytes) override {
+    if (!reservation_.reserve(bytes, limits_.idle)) {
+      throw HttpError(503, "too many concurrent large requests; try again later");
     }
   }
 
-  void keep_room(std::uint64_t bytes) override { take_room(room_.shrink_to(bytes)); }
-
- private:
-  ByteShare& disk() override { return room_.disk(); }
-
-  /// Whether the first bytes of another one are there.
-  bool await_request(std::chrono::milliseconds patience) {
-    socket_.bound(Clock::now() + patience, bounds_.drain.get());
-    return !bounds_.drain->triggered() && (buffer_.size() > 0 || receive(1024));
+  void resize_reservation(std::uint64_t bytes) override {
+    reserve_memory(reservation_.shrink_to(bytes));
   }
 
-  Response answer() try {
+ private:
+  ByteShare& disk() override { return reservation_.disk(); }
+
+  /// Waits for the next request to start. Returns false if the client or the server is closing.
+  bool await_request(std::chrono::milliseconds timeout) {
+    socket_.set_deadline(Clock::now() + timeout, limits_.drain.get());
+    return !limits_.drain->triggered() && (buffer_.size() > 0 || receive(1024));
+  }
+
+  Response handle_request() try {
     request_.method.clear();
     request_.path.clear();
     request_.headers.clear();
     parser_.emplace(request_);
-    room_.set_caller(request_.peer);
-    // Until its head is whole a connection stays idle; else a byte now and then would keep it.
-    socket_.bound(Clock::now() + bounds_.frame, bounds_.abort.get());
+    reservation_.set_caller(request_.peer);
+    // The connection counts as idle until the headers are complete. Otherwise a client could avoid
+    // eviction by trickling bytes (a Slowloris attack).
+    socket_.set_deadline(Clock::now() + limits_.frame, limits_.abort.get());
     for (std::size_t bytes = 0; !parser_->is_header_done();) {
-      if ((bytes += parse_some()) > kHeadBytesMax) {
-        throw too_large_head();
+      if ((bytes += parse_some()) > kRequestHeaderBytesMax) {
+        throw headers_too_large();
       }
     }
     request_.has_body = !parser_->is_done();
-    end_wait();
-    return handler_.answer(*this);
-  } catch (const Refusal& refusal) {
-    return handler_.explain(request_, refusal);
+    mark_busy();
+    return handler_.handle(*this);
+  } catch (const HttpError& error) {
+    return handler_.error_response(request_, error);
   }
 
-  /// Whether another request may follow.
+  /// Sends `response` and returns whether the connection can be kept alive.
   bool respond(Response response) {
     if (response.stream && beast::iequals(request_.header("upgrade"), "websocket")) {
-      WebSocket(socket_, bounds_).serve(request_, response.stream);
+      WebSocket(socket_, limits_).serve(request_, response.stream);
       return false;
     }
-    const bool goes_on =
+    const bool keep_alive =
         !response.stream && parser_->is_done() && parser_->keep_alive() && parser_->is_http_1_1();
-    if (!goes_on) {
+    if (!keep_alive) {
       response.headers.emplace_back("Connection", "close");
     }
-    room_.disk().give_back();  // Of a body that was refused half way.
+    reservation_.disk().give_back();  // A partly read request body may still hold disk quota.
     const bool has_body = request_.method != "HEAD";
-    std::string head = head_of(response);
+    std::string head = serialize_headers(response);
     send(std::move(head), has_body ? std::move(response.body) : std::string());
     if (response.stream && has_body) {
-      end_wait();
-      ServerSentEvents events(socket_, bounds_);
+      mark_busy();
+      ServerSentEvents events(socket_, limits_);
       response.stream(events);
     }
-    return goes_on;
+    return keep_alive;
   }
 
   void send(std::string head, std::string body) {
-    head.append(body, 0, kStrideBytes);
-    if (body.size() > kStrideBytes) {
-      send_in_strides(std::move(head), OutgoingBody(std::move(body), room_, bounds_.frame));
+    head.append(body, 0, kTransferChunkBytes);
+    if (body.size() > kTransferChunkBytes) {
+      send_in_chunks(std::move(head), OutgoingBody(std::move(body), reservation_, limits_.frame));
     } else {
-      room_.give_back();
-      begin_stride();
+      reservation_.release();
+      begin_chunk();
       write_text(socket_, head);
     }
-    bounds_.idleness->begin(Clock::now());
+    limits_.idle_tracker->mark_idle(Clock::now());
   }
 
-  /// `stride` ends with the first stride of the body.
-  void send_in_strides(std::string stride, OutgoingBody body) {
-    const rpc::GivingWay giving_way(socket_, [&] { return !body.make_way(); });
-    for (std::size_t sent = kStrideBytes; !stride.empty(); sent += kStrideBytes) {
-      if (!body.make_way()) {
-        throw TTransportException(TTransportException::TIMED_OUT, "too slow while others wait");
+  /// Sends a large response. On entry, `chunk` holds the headers and the first chunk of the body.
+  void send_in_chunks(std::string chunk, OutgoingBody body) {
+    const rpc::ScopedAbortCondition abort_condition(socket_,
+                                                    [&] { return !body.spill_if_needed(); });
+    for (std::size_t sent = kTransferChunkBytes; !chunk.empty(); sent += kTransferChunkBytes) {
+      if (!body.spill_if_needed()) {
+        throw TTransportException(TTransportException::TIMED_OUT,
+                                  "slow transfer aborted to free memory");
       }
-      begin_stride();
-      write_text(socket_, stride);
-      stride = body.part(sent, kStrideBytes);
+      begin_chunk();
+      write_text(socket_, chunk);
+      chunk = body.part(sent, kTransferChunkBytes);
     }
   }
 
-  static Refusal too_large_head() {
-    return {431, "the headers are too large: at most " + std::to_string(kHeadBytesMax) + " bytes"};
+  static HttpError headers_too_large() {
+    return {
+        431,
+        "the headers are too large: at most " + std::to_string(kRequestHeaderBytesMax) + " bytes"};
   }
 
-  /// Lets the parser go on, and gets more bytes if it needs them. Returns how many it took.
+  /// Feeds buffered input to the parser, receiving more if needed. Returns the bytes consumed.
   std::size_t parse_some() {
     error_code error = beast::http::error::need_more;
     const std::size_t bytes = buffer_.size() == 0 ? 0 : parser_->put(buffer_.data(), error);
     buffer_.consume(bytes);
     const bool needs_more = error == beast::http::error::need_more;
     if (error == beast::http::error::header_limit ||
-        (needs_more && buffer_.size() > kHeadBytesMax)) {
-      throw too_large_head();
+        (needs_more && buffer_.size() > kRequestHeaderBytesMax)) {
+      throw headers_too_large();
     }
     if (error && !needs_more) {
-      throw Refusal(400, "the request is no HTTP/1.1: " + error.message());
+      throw HttpError(400, "malformed HTTP/1.1 request: " + error.message());
     }
     if (needs_more) {
       receive_rest();
@@ -455,8 +466,8 @@ class Connection final : public Exchange {
 
   void receive_rest() {
     try {
-      if (!receive(parser_->is_header_done() ? rpc::kKeptBufferBytesMax / 2 : 4096)) {
-        throw Refusal(400, "the request ends before it is whole");
+      if (!receive(parser_->is_header_done() ? rpc::kRetainedBufferBytesMax / 2 : 4096)) {
+        throw HttpError(400, "the connection closed before the request was complete");
       }
       if (Clock::now() <= socket_.deadline()) {
         return;
@@ -466,10 +477,10 @@ class Connection final : public Exchange {
         throw;
       }
     }
-    throw Refusal(408, "the request comes too slowly");
+    throw HttpError(408, "timed out while receiving the request");
   }
 
-  /// False at the end of the connection.
+  /// Receives up to `bytes_max` bytes into the buffer. Returns false at the end of the stream.
   bool receive(std::uint32_t bytes_max) {
     const std::uint32_t bytes =
         socket_.read(static_cast<std::uint8_t*>(buffer_.prepare(bytes_max).data()), bytes_max);
@@ -477,31 +488,32 @@ class Connection final : public Exchange {
     return bytes > 0;
   }
 
-  void begin_stride() {
+  void begin_chunk() {
     const Clock::time_point now = Clock::now();
-    socket_.bound(now + bounds_.frame, bounds_.abort.get());
-    bounds_.idleness->begin(now + rpc::kMessagePatience);
+    socket_.set_deadline(now + limits_.frame, limits_.abort.get());
+    limits_.idle_tracker->mark_idle(now + rpc::kEvictionGracePeriod);
   }
 
-  /// From now on the connection is not given up for another one.
-  void end_wait() const {
-    if (!bounds_.idleness->end()) {
-      throw TTransportException(TTransportException::INTERRUPTED, "gave way to another connection");
+  /// Marks the connection as busy so that it cannot be evicted. Throws if it already was evicted.
+  void mark_busy() const {
+    if (!limits_.idle_tracker->mark_busy()) {
+      throw TTransportException(TTransportException::INTERRUPTED,
+                                "evicted to admit a new connection");
     }
   }
 
   void linger() {
-    socket_.end_output();
-    bounds_.idleness->begin(Clock::now());
-    socket_.bound(Clock::now() + kLinger, bounds_.drain.get());
+    socket_.shutdown_write();
+    limits_.idle_tracker->mark_idle(Clock::now());
+    socket_.set_deadline(Clock::now() + kLinger, limits_.drain.get());
     do {
       buffer_.clear();
-    } while (receive(kHeadBytesMax) && Clock::now() < socket_.deadline());
+    } while (receive(kRequestHeaderBytesMax) && Clock::now() < socket_.deadline());
   }
 
   rpc::Socket& socket_;
-  const rpc::FrameBounds& bounds_;
-  RequestRoom room_;
+  const rpc::ConnectionLimits& limits_;
+  RequestReservation reservation_;
   Handler& handler_;
   beast::flat_buffer buffer_;
   Request request_;
@@ -513,26 +525,27 @@ class Connection final : public Exchange {
 std::string Exchange::read_all(std::uint64_t bytes_max, std::uint64_t factor) {
   if (const std::string_view coding = request().header("content-encoding");
       !coding.empty() && coding != "identity") {
-    throw Refusal(415, "this takes no Content-Encoding; send the body unpacked");
+    throw HttpError(415,
+                    "this endpoint does not support Content-Encoding; send the body uncompressed");
   }
-  std::string body;  // what follows the bytes on disk
+  std::string body;  // The tail of the body that has not been spilled to disk.
   std::optional<SpillFile> file;
   std::size_t on_disk = 0;
-  bool disk_takes_it = true;
-  read(bytes_max, [&](std::string_view piece) {
-    body += piece;
-    if (!disk_takes_it) {
-      take_room(2 * piece.size());
-    } else if (body.size() > rpc::kKeptBufferBytesMax) {
-      disk_takes_it =
+  bool can_spill = true;
+  read(bytes_max, [&](std::string_view chunk) {
+    body += chunk;
+    if (!can_spill) {
+      reserve_memory(2 * chunk.size());
+    } else if (body.size() > rpc::kRetainedBufferBytesMax) {
+      can_spill =
           disk().try_take(body.size()) && (file ? *file : file.emplace()).append(body).has_value();
-      if (disk_takes_it) {
+      if (can_spill) {
         on_disk += body.size();
         body.clear();
       }
     }
   });
-  take_room(factor * (on_disk + body.size()));
+  reserve_memory(factor * (on_disk + body.size()));
   if (on_disk > 0) {
     body.insert(0, on_disk, '\0');
     file->read(0, std::span(body).first(on_disk));
@@ -541,20 +554,21 @@ std::string Exchange::read_all(std::uint64_t bytes_max, std::uint64_t factor) {
   return body;
 }
 
-rpc::Conversation conversation(const std::function<Handler&()>& handler) {
-  const auto serve = [handler, reserves = RequestRoom::Reserves()](
-                         const auto& socket, const rpc::FrameBounds& bounds, const auto& budget) {
-    Connection(*socket, bounds, budget, reserves, handler()).serve();
-  };
+rpc::ApplicationProtocol make_protocol(const std::function<Handler&()>& handler) {
+  const auto serve =
+      [handler, budgets = RequestReservation::SharedBudgets()](
+          const auto& socket, const rpc::ConnectionLimits& limits, const auto& budget) {
+        Connection(*socket, limits, budget, budgets, handler()).serve();
+      };
   const auto refuse = [handler](const auto& socket) {
-    const Response response =
-        handler().explain({}, {503, std::string(rpc::kTooManyClients), {{"Connection", "close"}}});
-    write_text(*socket, head_of(response) + response.body);
+    const Response response = handler().error_response(
+        {}, {503, std::string(rpc::kTooManyClients), {{"Connection", "close"}}});
+    write_text(*socket, serialize_headers(response) + response.body);
   };
   return {serve, refuse};
 }
 
-std::string_view phrase_of(int status) {
+std::string_view reason_phrase(int status) {
   return beast::http::obsolete_reason(beast::http::int_to_status(static_cast<unsigned>(status)));
 }
 

@@ -1,4 +1,4 @@
-// HTTP/1.1 and WebSocket on the connections of rpc::Server, within its deadlines and budgets.
+// HTTP/1.1 and WebSocket on top of rpc::Server, which supplies deadlines and memory budgets.
 #pragma once
 
 #include <cstdint>
@@ -12,57 +12,64 @@
 
 namespace gradmill::http {
 
-/// Most bytes of a request's line and headers.
-inline constexpr std::size_t kHeadBytesMax = 16 << 10;
-/// The budget of a server. Half of it takes the largest request beside two that wait for their
-/// nodes.
+/// The maximum combined size of the request line and headers, in bytes.
+inline constexpr std::size_t kRequestHeaderBytesMax = 16 << 10;
+/// The memory budget for all requests of one HTTP server, in bytes. Half of it is enough for the
+/// largest request plus two requests that are waiting for compute nodes.
 inline constexpr std::uint64_t kRequestsBytesMax = std::uint64_t{384} << 20U;
 
-/// A request whose head has come. Its body is read only if somebody asks for it, and once. All that
-/// reads throws Refusal: 400 for a broken body, 408 for a slow one, 413 for one beyond `bytes_max`.
+/// A handler's interface to a request whose headers have been received.
+///
+/// The body is read on demand and only once. Reading throws HttpError with status 400 if the body
+/// is malformed, 408 if it arrives too slowly, or 413 if it exceeds `bytes_max`.
 class Exchange {
  public:
   virtual ~Exchange() = default;
   [[nodiscard]] virtual const Request& request() const = 0;
-  /// Hands the body to `take` in pieces of some kilobytes.
-  virtual void read(std::uint64_t bytes_max, const std::function<void(std::string_view)>& take) = 0;
-  /// Says by whom shares of memory go; until then it is the peer's address.
+  /// Streams the request body to the callback in chunks of several kilobytes.
+  virtual void read(std::uint64_t bytes_max, const std::function<void(std::string_view)>& sink) = 0;
+  /// Sets the identity to which memory and disk use are charged. The default is the client's IP.
   virtual void set_caller(std::string caller) = 0;
-  /// Counts memory against the budget of the server until the response is sent. Waits for some
-  /// seconds if others have it all, and then throws Refusal(503).
-  virtual void take_room(std::uint64_t bytes) = 0;
-  /// Gives back all but so many bytes, or takes what it lacks of them as take_room() does.
-  virtual void keep_room(std::uint64_t bytes) = 0;
-  /// For long work, between its steps: throws Refusal(503) if others wait for its room and the
-  /// client has hung up.
-  virtual void give_way_if_abandoned() = 0;
-  /// Whether the client has ended his side. For any thread, while the request is being served.
+  /// Reserves an additional `bytes` of the server's memory budget until the response is sent.
+  /// Blocks while the budget is exhausted, and throws HttpError(503) after the idle timeout.
+  virtual void reserve_memory(std::uint64_t bytes) = 0;
+  /// Shrinks or grows the memory reservation to `bytes`. Growing behaves like reserve_memory().
+  virtual void resize_reservation(std::uint64_t bytes) = 0;
+  /// Throws HttpError(503) if the client has disconnected and other requests are waiting for this
+  /// request's memory. Long-running handlers should call it periodically.
+  virtual void abort_if_abandoned() = 0;
+  /// Returns whether the client has closed its side of the connection. May be called from any
+  /// thread while the request is being served.
   [[nodiscard]] virtual bool has_hung_up() const = 0;
 
-  /// The whole body, for which it takes room, `factor` times its size, once it has come. Until then
-  /// a large one waits on disk, so that a slow sender holds no memory that others need; what is
-  /// beyond his share of the disk takes room as it comes.
+  /// Reads the entire body and then reserves `factor` times its size from the memory budget.
+  ///
+  /// A large body is spilled to disk while it arrives, so that a slow client does not tie up
+  /// memory. Data beyond the caller's disk quota is charged to the memory budget as it arrives.
   [[nodiscard]] std::string read_all(std::uint64_t bytes_max, std::uint64_t factor = 2);
 
  private:
-  /// What the request has of the disk that all share.
+  /// Returns this request's reservation in the shared budget for spill files.
   [[nodiscard]] virtual ByteShare& disk() = 0;
 };
 
-/// Who answers. Called by the threads of all connections.
+/// The application's request handler. Must be thread-safe: each connection has its own thread.
 class Handler {
  public:
   virtual ~Handler() = default;
-  /// May throw Refusal; anything else ends the connection.
-  [[nodiscard]] virtual Response answer(Exchange& exchange) = 0;
-  /// The response to what was refused, by answer() or before it; the request may be incomplete.
-  [[nodiscard]] virtual Response explain(const Request& request, const Refusal& refusal) const = 0;
+  /// Handles one request. Throw HttpError to send an error response; any other exception closes
+  /// the connection.
+  [[nodiscard]] virtual Response handle(Exchange& exchange) = 0;
+  /// Builds the response for an HttpError from the parser or handler. `request` may be incomplete.
+  [[nodiscard]] virtual Response error_response(const Request& request,
+                                                const HttpError& error) const = 0;
 };
 
-/// `handler` is asked once a connection is there; what it returns must outlive the server.
-[[nodiscard]] rpc::Conversation conversation(const std::function<Handler&()>& handler);
+/// Returns the callbacks that make an rpc::Server serve HTTP. `handler` is called once for each
+/// connection, and the Handler that it returns must outlive the server.
+[[nodiscard]] rpc::ApplicationProtocol make_protocol(const std::function<Handler&()>& handler);
 
-/// What the standard calls a status: "Not Found".
-[[nodiscard]] std::string_view phrase_of(int status);
+/// Returns the standard reason phrase for a status code, such as "Not Found" for 404.
+[[nodiscard]] std::string_view reason_phrase(int status);
 
 }  // namespace gradmill::http

@@ -37,14 +37,15 @@ Fields Request::parameters() const {
   for (const std::string_view pair : split(spaced, '&')) {
     if (!pair.empty()) {
       const std::size_t equals = pair.find('=');
-      all.emplace_back(unescaped(pair.substr(0, equals)),
-                       equals == std::string_view::npos ? "" : unescaped(pair.substr(equals + 1)));
+      all.emplace_back(
+          percent_decode(pair.substr(0, equals)),
+          equals == std::string_view::npos ? "" : percent_decode(pair.substr(equals + 1)));
     }
   }
   return all;
 }
 
-std::string unescaped(std::string_view text) {
+std::string percent_decode(std::string_view text) {
   std::string bytes;
   for (std::size_t n = 0; n < text.size(); ++n) {
     auto byte = static_cast<unsigned char>(text[n]);
@@ -52,7 +53,7 @@ std::string unescaped(std::string_view text) {
       const char* const digits = text.data() + n + 1;
       n += 2;
       if (n >= text.size() || std::from_chars(digits, digits + 2, byte, 16).ptr != digits + 2) {
-        throw Refusal(400, "the address has a percent sign without two digits; write it as %25");
+        throw HttpError(400, "invalid percent-encoding in the URL; write a literal % as %25");
       }
     }
     bytes += static_cast<char>(byte);
@@ -60,7 +61,7 @@ std::string unescaped(std::string_view text) {
   return bytes;
 }
 
-std::string escaped(std::string_view text) {
+std::string percent_encode(std::string_view text) {
   constexpr std::string_view kDigits = "0123456789ABCDEF";
   std::string plain;
   for (const char one : text) {

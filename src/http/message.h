@@ -1,4 +1,4 @@
-// Requests and responses of HTTP/1.1, as those see them who answer.
+// HTTP request and response types used by handlers.
 #pragma once
 
 #include <cstdint>
@@ -13,67 +13,69 @@
 
 namespace gradmill::http {
 
-/// Names with their values, in the order in which they came.
+/// An ordered list of name-value pairs, used for headers and query parameters.
 using Fields = std::vector<std::pair<std::string, std::string>>;
 
-/// The head of a request.
+/// The request line and headers of an HTTP request.
 struct Request {
   std::string method;
-  std::string path;   ///< With its escapes.
-  std::string query;  ///< What follows the question mark, with its escapes.
-  Fields headers;     ///< Names in lower case.
-  std::string peer;   ///< The address of the client, without a port.
+  std::string path;   ///< The URL path, still percent-encoded.
+  std::string query;  ///< The query string without the "?", still percent-encoded.
+  Fields headers;     ///< The header fields, with names converted to lower case.
+  std::string peer;   ///< The client's IP address, without the port.
   bool has_body = false;
 
-  /// The first of this name; empty if there is none.
+  /// Returns the value of the first header called `name` (in lower case), or "" if it is absent.
   [[nodiscard]] std::string_view header(std::string_view name) const;
-  /// The value of a cookie; empty if there is none.
+  /// Returns the value of the cookie `name`, or "" if it is absent.
   [[nodiscard]] std::string_view cookie(std::string_view name) const;
-  /// Content-Type in lower case, without its parameters.
+  /// Returns the Content-Type in lower case, without parameters such as the charset.
   [[nodiscard]] std::string media_type() const;
-  /// Those of the query. Throws as unescaped().
+  /// Returns the decoded query parameters. Throws HttpError(400) for invalid percent-encoding.
   [[nodiscard]] Fields parameters() const;
 };
 
-/// Texts on their way to a client: by WebSocket if it asked for that, else as server-sent events.
-/// For the thread of its connection. Throws what sockets do, also if the client reads too slowly.
+/// Pushes events to a client, over WebSocket if it requested an upgrade and as server-sent events
+/// otherwise. Use it only on the connection's thread. Methods throw TTransportException if the
+/// connection fails or the client reads too slowly.
 class EventStream {
  public:
   virtual ~EventStream() = default;
-  /// `text` is one line; by `id` a client resumes.
+  /// Sends one event. `text` must be a single line; `id` lets a client resume after reconnecting.
   virtual void send(std::uint64_t id, std::string_view text) = 0;
-  /// Answers pings and sends some, and so must be called about once a second. False once the client
-  /// has gone or the server stops.
+  /// Sends and responds to keep-alive pings; call it about once per second. Returns false once the
+  /// client has disconnected or the server is shutting down.
   [[nodiscard]] virtual bool keep_alive() = 0;
 };
 
+/// An HTTP response, consisting of either a complete body or an event stream.
 struct Response {
   int status = 200;
-  std::string_view type{};  ///< Content-Type; a constant.
+  std::string_view type{};  ///< The Content-Type. Must refer to a string with static lifetime.
   std::string body{};
-  Fields headers{};  ///< No value may have the end of a line in it.
-  /// If set, it is the answer, and the connection ends when it returns.
+  Fields headers{};  ///< Additional headers. Values must not contain line breaks.
+  /// If set, produces the response as an event stream. The connection closes when it returns.
   std::function<void(EventStream&)> stream{};
-  std::shared_ptr<void> held{};  ///< Lasts until all is sent.
+  std::shared_ptr<void> held{};  ///< An arbitrary resource kept alive until the response is sent.
 };
 
-/// A request that is answered by this status, with one line for people.
-class Refusal : public std::runtime_error {
+/// An exception that becomes an HTTP error response with a status code and a one-line message.
+class HttpError : public std::runtime_error {
  public:
-  Refusal(int code, const std::string& why, Fields more = {})
+  HttpError(int code, const std::string& why, Fields more = {})
       : std::runtime_error(why), status(code), headers(std::move(more)) {}
 
   int status;
   Fields headers;
 };
 
-/// `text` with each %XX as its byte. Throws Refusal(400) for a percent sign without two digits.
-[[nodiscard]] std::string unescaped(std::string_view text);
-/// `text` with all but letters, digits and - . _ as %XX.
-[[nodiscard]] std::string escaped(std::string_view text);
-/// Of the letters of ASCII.
+/// Decodes %XX escapes. Throws HttpError(400) if a "%" is not followed by two hexadecimal digits.
+[[nodiscard]] std::string percent_decode(std::string_view text);
+/// Percent-encodes every byte except ASCII letters, digits, "-", "." and "_".
+[[nodiscard]] std::string percent_encode(std::string_view text);
+/// Converts ASCII letters to lower case and leaves other bytes unchanged.
 [[nodiscard]] std::string lower_case(std::string_view text);
-/// The parts between the separators; none of an empty text.
+/// Splits `text` at every `separator`. An empty string yields no parts.
 [[nodiscard]] std::vector<std::string_view> split(std::string_view text, char separator);
 
 }  // namespace gradmill::http

@@ -5,24 +5,27 @@
 
 namespace gradmill::http {
 
-OutgoingBody::OutgoingBody(std::string bytes, RequestRoom& room, std::chrono::milliseconds patience)
+OutgoingBody::OutgoingBody(std::string bytes,
+                           RequestReservation& reservation,
+                           std::chrono::milliseconds timeout)
     : bytes_(std::move(bytes)),
       size_(bytes_.size()),
-      room_(room),
-      is_counted_(room.cover(size_)),
-      deadline_(Clock::now() + patience) {}
+      reservation_(reservation),
+      is_reserved_(reservation.try_grow_to(size_)),
+      deadline_(Clock::now() + timeout) {}
 
-bool OutgoingBody::make_way() {
-  if (file_ || (is_counted_ && !room_.is_wanted())) {
+bool OutgoingBody::spill_if_needed() {
+  if (file_ || (is_reserved_ && !reservation_.has_waiters())) {
     return true;
   }
-  if (!room_.disk().try_take(size_) || !file_.emplace().append(bytes_)) {
-    room_.disk().give_back();
+  if (!reservation_.disk().try_take(size_) || !file_.emplace().append(bytes_)) {
+    reservation_.disk().give_back();
     file_.reset();
-    return Clock::now() <= deadline_ || (is_counted_ && !room_.is_wanted_by_other_callers());
+    return Clock::now() <= deadline_ ||
+           (is_reserved_ && !reservation_.has_waiters_from_other_callers());
   }
   std::string().swap(bytes_);
-  room_.give_back();
+  reservation_.release();
   return true;
 }
 

@@ -1,4 +1,4 @@
-// A large answer while its client takes it.
+// Buffering of large response bodies while they are being sent.
 #pragma once
 
 #include <chrono>
@@ -7,38 +7,42 @@
 #include <string>
 
 #include "base/spill_file.h"
-#include "http/request_room.h"
+#include "http/request_reservation.h"
 
 namespace gradmill::http {
 
-/// Stays in memory while nobody else needs that, and else goes on from the disk, so that a slow
-/// client holds up no other. For one thread.
+/// A response body that is spilled to disk when other requests need its memory, so that a slow
+/// client does not block them. Not thread-safe.
 class OutgoingBody {
  public:
-  /// Gives `room` back in the end, which must outlive it. Without room on the disk either, other
-  /// callers are kept waiting for `patience` at most; its own caller's next requests wait for its
-  /// end.
-  OutgoingBody(std::string bytes, RequestRoom& room, std::chrono::milliseconds patience);
+  /// Charges the body to `reservation`, which must outlive this object and is released with it.
+  ///
+  /// If the body cannot be spilled, it may block other callers for up to `timeout`. Further
+  /// requests from the same caller wait until it has been sent.
+  OutgoingBody(std::string bytes,
+               RequestReservation& reservation,
+               std::chrono::milliseconds timeout);
   OutgoingBody(const OutgoingBody&) = delete;
   OutgoingBody& operator=(const OutgoingBody&) = delete;
   ~OutgoingBody() {
-    room_.give_back();
-    room_.disk().give_back();
+    reservation_.release();
+    reservation_.disk().give_back();
   }
 
-  /// To be called several times a second. False if it is in the way, and has been for too long.
-  [[nodiscard]] bool make_way();
-  /// At most `bytes` from `offset` on; empty behind the end.
+  /// Spills the body to disk under memory pressure; call it several times per second. Returns false
+  /// if the response should be aborted because it cannot be spilled and its timeout has expired.
+  [[nodiscard]] bool spill_if_needed();
+  /// Returns up to `bytes` bytes of the body starting at `offset`, or "" past the end.
   [[nodiscard]] std::string part(std::size_t offset, std::size_t bytes) const;
 
  private:
   using Clock = std::chrono::steady_clock;
 
-  std::string bytes_;  // until they are in the file
+  std::string bytes_;  // Empty once the body has been spilled.
   const std::size_t size_;
   std::optional<SpillFile> file_;
-  RequestRoom& room_;
-  const bool is_counted_;  // by the room
+  RequestReservation& reservation_;
+  const bool is_reserved_;  // Whether the memory reservation covers the whole body.
   const Clock::time_point deadline_;
 };
 

@@ -1,4 +1,4 @@
-// The names of the hidden units' functions, as users write them and models hold them.
+// Names of the activation functions, as used on the command line and in model files.
 #pragma once
 
 #include <array>
@@ -9,7 +9,7 @@
 
 namespace gradmill::ml {
 
-/// In the order of the enumeration.
+/// The name of each activation function, indexed by Activation.
 inline constexpr std::array<std::string_view, 4> kActivationNames = {
     "relu", "tanh", "sigmoid", "ml-py"};
 

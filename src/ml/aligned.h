@@ -1,4 +1,4 @@
-// Arrays that start on a cache line, as the kernels' loads and stores need.
+// Cache-line-aligned arrays, as required by the kernels' SIMD loads and stores.
 #pragma once
 
 #include <cstddef>
@@ -10,11 +10,11 @@
 
 namespace gradmill::ml {
 
-/// Elements of a vector of the kernels.
+/// The number of elements of type T in one 64-byte SIMD vector.
 template <class T>
 inline constexpr std::size_t kLanes = kLaneBytes / sizeof(T);
 
-/// `size`, or the next multiple of `step`.
+/// Rounds `size` up to a multiple of `step`.
 [[nodiscard]] constexpr std::size_t rounded_up(std::size_t size, std::size_t step) {
   return (size + step - 1) / step * step;
 }
@@ -29,8 +29,8 @@ class AlignedArray {
         size_(size) {
     std::uninitialized_value_construct_n(data_.get(), size);
   }
-  /// As AlignedArray(size), but not zeroed: for arrays that are overwritten anyway.
-  [[nodiscard]] static AlignedArray unset(std::size_t size) {
+  /// Allocates `size` elements without initialising them. The caller must write before reading.
+  [[nodiscard]] static AlignedArray uninitialized(std::size_t size) {
     AlignedArray array;
     array.data_.reset(
         static_cast<T*>(::operator new (size * sizeof(T), std::align_val_t{kLaneBytes})));

@@ -6,17 +6,17 @@
 #include <utility>
 
 #include "base/check.h"
+#include "ml/kernel_arguments.h"
 #include "ml/parallel.h"
 #include "ml/squared_error.h"
-#include "ml/unit_function_of.h"
 
 namespace gradmill::ml {
 namespace {
 
-// Inputs of one piece of a gradient: those of one panel, and few enough to stay in the cache until
-// the optimiser comes.
+// Inputs per gradient chunk. A chunk is small enough to stay in the cache until the optimiser reads
+// it.
 template <class T>
-constexpr std::size_t kPieceInputs = kPanelUnits<T>;
+constexpr std::size_t kChunkInputs = kPanelUnits<T>;
 
 template <class T>
 std::size_t padded_units(std::size_t units) {
@@ -33,13 +33,13 @@ UnitPanels<const T> read_only(const UnitPanels<T>& panels) {
   return {panels.at, panels.row, panels.panel};
 }
 
-/// The panel that starts with `unit`.
+/// Returns the start of the panel that contains column `unit`.
 template <class T>
 T* panel_of(const UnitPanels<T>& panels, std::size_t unit) {
   return panels.at + unit / kPanelUnits<std::remove_const_t<T>> * panels.panel;
 }
 
-/// to[k] = from[k] - from[k + 1], with a zero after the last.
+/// Computes to[k] = from[k] - from[k + 1], treating from[count] as zero.
 template <class T>
 void write_differences(const T* __restrict from, std::size_t count, T* __restrict to) {
   for (std::size_t k = 0; k + 1 < count; ++k) {
@@ -58,8 +58,8 @@ BatchKernel<T>::BatchKernel(const Topology& topology,
                             const Kernels& set)
     : table_(set.table<T>()),
       topology_(topology),
-      function_(unit_function_of(activation)),
-      targets_(targets_of<T>(label_smoothing, topology.classes())),
+      function_(kernel_activation(activation)),
+      targets_(smoothed_targets<T>(label_smoothing, topology.classes())),
       threads_(std::max(1, threads)) {
   for (const LayerView& view : layer_views(topology)) {
     const std::size_t vectors = rounded_up(view.out, kLanes<T>) / kLanes<T>;
@@ -71,24 +71,24 @@ BatchKernel<T>::BatchKernel(const Topology& topology,
   }
   outputs_.resize(layers_.size());
   nonzero_inputs_.resize(layers_.size());
-  whole_outputs_.resize(layers_.size() - 1);
+  pre_dropout_outputs_.resize(layers_.size() - 1);
 }
 
-/// `of` as panels with room for the reserved rows of `units` units. A matrix of one panel has
-/// no wider rows than it needs.
+/// Views a buffer as a [rows_reserved_][units] matrix in panel layout. A matrix narrower than one
+/// panel is padded only to the SIMD width.
 template <class T>
-UnitPanels<T> BatchKernel<T>::panels(AlignedArray<T>& of, std::size_t units) const {
+UnitPanels<T> BatchKernel<T>::panels(AlignedArray<T>& buffer, std::size_t units) const {
   const std::size_t row = std::min(kPanelUnits<T>, padded_units<T>(units));
-  return {of.data(), row, row * rows_reserved_};
+  return {buffer.data(), row, row * rows_reserved_};
 }
 
-/// The outputs of layer n, then its deltas.
+/// Returns the activations of layer n, which backpropagation overwrites with deltas.
 template <class T>
 UnitPanels<T> BatchKernel<T>::outputs(std::size_t n) {
   return panels(outputs_[n], layers_[n].out);
 }
 
-/// What layer n reads in training.
+/// Returns the input matrix of layer n during training.
 template <class T>
 UnitPanels<const T> BatchKernel<T>::inputs(std::size_t n) {
   return read_only(n > 0 ? outputs(n - 1) : panels(features_, topology_.features()));
@@ -101,8 +101,8 @@ void BatchKernel<T>::plan_work(std::size_t n) {
   const std::size_t units = layer.vectors * kLanes<T>;
   for (std::size_t unit = 0; unit < units; unit += kPanelUnits<T>) {
     const std::size_t width = std::min(kPanelUnits<T>, units - unit);
-    for (std::size_t input = 0; input < layer.in; input += kPieceInputs<T>) {
-      const std::size_t inputs = std::min(kPieceInputs<T>, layer.in - input);
+    for (std::size_t input = 0; input < layer.in; input += kChunkInputs<T>) {
+      const std::size_t inputs = std::min(kChunkInputs<T>, layer.in - input);
       const std::size_t offset = layer.weight + unit * layer.in + input * width;
       work.push_back(
           {{offset, inputs * width, true, nullptr, layer.in}, unit, width, input, inputs});
@@ -110,7 +110,7 @@ void BatchKernel<T>::plan_work(std::size_t n) {
   }
   work.push_back({{layer.bias, units, false}});
   for (const Work& part : work) {
-    largest_piece_ = std::max(largest_piece_, part.piece.size);
+    max_chunk_size_ = std::max(max_chunk_size_, part.chunk.size);
   }
 }
 
@@ -125,7 +125,7 @@ void BatchKernel<T>::import_parameters(std::span<const T> flat, T* block) const 
       const std::size_t last = std::min(layer.out, work.unit + work.width);
       for (std::size_t out = work.unit; out < last; ++out) {
         const T* const from = flat.data() + views[n].weight + out * layer.in + work.first_in;
-        T* const to = block + work.piece.offset + (out - work.unit);
+        T* const to = block + work.chunk.offset + (out - work.unit);
         for (std::size_t i = 0; i < work.inputs; ++i) {
           to[i * work.width] = from[i];
         }
@@ -144,7 +144,7 @@ void BatchKernel<T>::export_parameters(const T* block, std::span<T> flat) const 
       const std::size_t last = std::min(layer.out, work.unit + work.width);
       for (std::size_t out = work.unit; out < last; ++out) {
         T* const to = flat.data() + views[n].weight + out * layer.in + work.first_in;
-        const T* const from = block + work.piece.offset + (out - work.unit);
+        const T* const from = block + work.chunk.offset + (out - work.unit);
         for (std::size_t i = 0; i < work.inputs; ++i) {
           to[i] = from[i * work.width];
         }
@@ -159,8 +159,8 @@ int BatchKernel<T>::threads_for(std::size_t rows) const {
   return rows < kThreadedRows || flop < kThreadedFlop ? 1 : threads_;
 }
 
-/// Calls f(first, count) for slices of the rows. Each reads all weights of its layer, so that there
-/// are no more of them than threads are likely to take.
+/// Calls f(first, count) for slices of the rows in parallel. Every slice reads all of the layer's
+/// weights, so the slice count is limited to the number of threads likely to be available.
 template <class T>
 template <class F>
 void BatchKernel<T>::for_each_slice(std::size_t rows, const F& f) const {
@@ -180,63 +180,66 @@ void BatchKernel<T>::reserve(std::size_t rows) {
     return;
   }
   rows_reserved_ = rows;
-  const auto room_for = [rows](std::size_t units) {
+  const auto buffer_size = [rows](std::size_t units) {
     const std::size_t padded = padded_units<T>(units);
     return rows * (padded < kPanelUnits<T> ? padded : rounded_up(padded, kPanelUnits<T>));
   };
-  features_ = AlignedArray<T>(room_for(topology_.features()));
+  features_ = AlignedArray<T>(buffer_size(topology_.features()));
   labels_.resize(rows);
   for (std::size_t n = 0; n < layers_.size(); ++n) {
-    outputs_[n] = AlignedArray<T>(room_for(layers_[n].out));
+    outputs_[n] = AlignedArray<T>(buffer_size(layers_[n].out));
   }
-  const std::size_t of_softmax = kSoftmaxColumns<T> * padded_units<T>(topology_.classes());
-  scratch_ = AlignedArray<T>(std::max(rows * kPanelUnits<T>, of_softmax));
+  const std::size_t softmax_scratch = kSoftmaxColumns<T> * padded_units<T>(topology_.classes());
+  scratch_ = AlignedArray<T>(std::max(rows * kPanelUnits<T>, softmax_scratch));
 }
 
-/// What training alone needs; those who predict have no room to spare.
+/// Allocates the backpropagation buffers on first use, so that inference does not pay for them.
 template <class T>
-void BatchKernel<T>::reserve_way_back() {
-  if (!back_.empty()) {
+void BatchKernel<T>::reserve_backward_buffers() {
+  if (!transposed_weights_.empty()) {
     return;
   }
   for (std::size_t n = 0; n < layers_.size(); ++n) {
-    // Room for the rows that transpose_panels() writes beyond the end.
+    // Include the spare rows that transpose_panels() writes past the end.
     const std::size_t inputs = rounded_up(layers_[n].in, kLanes<T>);
-    back_.emplace_back(n > 0 ? inputs * layers_[n].out + kLanes<T> * kPanelUnits<T> : 0);
+    transposed_weights_.emplace_back(n > 0 ? inputs * layers_[n].out + kLanes<T> * kPanelUnits<T>
+                                           : 0);
   }
-  pieces_ = AlignedArray<T>(largest_piece_ * static_cast<std::size_t>(threads_));
+  chunks_ = AlignedArray<T>(max_chunk_size_ * static_cast<std::size_t>(threads_));
 }
 
 template <class T>
 double BatchKernel<T>::batch(const SampleRows<T>& samples,
                              std::span<const std::uint32_t> rows,
                              T* parameters,
-                             T* descent,
+                             T* negative_gradient,
                              const Step& step,
                              const Dropout& dropout) {
   GRADMILL_CHECK(samples.features() == topology_.features() && !rows.empty());
-  GRADMILL_CHECK(descent != nullptr || rows.size() <= kRowsAtOnce);
-  reserve_way_back();
-  skips_zeros_ = descent == nullptr;
+  GRADMILL_CHECK(negative_gradient != nullptr || rows.size() <= kMaxRowsPerPass);
+  reserve_backward_buffers();
+  skips_zeros_ = negative_gradient == nullptr;
   sums_by_parts_ = skips_zeros_ && samples.has_bins();
   double loss = 0;
-  for (std::size_t first = 0; first < rows.size() && !this->is_stopped(); first += kRowsAtOnce) {
-    const std::size_t count = std::min(kRowsAtOnce, rows.size() - first);
+  for (std::size_t first = 0; first < rows.size() && !this->is_stopped();
+       first += kMaxRowsPerPass) {
+    const std::size_t count = std::min(kMaxRowsPerPass, rows.size() - first);
     const bool is_last = first + count == rows.size();
     reserve(count);
     const Dropout dropout_here = dropout.after(first);
-    if (keeps_whole(dropout)) {
-      reserve_whole_outputs();
+    if (needs_pre_dropout_outputs(dropout)) {
+      reserve_pre_dropout_outputs();
     }
     gather(samples, rows.subspan(first, count));
     loss += forward_and_loss(parameters, count, dropout_here);
     for (std::size_t n = layers_.size(); n-- > 0;) {
       if (n > 0) {
-        // A copy, since the step changes the weights before the delta has passed through them.
+        // Copy the weights now: the optimiser updates them before backward() needs the old values.
         const Layer& layer = layers_[n];
-        table_.transpose_panels(back_[n].data(), parameters + layer.weight, layer.out, layer.in);
+        table_.transpose_panels(
+            transposed_weights_[n].data(), parameters + layer.weight, layer.out, layer.in);
       }
-      gradient(n, descent, count, first > 0, is_last ? &step : nullptr);
+      gradient(n, negative_gradient, count, first > 0, is_last ? &step : nullptr);
       if (n > 0) {
         backward(n, count, dropout_here);
       }
@@ -261,18 +264,19 @@ void BatchKernel<T>::gather(const SampleRows<T>& samples, std::span<const std::u
         std::memcpy(target, from + unit, kLaneBytes);
       }
     }
-    if (samples.amounts() == 0) {
+    if (samples.target_count() == 0) {
       labels_[k] = samples.labels()[rows[k]];
     }
   }
-  targets_of_rows_.clear();
-  for (std::size_t k = 0; k < rows.size() && samples.amounts() > 0; ++k) {
+  regression_targets_.clear();
+  for (std::size_t k = 0; k < rows.size() && samples.target_count() > 0; ++k) {
     const T* const targets = samples.targets(rows[k]);
-    targets_of_rows_.insert(targets_of_rows_.end(), targets, targets + samples.amounts());
+    regression_targets_.insert(
+        regression_targets_.end(), targets, targets + samples.target_count());
   }
 }
 
-/// Rows [first, first + rows) of the outputs of all layers; the last are the logits.
+/// Runs the forward pass through all layers for the rows [first, first + rows).
 template <class T>
 void BatchKernel<T>::forward(const UnitPanels<const T>& features,
                              const T* parameters,
@@ -292,7 +296,8 @@ void BatchKernel<T>::forward(const UnitPanels<const T>& features,
   }
 }
 
-/// Looks at the left side of a product, unless that is too small to gain by it.
+/// Finds the sparsity pattern of a product's left operand, unless the layer is too small to
+/// benefit.
 template <class T>
 void BatchKernel<T>::find_nonzeros(Nonzeros& nonzeros,
                                    const UnitPanels<const T>& matrix,
@@ -300,27 +305,27 @@ void BatchKernel<T>::find_nonzeros(Nonzeros& nonzeros,
   if (skips_zeros_ && size.in >= kPanelUnits<T> / 2 && size.vectors * kLanes<T> >= kPanelUnits<T>) {
     nonzeros.find(table_, matrix, size.in, size.rows);
   } else {
-    nonzeros.forget();
+    nonzeros.mark_dense();
   }
 }
 
-/// The weights that layer 0 takes for differences of its inputs.
+/// Returns the prefix sums of the first layer's weights, as needed for summation by parts.
 template <class T>
-const T* BatchKernel<T>::running_sums(const T* parameters) {
-  if (running_sums_.size() == 0) {
-    running_sums_ = AlignedArray<T>(layers_[0].bias);
+const T* BatchKernel<T>::prefix_sums(const T* parameters) {
+  if (prefix_sums_.size() == 0) {
+    prefix_sums_ = AlignedArray<T>(layers_[0].bias);
   }
   const FlushSubnormals flush;
   for (const Work& work : work_[0]) {
-    if (work.piece.is_weight) {
-      table_.running_sums(running_sums_.data() + work.piece.offset,
-                          parameters + work.piece.offset,
-                          static_cast<std::ptrdiff_t>(work.width),
-                          work.width,
-                          work.inputs);
+    if (work.chunk.is_weight) {
+      table_.prefix_sums(prefix_sums_.data() + work.chunk.offset,
+                         parameters + work.chunk.offset,
+                         static_cast<std::ptrdiff_t>(work.width),
+                         work.width,
+                         work.inputs);
     }
   }
-  return running_sums_.data();
+  return prefix_sums_.data();
 }
 
 template <class T>
@@ -330,7 +335,7 @@ double BatchKernel<T>::forward_and_loss(const T* parameters,
   for (std::size_t n = 0; n < layers_.size(); ++n) {
     const Layer& layer = layers_[n];
     const T* const weights =
-        n == 0 && sums_by_parts_ ? running_sums(parameters) : parameters + layer.weight;
+        n == 0 && sums_by_parts_ ? prefix_sums(parameters) : parameters + layer.weight;
     find_nonzeros(nonzero_inputs_[n], inputs(n), {layer.vectors, layer.in, rows});
     for_each_slice(rows, [&](std::size_t first, std::size_t count) {
       table_.unit_forward(function_of(n),
@@ -338,19 +343,19 @@ double BatchKernel<T>::forward_and_loss(const T* parameters,
                           from_row(inputs(n), first),
                           weights,
                           parameters + layer.bias,
-                          {layer.vectors, layer.in, count, nonzero_inputs_[n].rows_from(first)});
-      if (!dropout.is_none() && n + 1 < layers_.size()) {
-        if (keeps_whole(dropout)) {
-          keep_whole(n, first, count);
+                          {layer.vectors, layer.in, count, nonzero_inputs_[n].row_masks(first)});
+      if (!dropout.is_disabled() && n + 1 < layers_.size()) {
+        if (needs_pre_dropout_outputs(dropout)) {
+          save_pre_dropout_outputs(n, first, count);
         }
-        leave_out(dropout, n, first, count);
+        apply_dropout(dropout, n, first, count);
       }
     });
   }
   const FlushSubnormals flush;
-  if (!targets_of_rows_.empty()) {
+  if (!regression_targets_.empty()) {
     return squared_error<T>(
-        outputs(layers_.size() - 1), targets_of_rows_, topology_.outputs(), rows);
+        outputs(layers_.size() - 1), regression_targets_, topology_.outputs(), rows);
   }
   return table_.unit_softmax(outputs(layers_.size() - 1),
                              scratch_.data(),
@@ -362,31 +367,31 @@ double BatchKernel<T>::forward_and_loss(const T* parameters,
 
 template <class T>
 void BatchKernel<T>::gradient(
-    std::size_t n, T* descent, std::size_t rows, bool resume, const Step* step) {
+    std::size_t n, T* negative_gradient, std::size_t rows, bool accumulate, const Step* step) {
   const Layer& layer = layers_[n];
   const UnitPanels<const T> delta = read_only(outputs(n));
   nonzero_inputs_[n].transpose();
   parallel_for(work_[n].size(), threads_for(rows), [&](std::size_t k, int worker) {
     const Work& work = work_[n][k];
-    T* const target = descent != nullptr
-                          ? descent + work.piece.offset
-                          : pieces_.data() + static_cast<std::size_t>(worker) * largest_piece_;
-    if (work.piece.is_weight) {
-      weight_gradient(n, work, target, rows, resume);
+    T* const target = negative_gradient != nullptr
+                          ? negative_gradient + work.chunk.offset
+                          : chunks_.data() + static_cast<std::size_t>(worker) * max_chunk_size_;
+    if (work.chunk.is_weight) {
+      weight_gradient(n, work, target, rows, accumulate);
     } else {
-      table_.unit_bias_gradient(target, delta, layer.vectors, rows, resume);
+      table_.unit_bias_gradient(target, delta, layer.vectors, rows, accumulate);
     }
     if (step != nullptr) {
-      Piece piece = work.piece;
-      piece.descent = target;
-      (*step)(piece);
+      Chunk chunk = work.chunk;
+      chunk.negative_gradient = target;
+      (*step)(chunk);
     }
   });
 }
 
 template <class T>
 void BatchKernel<T>::weight_gradient(
-    std::size_t n, const Work& work, T* target, std::size_t rows, bool resume) {
+    std::size_t n, const Work& work, T* target, std::size_t rows, bool accumulate) {
   table_.unit_gradient(target,
                        work.width,
                        panel_of(outputs(n), work.unit),
@@ -395,11 +400,11 @@ void BatchKernel<T>::weight_gradient(
                        inputs(n).row,
                        work.inputs,
                        rows,
-                       resume,
-                       nonzero_inputs_[n].columns_of(work.first_in / kPanelUnits<T>));
-  if (n == 0 && sums_by_parts_) {  // An input is the sum of the differences from its own on.
+                       accumulate,
+                       nonzero_inputs_[n].column_masks(work.first_in / kPanelUnits<T>));
+  if (n == 0 && sums_by_parts_) {  // Each input is a suffix sum of the differences.
     T* const last = target + (work.inputs - 1) * work.width;
-    table_.running_sums(
+    table_.prefix_sums(
         last, last, -static_cast<std::ptrdiff_t>(work.width), work.width, work.inputs);
   }
 }
@@ -407,9 +412,9 @@ void BatchKernel<T>::weight_gradient(
 /// Turns the outputs of layer n - 1 into its deltas.
 template <class T>
 void BatchKernel<T>::backward(std::size_t n, std::size_t rows, const Dropout& dropout) {
-  if (keeps_whole(dropout)) {
-    // The derivative is read off the outputs as the units gave them.
-    std::swap(outputs_[n - 1], whole_outputs_[n - 1]);
+  if (needs_pre_dropout_outputs(dropout)) {
+    // The derivative must be computed from the activations before dropout.
+    std::swap(outputs_[n - 1], pre_dropout_outputs_[n - 1]);
   }
   const UnitPanels<T> before = outputs(n - 1);
   find_nonzeros(
@@ -420,28 +425,28 @@ void BatchKernel<T>::backward(std::size_t n, std::size_t rows, const Dropout& dr
         from_row(before, first),
         scratch_.data() + first * before.row,
         from_row(read_only(outputs(n)), first),
-        back_[n].data(),
-        {layers_[n - 1].vectors, layers_[n].out, count, nonzero_deltas_.rows_from(first)});
-    if (!dropout.is_none()) {
-      leave_out(dropout, n - 1, first, count);
+        transposed_weights_[n].data(),
+        {layers_[n - 1].vectors, layers_[n].out, count, nonzero_deltas_.row_masks(first)});
+    if (!dropout.is_disabled()) {
+      apply_dropout(dropout, n - 1, first, count);
     }
   });
 }
 
 template <class T>
-void BatchKernel<T>::reserve_whole_outputs() {
-  for (std::size_t n = 0; n < whole_outputs_.size(); ++n) {
-    if (whole_outputs_[n].size() != outputs_[n].size()) {
-      whole_outputs_[n] = AlignedArray<T>(outputs_[n].size());
+void BatchKernel<T>::reserve_pre_dropout_outputs() {
+  for (std::size_t n = 0; n < pre_dropout_outputs_.size(); ++n) {
+    if (pre_dropout_outputs_[n].size() != outputs_[n].size()) {
+      pre_dropout_outputs_[n] = AlignedArray<T>(outputs_[n].size());
     }
   }
 }
 
-/// Copies rows [first, first + rows) of the outputs of layer n.
+/// Saves the rows [first, first + rows) of layer n's activations before dropout changes them.
 template <class T>
-void BatchKernel<T>::keep_whole(std::size_t n, std::size_t first, std::size_t rows) {
+void BatchKernel<T>::save_pre_dropout_outputs(std::size_t n, std::size_t first, std::size_t rows) {
   const UnitPanels<T> from = from_row(outputs(n), first);
-  const UnitPanels<T> to = from_row(panels(whole_outputs_[n], layers_[n].out), first);
+  const UnitPanels<T> to = from_row(panels(pre_dropout_outputs_[n], layers_[n].out), first);
   for (std::size_t unit = 0; unit < layers_[n].out; unit += kPanelUnits<T>) {
     std::copy_n(panel_of(from, unit), rows * from.row, panel_of(to, unit));
   }
@@ -449,10 +454,10 @@ void BatchKernel<T>::keep_whole(std::size_t n, std::size_t first, std::size_t ro
 
 /// Applies `dropout` to rows [first, first + rows) of the outputs of layer n, or of its deltas.
 template <class T>
-void BatchKernel<T>::leave_out(const Dropout& dropout,
-                               std::size_t n,
-                               std::size_t first,
-                               std::size_t rows) {
+void BatchKernel<T>::apply_dropout(const Dropout& dropout,
+                                   std::size_t n,
+                                   std::size_t first,
+                                   std::size_t rows) {
   const UnitPanels<T> values = outputs(n);
   const std::size_t out = layers_[n].out;
   for (std::size_t unit = 0; unit < out; unit += kPanelUnits<T>) {
@@ -469,9 +474,9 @@ void BatchKernel<T>::classify(const SampleRows<T>& samples,
                               std::span<std::int32_t> classes) {
   GRADMILL_CHECK(samples.features() == topology_.features());
   GRADMILL_CHECK(classes.size() == samples.rows());
-  std::vector<std::int32_t> largest(kRowsAtOnce);
-  for (std::size_t first = 0; first < samples.rows(); first += kRowsAtOnce) {
-    const std::size_t count = std::min(kRowsAtOnce, samples.rows() - first);
+  std::vector<std::int32_t> largest(kMaxRowsPerPass);
+  for (std::size_t first = 0; first < samples.rows(); first += kMaxRowsPerPass) {
+    const std::size_t count = std::min(kMaxRowsPerPass, samples.rows() - first);
     reserve(count);
     for_each_slice(count, [&](std::size_t start, std::size_t rows) {
       // Row-major, which is as good as panels for a product.
@@ -494,7 +499,7 @@ void BatchKernel<T>::predict(const T* features,
                              const T* parameters,
                              std::int32_t* classes,
                              T* probabilities) {
-  GRADMILL_CHECK(rows <= kRowsAtOnce);
+  GRADMILL_CHECK(rows <= kMaxRowsPerPass);
   reserve(rows);
   const std::size_t stride = topology_.features();
   for_each_slice(rows, [&](std::size_t first, std::size_t count) {
@@ -510,9 +515,9 @@ void BatchKernel<T>::predict(const T* features,
 }
 
 template <class T>
-void BatchKernel<T>::amounts(
-    const T* features, std::size_t stride, std::size_t rows, const T* parameters, T* amounts) {
-  GRADMILL_CHECK(rows <= kRowsAtOnce);
+void BatchKernel<T>::raw_outputs(
+    const T* features, std::size_t stride, std::size_t rows, const T* parameters, T* result) {
+  GRADMILL_CHECK(rows <= kMaxRowsPerPass);
   reserve(rows);
   for_each_slice(rows, [&](std::size_t first, std::size_t count) {
     forward({features + first * stride, stride, kPanelUnits<T>}, parameters, first, count);
@@ -522,7 +527,7 @@ void BatchKernel<T>::amounts(
   for (std::size_t unit = 0; unit < out; unit += kPanelUnits<T>) {
     const std::size_t units = std::min(kPanelUnits<T>, out - unit);
     for (std::size_t row = 0; row < rows; ++row) {
-      std::copy_n(panel_of(from, unit) + row * from.row, units, amounts + row * out + unit);
+      std::copy_n(panel_of(from, unit) + row * from.row, units, result + row * out + unit);
     }
   }
 }

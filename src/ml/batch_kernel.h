@@ -1,4 +1,4 @@
-// The mini-batch kernel, for perceptrons of any size: units in lanes.
+// The tuned mini-batch gradient kernel for MLPs of any size.
 #pragma once
 
 #include <cstddef>
@@ -17,21 +17,23 @@
 
 namespace gradmill::ml {
 
-/// Units run along SIMD lanes. Each element of the gradient is one chain of additions in the order
-/// of the rows, so neither tiles nor threads change its bits. gradient_naive.h is the twin to read
-/// and to test against.
+/// The hand-written GradientKernel, vectorised across the units of a layer.
 ///
-/// A batch without a whole descent skips zeros where they are many, and makes more of them for bins
-/// by summation by parts: sum x[k] w[k] = sum (x[k] - x[k + 1]) (w[0] + ... + w[k]), in each panel.
-/// Of the 17 inputs of a column 4 are left.
+/// Each gradient element is accumulated sequentially in row order, so results are bit-identical for
+/// any tile size and thread count. gradient_reference.h computes the same values with plain loops.
+///
+/// When the caller does not request the full gradient, the kernel skips the zeros of sparse
+/// matrices. It also makes piecewise-linear encoded inputs sparse, using summation by parts within
+/// each panel: sum x[k] w[k] = sum (x[k] - x[k + 1]) (w[0] + ... + w[k]). This reduces the 17
+/// inputs of a typical numeric column to 4 non-zeros.
 template <class T>
 class BatchKernel final : public GradientKernel<T> {
  public:
-  using typename GradientKernel<T>::Piece;
+  using typename GradientKernel<T>::Chunk;
   using typename GradientKernel<T>::Step;
-  using GradientKernel<T>::kRowsAtOnce;
+  using GradientKernel<T>::kMaxRowsPerPass;
 
-  /// Uses up to `threads` threads for batches of kThreadedRows and kThreadedFlop.
+  /// Creates a kernel that uses up to `threads` threads for sufficiently large batches.
   BatchKernel(const Topology& topology,
               Activation activation,
               double label_smoothing,
@@ -45,12 +47,12 @@ class BatchKernel final : public GradientKernel<T> {
   [[nodiscard]] double batch(const SampleRows<T>& samples,
                              std::span<const std::uint32_t> rows,
                              T* parameters,
-                             T* descent,
+                             T* negative_gradient,
                              const Step& step,
                              const Dropout& dropout = {}) override;
 
-  /// The least that is worth a second thread: another processor has to fetch the weights, and in
-  /// each layer half of the activations.
+  /// A batch is multi-threaded only if it has at least this many rows and floating-point
+  /// operations. For smaller batches, moving data between cores costs more than it saves.
   static constexpr std::size_t kThreadedRows = 64;
   static constexpr double kThreadedFlop = 1.5e8;
 
@@ -62,24 +64,24 @@ class BatchKernel final : public GradientKernel<T> {
                const T* parameters,
                std::int32_t* classes,
                T* probabilities) override;
-  void amounts(const T* features,
-               std::size_t stride,
-               std::size_t rows,
-               const T* parameters,
-               T* amounts) override;
+  void raw_outputs(const T* features,
+                   std::size_t stride,
+                   std::size_t rows,
+                   const T* parameters,
+                   T* result) override;
 
  private:
-  /// One layer of weights in a block: [panel][in][width], then biases.
+  /// The location of a layer in the parameter buffer: weights [panel][in][width], then biases.
   struct Layer {
     std::size_t in;
     std::size_t out;
-    std::size_t vectors;  // of outputs
-    std::size_t weight;   // offset
-    std::size_t bias;     // offset
+    std::size_t vectors;  // SIMD vectors needed for `out` units
+    std::size_t weight;   // offset of the weights, in elements
+    std::size_t bias;     // offset of the biases, in elements
   };
-  /// A piece and, for weights, the part of the matrix that it is.
+  /// A unit of parallel work: a parameter chunk and, for weights, its position in the matrix.
   struct Work {
-    Piece piece;
+    Chunk chunk;
     std::size_t unit = 0;
     std::size_t width = 0;  // units of the panel
     std::size_t first_in = 0;
@@ -88,30 +90,33 @@ class BatchKernel final : public GradientKernel<T> {
 
   void plan_work(std::size_t n);
   void reserve(std::size_t rows);
-  void reserve_way_back();
+  void reserve_backward_buffers();
   void gather(const SampleRows<T>& samples, std::span<const std::uint32_t> rows);
   void forward(const UnitPanels<const T>& features,
                const T* parameters,
                std::size_t first,
                std::size_t rows);
   void find_nonzeros(Nonzeros& nonzeros, const UnitPanels<const T>& matrix, const LayerSize& size);
-  [[nodiscard]] const T* running_sums(const T* parameters);
-  void weight_gradient(std::size_t n, const Work& work, T* target, std::size_t rows, bool resume);
+  [[nodiscard]] const T* prefix_sums(const T* parameters);
+  void weight_gradient(
+      std::size_t n, const Work& work, T* target, std::size_t rows, bool accumulate);
   double forward_and_loss(const T* parameters, std::size_t rows, const Dropout& dropout);
-  void gradient(std::size_t n, T* descent, std::size_t rows, bool resume, const Step* step);
+  void gradient(
+      std::size_t n, T* negative_gradient, std::size_t rows, bool accumulate, const Step* step);
   void backward(std::size_t n, std::size_t rows, const Dropout& dropout);
-  void reserve_whole_outputs();
-  void keep_whole(std::size_t n, std::size_t first, std::size_t rows);
-  void leave_out(const Dropout& dropout, std::size_t n, std::size_t first, std::size_t rows);
-  [[nodiscard]] UnitPanels<T> panels(AlignedArray<T>& of, std::size_t units) const;
+  void reserve_pre_dropout_outputs();
+  void save_pre_dropout_outputs(std::size_t n, std::size_t first, std::size_t rows);
+  void apply_dropout(const Dropout& dropout, std::size_t n, std::size_t first, std::size_t rows);
+  [[nodiscard]] UnitPanels<T> panels(AlignedArray<T>& buffer, std::size_t units) const;
   [[nodiscard]] UnitPanels<T> outputs(std::size_t n);
   [[nodiscard]] UnitPanels<const T> inputs(std::size_t n);
-  [[nodiscard]] UnitFunction function_of(std::size_t n) const {
-    return n + 1 < layers_.size() ? function_ : UnitFunction::kIdentity;
+  [[nodiscard]] KernelActivation function_of(std::size_t n) const {
+    return n + 1 < layers_.size() ? function_ : KernelActivation::kIdentity;
   }
-  /// The derivative of ReLU is in the sign of its output, which dropout leaves as it is.
-  [[nodiscard]] bool keeps_whole(const Dropout& dropout) const {
-    return !dropout.is_none() && function_ != UnitFunction::kRelu;
+  /// Returns whether backpropagation needs a copy of the activations from before dropout. ReLU does
+  /// not: its derivative depends only on the sign of the output, which dropout preserves.
+  [[nodiscard]] bool needs_pre_dropout_outputs(const Dropout& dropout) const {
+    return !dropout.is_disabled() && function_ != KernelActivation::kRelu;
   }
   [[nodiscard]] int threads_for(std::size_t rows) const;
   template <class F>
@@ -119,27 +124,27 @@ class BatchKernel final : public GradientKernel<T> {
 
   const KernelTable<T>& table_;
   Topology topology_;
-  UnitFunction function_;
+  KernelActivation function_;
   Targets<T> targets_;
   int threads_;
   std::size_t size_ = 0;
   std::vector<Layer> layers_;
-  std::vector<std::vector<Work>> work_;  // of each layer
+  std::vector<std::vector<Work>> work_;  // per layer
   std::size_t rows_reserved_ = 0;
-  AlignedArray<T> features_;                    // of the batch, in panels
-  std::vector<std::int32_t> labels_;            // [rows], or
-  std::vector<T> targets_of_rows_;              // [rows, amounts]
-  std::vector<AlignedArray<T>> outputs_;        // one a layer, in panels; then its deltas
-  std::vector<AlignedArray<T>> whole_outputs_;  // of hidden layers, with what dropout leaves out
-  std::vector<AlignedArray<T>> back_;     // weights for the way back, of layer 1 on; of batch()
-  bool skips_zeros_ = false;              // in this batch
-  bool sums_by_parts_ = false;            // in this batch: features_ are differences
-  AlignedArray<T> running_sums_;          // of the weights of layer 0, for those differences
-  std::vector<Nonzeros> nonzero_inputs_;  // of each layer
+  AlignedArray<T> features_;                          // the current batch, in panel layout
+  std::vector<std::int32_t> labels_;                  // classification: [rows]
+  std::vector<T> regression_targets_;                 // regression: [rows, outputs]
+  std::vector<AlignedArray<T>> outputs_;              // per layer: activations, later deltas
+  std::vector<AlignedArray<T>> pre_dropout_outputs_;  // per hidden layer
+  std::vector<AlignedArray<T>> transposed_weights_;   // per layer; empty for layer 0
+  bool skips_zeros_ = false;                          // the current batch may use sparse products
+  bool sums_by_parts_ = false;                        // features_ holds adjacent differences
+  AlignedArray<T> prefix_sums_;                       // prefix sums of the weights of layer 0
+  std::vector<Nonzeros> nonzero_inputs_;              // per layer
   Nonzeros nonzero_deltas_;
-  std::size_t largest_piece_ = 0;
-  AlignedArray<T> pieces_;   // of the descent, one a thread; of batch()
-  AlignedArray<T> scratch_;  // a panel, or softmax's columns
+  std::size_t max_chunk_size_ = 0;
+  AlignedArray<T> chunks_;   // one gradient chunk per thread
+  AlignedArray<T> scratch_;  // one panel, or transposed logits for softmax
 };
 
 extern template class BatchKernel<float>;

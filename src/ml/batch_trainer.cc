@@ -23,15 +23,15 @@ BatchTrainer<T>::BatchTrainer(const TrainingRule& rule, int threads)
       block_(kernel_->size()) {}
 
 template <class T>
-T* BatchTrainer<T>::whole_descent() {
-  if (descent_.size() == 0) {
-    descent_ = AlignedArray<T>(kernel_->size());
+T* BatchTrainer<T>::full_gradient_buffer() {
+  if (negative_gradient_.size() == 0) {
+    negative_gradient_ = AlignedArray<T>(kernel_->size());
   }
-  return descent_.data();
+  return negative_gradient_.data();
 }
 
 template <class T>
-bool BatchTrainer<T>::suits(const TrainingRule& rule) const {
+bool BatchTrainer<T>::is_compatible(const TrainingRule& rule) const {
   return rule.topology == rule_.topology && rule.activation == rule_.activation &&
          rule.objective == rule_.objective && rule.label_smoothing == rule_.label_smoothing &&
          rule.optimizer == rule_.optimizer;
@@ -43,13 +43,13 @@ TrainingResult BatchTrainer<T>::train(const TrainingRule& rule,
                                       std::string_view parameters,
                                       const TaskPosition& position,
                                       const std::stop_token& stop,
-                                      const Watch& watch) {
+                                      const ValidationHooks& hooks) {
   const std::vector<T> start = parameters_from<T>(parameters);
   kernel_->import_parameters(start, block_.data());
-  kernel_->obey(stop);
+  kernel_->set_stop_token(stop);
   TrainingResult result = rule.optimizer == Optimizer::kGd
-                              ? descend(rule, samples, stop)
-                              : step_by_batch(rule, samples, position, stop, watch);
+                              ? train_full_batch(rule, samples, stop)
+                              : train_mini_batches(rule, samples, position, stop, hooks);
   result.cancelled = stop.stop_requested();  // The last step may have been cut short.
   std::vector<T> end(start.size());
   kernel_->export_parameters(block_.data(), end);
@@ -58,42 +58,46 @@ TrainingResult BatchTrainer<T>::train(const TrainingRule& rule,
 }
 
 template <class T>
-TrainingResult BatchTrainer<T>::descend(const TrainingRule& rule,
-                                        const SampleRows<T>& samples,
-                                        const std::stop_token& stop) {
+TrainingResult BatchTrainer<T>::train_full_batch(const TrainingRule& rule,
+                                                 const SampleRows<T>& samples,
+                                                 const std::stop_token& stop) {
   std::vector<std::uint32_t> all(samples.rows());
   std::iota(all.begin(), all.end(), 0U);
-  whole_descent();
-  return descend_full_batches<T>(rule, samples.rows(), block_.span(), descent_.span(), stop, [&] {
-    return kernel_->batch(samples, all, block_.data(), descent_.data(), [](const auto&) {});
-  });
+  full_gradient_buffer();
+  return full_batch_gradient_descent<T>(
+      rule, samples.rows(), block_.span(), negative_gradient_.span(), stop, [&] {
+        return kernel_->batch(
+            samples, all, block_.data(), negative_gradient_.data(), [](const auto&) {});
+      });
 }
 
 template <class T>
-TrainingResult BatchTrainer<T>::step_by_batch(const TrainingRule& rule,
-                                              const SampleRows<T>& samples,
-                                              const TaskPosition& position,
-                                              const std::stop_token& stop,
-                                              const Watch& watch) {
+TrainingResult BatchTrainer<T>::train_mini_batches(const TrainingRule& rule,
+                                                   const SampleRows<T>& samples,
+                                                   const TaskPosition& position,
+                                                   const std::stop_token& stop,
+                                                   const ValidationHooks& hooks) {
   const auto rows =
-      static_cast<std::uint32_t>(watch.rows.empty() ? samples.rows() : watch.rows.size());
+      static_cast<std::uint32_t>(hooks.rows.empty() ? samples.rows() : hooks.rows.size());
   const std::uint32_t batch_size = std::min(rows, rule.batch_size);
   const std::uint64_t steps_per_epoch = RowOrder::steps_per_epoch(rows, batch_size);
   const std::uint64_t steps =
       rule.steps_per_round > 0 ? rule.steps_per_round : rule.epochs * steps_per_epoch;
   const std::uint64_t steps_before = (position.round - 1) * steps;
   RowOrder order(
-      rule.seed, position.shard, rows, batch_size, steps_before, {watch.rows, samples.weights()});
+      rule.seed, position.shard, rows, batch_size, steps_before, {hooks.rows, samples.weights()});
   optimizer_.start(rule);
   const typename GradientKernel<T>::Step step =
-      [&](const typename GradientKernel<T>::Piece& piece) {
-        optimizer_.step_piece(block_.data(), piece.descent, piece.offset, piece.size, piece.inputs);
+      [&](const typename GradientKernel<T>::Chunk& chunk) {
+        optimizer_.update_chunk(
+            block_.data(), chunk.negative_gradient, chunk.offset, chunk.size, chunk.inputs);
       };
-  T* const descent = batch_size > GradientKernel<T>::kRowsAtOnce ? whole_descent() : nullptr;
+  T* const negative_gradient =
+      batch_size > GradientKernel<T>::kMaxRowsPerPass ? full_gradient_buffer() : nullptr;
   TrainingResult result;
   std::uint64_t seen = 0;
-  bool goes_on = true;
-  for (; result.steps < steps && goes_on; ++result.steps) {
+  bool keep_training = true;
+  for (; result.steps < steps && keep_training; ++result.steps) {
     if (stop.stop_requested()) {
       result.cancelled = true;
       return result;
@@ -102,17 +106,18 @@ TrainingResult BatchTrainer<T>::step_by_batch(const TrainingRule& rule,
     const double done = schedule_position(position, result.steps, steps);
     optimizer_.begin_step(schedule_factor(rule.schedule, done), batch.size());
     const Dropout dropout(
-        dropout_share(rule, done), rule.seed, position.shard, steps_before + result.steps);
-    result.loss += kernel_->batch(samples, batch, block_.data(), descent, step, dropout);
+        dropout_rate(rule, done), rule.seed, position.shard, steps_before + result.steps);
+    result.loss += kernel_->batch(samples, batch, block_.data(), negative_gradient, step, dropout);
     seen += batch.size();
     if (!std::isfinite(result.loss)) {
       result.diverged = true;
       return result;
     }
-    if (watch.after_epoch && (result.steps + 1) % steps_per_epoch == 0 && !stop.stop_requested()) {
-      goes_on = watch.after_epoch(static_cast<std::uint32_t>((result.steps + 1) / steps_per_epoch),
-                                  *kernel_,
-                                  block_.data());
+    if (hooks.after_epoch && (result.steps + 1) % steps_per_epoch == 0 && !stop.stop_requested()) {
+      keep_training =
+          hooks.after_epoch(static_cast<std::uint32_t>((result.steps + 1) / steps_per_epoch),
+                            *kernel_,
+                            block_.data());
     }
   }
   result.loss *= static_cast<double>(rows) / static_cast<double>(seen);

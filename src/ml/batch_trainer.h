@@ -18,51 +18,52 @@
 
 namespace gradmill::ml {
 
-/// Does the tasks of jobs that share a network and an optimiser; their memory stays from one task
-/// to the next. Not thread-safe.
+/// Runs training tasks for one network architecture and optimiser, reusing its buffers between
+/// tasks. Not thread-safe.
 template <class T>
 class BatchTrainer {
  public:
   BatchTrainer(const TrainingRule& rule, int threads);
 
-  /// Whether tasks of `rule` can be done here.
-  [[nodiscard]] bool suits(const TrainingRule& rule) const;
+  /// Returns whether `rule` has the architecture, loss and optimiser this trainer was built for.
+  [[nodiscard]] bool is_compatible(const TrainingRule& rule) const;
 
-  /// For one who holds rows out, and watches how the training does on them.
-  struct Watch {
-    std::span<const std::uint32_t> rows;  ///< To learn from; empty: all.
-    /// Looks at the parameters, a block of `kernel`, after the first pass, the second, ...; false
-    /// ends the training.
+  /// Hooks for holding out validation rows and stopping early.
+  struct ValidationHooks {
+    std::span<const std::uint32_t> rows;  ///< Indices of the training rows; empty means all rows.
+    /// Called after each epoch (counted from 1) with the current parameters in `kernel`'s layout.
+    /// Returning false stops training.
     std::function<bool(std::uint32_t epoch, GradientKernel<T>& kernel, const T* parameters)>
         after_epoch;
   };
 
-  /// See train_shard(). Training in full batches cannot be watched.
+  /// Trains on one shard, as described at train_shard(). Full-batch gradient descent ignores
+  /// `hooks`.
   [[nodiscard]] TrainingResult train(const TrainingRule& rule,
                                      const SampleRows<T>& samples,
                                      std::string_view parameters,
                                      const TaskPosition& position,
                                      const std::stop_token& stop,
-                                     const Watch& watch = {});
+                                     const ValidationHooks& hooks = {});
 
   [[nodiscard]] const GradientKernel<T>& kernel() const { return *kernel_; }
 
  private:
-  TrainingResult descend(const TrainingRule& rule,
-                         const SampleRows<T>& samples,
-                         const std::stop_token& stop);
-  TrainingResult step_by_batch(const TrainingRule& rule,
-                               const SampleRows<T>& samples,
-                               const TaskPosition& position,
-                               const std::stop_token& stop,
-                               const Watch& watch);
-  T* whole_descent();
+  TrainingResult train_full_batch(const TrainingRule& rule,
+                                  const SampleRows<T>& samples,
+                                  const std::stop_token& stop);
+  TrainingResult train_mini_batches(const TrainingRule& rule,
+                                    const SampleRows<T>& samples,
+                                    const TaskPosition& position,
+                                    const std::stop_token& stop,
+                                    const ValidationHooks& hooks);
+  T* full_gradient_buffer();
 
-  TrainingRule rule_;  // of the network and the optimiser; what differs between jobs is not read
+  TrainingRule rule_;  // only the fields that is_compatible() compares are used
   std::unique_ptr<GradientKernel<T>> kernel_;
   BatchOptimizer<T> optimizer_;
-  AlignedArray<T> block_;    // parameters
-  AlignedArray<T> descent_;  // for batches that pass in parts, or none
+  AlignedArray<T> block_;              // the parameters, in the kernel's layout
+  AlignedArray<T> negative_gradient_;  // the full negative gradient; allocated on demand
 };
 
 extern template class BatchTrainer<float>;

@@ -5,8 +5,8 @@
 #include <utility>
 
 #include "base/check.h"
+#include "ml/kernel_arguments.h"
 #include "ml/parallel.h"
-#include "ml/unit_function_of.h"
 
 namespace gradmill::ml {
 
@@ -26,7 +26,7 @@ BlockKernel<T>::BlockKernel(const Topology& topology,
     : table_(set.table<T>()),
       topology_(topology),
       layers_(layer_views(topology)),
-      function_(unit_function_of(activation)),
+      function_(kernel_activation(activation)),
       threads_(std::max(1, threads)),
       workspaces_(static_cast<std::size_t>(threads_)) {
   const std::size_t count = parameter_count(topology);
@@ -66,7 +66,7 @@ typename BlockKernel<T>::Workspace& BlockKernel<T>::workspace(int worker) {
   Workspace& space = workspaces_[static_cast<std::size_t>(worker)];
   if (space.outputs.empty()) {
     for (const LayerView& layer : layers_) {
-      space.outputs.push_back(AlignedArray<T>::unset(layer.out * kBlockRows));
+      space.outputs.push_back(AlignedArray<T>::uninitialized(layer.out * kBlockRows));
     }
     space.classes.resize(kBlockRows);
   }
@@ -76,26 +76,26 @@ typename BlockKernel<T>::Workspace& BlockKernel<T>::workspace(int worker) {
 template <class T>
 double BlockKernel<T>::pass(const SampleBlocks<T>& samples,
                             std::span<const T> parameters,
-                            std::span<T> descent) {
+                            std::span<T> negative_gradient) {
   check(samples, parameters);
-  GRADMILL_CHECK(descent.size() == parameters.size());
+  GRADMILL_CHECK(negative_gradient.size() == parameters.size());
   for (std::size_t n = 0; n < layers_.size(); ++n) {
     forward_[n].pack(parameters.data());
     if (n > 0) {
       backward_[n].pack(parameters.data());
     }
   }
-  // Blocks are taken in waves, so that the gradients of many blocks do not fill the memory.
-  constexpr std::size_t kWave = 16;
+  // Process a limited number of blocks at a time to bound the memory for partial gradients.
+  constexpr std::size_t kBlocksPerGroup = 16;
   if (partials_.size() == 0) {
-    partials_ = AlignedArray<T>(kWave * sums_);
+    partials_ = AlignedArray<T>(kBlocksPerGroup * sums_);
     totals_ = AlignedArray<T>(sums_);
   }
   std::fill_n(totals_.data(), sums_, T(0));
   double loss = 0;
-  for (std::size_t first = 0; first < samples.blocks(); first += kWave) {
-    const std::size_t count = std::min(kWave, samples.blocks() - first);
-    std::array<double, kWave> losses{};
+  for (std::size_t first = 0; first < samples.blocks(); first += kBlocksPerGroup) {
+    const std::size_t count = std::min(kBlocksPerGroup, samples.blocks() - first);
+    std::array<double, kBlocksPerGroup> losses{};
     parallel_for(count, threads_, [&](std::size_t i, int worker) {
       Workspace& space = workspace(worker);
       losses[i] = block_pass(space, samples, first + i, parameters.data());
@@ -109,8 +109,8 @@ double BlockKernel<T>::pass(const SampleBlocks<T>& samples,
       loss += losses[i];
     }
   }
-  for (std::size_t k = 0; k < descent.size(); ++k) {
-    descent[sums_order_[k]] = totals_.data()[k];
+  for (std::size_t k = 0; k < negative_gradient.size(); ++k) {
+    negative_gradient[sums_order_[k]] = totals_.data()[k];
   }
   return loss;
 }
@@ -157,7 +157,7 @@ void BlockKernel<T>::predict(const T* features,
       classes, probabilities, space.outputs.back().data(), topology_.classes(), padded, kBlockRows);
 }
 
-/// Leaves the logits in space.outputs.back().
+/// Runs the forward pass and leaves the logits in space.outputs.back().
 template <class T>
 void BlockKernel<T>::forward(Workspace& space,
                              const T* features,
@@ -166,7 +166,7 @@ void BlockKernel<T>::forward(Workspace& space,
   const T* source = features;
   for (std::size_t n = 0; n < layers_.size(); ++n) {
     T* const outputs = space.outputs[n].data();
-    table_.dense_forward(n + 1 < layers_.size() ? function_ : UnitFunction::kIdentity,
+    table_.dense_forward(n + 1 < layers_.size() ? function_ : KernelActivation::kIdentity,
                          outputs,
                          source,
                          forward_[n].values.data(),
@@ -179,7 +179,7 @@ void BlockKernel<T>::forward(Workspace& space,
   }
 }
 
-/// Overwrites space.sums with the block's part of minus the gradient, and returns its loss.
+/// Writes one block's negative gradient to space.sums and returns the block's loss.
 template <class T>
 double BlockKernel<T>::block_pass(Workspace& space,
                                   const SampleBlocks<T>& samples,
@@ -204,8 +204,8 @@ double BlockKernel<T>::block_pass(Workspace& space,
     const LayerView& layer = layers_[n];
     const T* const delta = space.outputs[n].data();
     const T* const source = n > 0 ? space.outputs[n - 1].data() : features;
-    T* const of_layer = sums + layer.weight * kLanes<T>;
-    table_.outer_product(of_layer, delta, source, layer.out, layer.in, padded, kBlockRows);
+    T* const layer_sums = sums + layer.weight * kLanes<T>;
+    table_.outer_product(layer_sums, delta, source, layer.out, layer.in, padded, kBlockRows);
     table_.row_sums(sums + layer.bias * kLanes<T>, delta, layer.out, padded, kBlockRows);
     if (n > 0) {
       table_.dense_backward(function_,

@@ -1,4 +1,4 @@
-// The full-batch kernel for small perceptrons: samples in lanes.
+// The tuned full-batch gradient kernel for small MLP classifiers.
 #pragma once
 
 #include <cstdint>
@@ -13,54 +13,56 @@
 
 namespace gradmill::ml {
 
-/// Summed softmax cross-entropy of a perceptron and its gradient over all samples of a shard.
+/// Computes an MLP's softmax cross-entropy and its gradient, summed over all samples of a shard.
 ///
-/// Samples run along SIMD lanes and are taken in fixed blocks, so that odd layer sizes waste no
-/// lane. Each block has a partial gradient of its own, summed lane by lane and then over the lanes;
-/// partials are summed in block order, so any number of threads gives the same bits. Holds
-/// workspaces; not thread-safe. gradient_naive.h is the twin to read and to test against.
+/// The kernel is vectorised across samples, so layer widths need not be multiples of the SIMD
+/// width. Each fixed-size block of samples yields a partial gradient. The partial gradients are
+/// added in block order, so results are bit-identical for any thread count. gradient_reference.h
+/// computes the same values with plain loops. Not thread-safe.
 template <class T>
 class BlockKernel {
  public:
-  /// Uses up to `threads` threads.
+  /// Creates a kernel that uses up to `threads` threads.
   BlockKernel(const Topology& topology,
               Activation activation,
               int threads,
               const Kernels& set = kernels());
 
-  /// Overwrites `descent` with minus the gradient of the summed cross-entropy, and returns the sum
-  /// over all rows of -log(probability of the label + 1e-6). `parameters` and `descent` have
-  /// parameter_count() elements in the layout of layer_views().
+  /// Runs a forward and a backward pass and fills `negative_gradient`. Returns the loss: the sum
+  /// over all rows of -log(probability of the label + 1e-6). `parameters` and `negative_gradient`
+  /// have parameter_count() elements in the layout of layer_views().
   [[nodiscard]] double pass(const SampleBlocks<T>& samples,
                             std::span<const T> parameters,
-                            std::span<T> descent);
+                            std::span<T> negative_gradient);
 
-  /// Writes the most probable class, the lowest on ties, of each sample; -1 where its values are
-  /// too large for the arithmetic.
+  /// Writes the most probable class of each sample to `classes`, or -1 on numeric overflow. Ties go
+  /// to the lowest class index.
   void classify(const SampleBlocks<T>& samples,
                 std::span<const T> parameters,
                 std::span<std::int32_t> classes);
 
-  /// Takes the parameters that predict() goes by.
+  /// Copies and packs the parameters for later calls to predict().
   void prepare(std::span<const T> parameters);
-  /// The most probable class of each of up to kBlockRows samples, the lowest on ties, and its
-  /// probability. `features` are [features][kBlockRows]; whole vectors of samples are read, and
-  /// written.
+  /// Predicts the most probable class and its probability for up to kBlockRows samples. Ties go to
+  /// the lowest class index. `features` is [features][kBlockRows]. Both output arrays must hold
+  /// `rows` rounded up to a multiple of the SIMD width. Call prepare() first.
   void predict(const T* features, std::size_t rows, std::int32_t* classes, T* probabilities);
 
-  /// The largest network it is made for: beyond, BatchKernel is faster, and the sums of a block
-  /// would not stay in the cache.
-  static constexpr std::uint64_t kParametersBest = 8192;
+  /// The largest parameter count for which this kernel is used. In larger networks the gradient
+  /// accumulators no longer fit in the cache, and BatchKernel is faster.
+  static constexpr std::uint64_t kMaxParameters = 8192;
 
  private:
   struct Workspace {
-    std::vector<AlignedArray<T>> outputs;  ///< One a layer: [units][kBlockRows]; then its deltas.
-    AlignedArray<T> sums;  ///< A vector for each parameter, in sums_order_; of pass().
+    /// Activations of each layer, [units][kBlockRows]. Backpropagation overwrites them with deltas.
+    std::vector<AlignedArray<T>> outputs;
+    /// Gradient accumulators: one SIMD vector per parameter, ordered by sums_order_.
+    AlignedArray<T> sums;
     std::vector<std::int32_t> classes;
   };
-  /// A matrix in the order that the products want.
+  /// A weight matrix rearranged into the order in which the tiled product reads it.
   struct Packed {
-    std::vector<std::uint32_t> order;  ///< Where in the parameters each element is.
+    std::vector<std::uint32_t> order;  ///< The index of each element in the flat parameter vector.
     AlignedArray<T> values;
     void pack(const T* parameters);
   };
@@ -76,16 +78,16 @@ class BlockKernel {
   const KernelTable<T>& table_;
   Topology topology_;
   std::vector<LayerView> layers_;
-  UnitFunction function_;
+  KernelActivation function_;
   int threads_;
   std::vector<Packed> forward_;
-  std::vector<Packed> backward_;           // of layer 1 on
-  std::vector<std::uint32_t> sums_order_;  // parameter of each vector of sums
-  std::size_t sums_ = 0;                   // of the vectors, in whole vectors of totals
-  std::vector<Workspace> workspaces_;      // one a thread
-  std::vector<T> prepared_;                // by prepare()
-  AlignedArray<T> partials_;               // gradients of the blocks of a wave, in sums_order_
-  AlignedArray<T> totals_;                 // their sum
+  std::vector<Packed> backward_;           // transposed weights; unused for layer 0
+  std::vector<std::uint32_t> sums_order_;  // parameter index of each accumulator
+  std::size_t sums_ = 0;                   // accumulator count, padded to the SIMD width
+  std::vector<Workspace> workspaces_;      // one per thread
+  std::vector<T> prepared_;                // the parameters passed to prepare()
+  AlignedArray<T> partials_;               // per-block gradients, ordered by sums_order_
+  AlignedArray<T> totals_;                 // the sum of the per-block gradients
 };
 
 extern template class BlockKernel<float>;

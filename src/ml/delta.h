@@ -1,4 +1,4 @@
-// What a task returns: new parameters minus old.
+// The parameter update (delta) that a training task returns.
 #pragma once
 
 #include <cstddef>
@@ -12,7 +12,9 @@
 
 namespace gradmill::ml {
 
-/// Sets the result's delta from `parameters`, which become it, unless the training came to nothing.
+/// Stores `parameters - start` in `result.delta`, overwriting `parameters` with the difference.
+/// Sets `result.diverged` instead if the difference is not finite. Does nothing if training was
+/// cancelled or has already diverged.
 template <class T>
 void set_delta(TrainingResult& result, std::span<const T> start, std::span<T> parameters) {
   if (result.cancelled || result.diverged) {

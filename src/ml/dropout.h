@@ -1,4 +1,4 @@
-// Which hidden units a step leaves out.
+// Reproducible dropout masks.
 #pragma once
 
 #include <cstddef>
@@ -7,30 +7,31 @@
 
 namespace gradmill::ml {
 
-/// The hidden units that one step leaves out, in each row of its batch others: a draw of (seed,
-/// shard, step, row, layer, unit), whoever asks and in whatever order. Those that stay count more,
-/// so that the next layer's sums are as large as without it (Srivastava et al. 2014). A value;
-/// thread-safe.
+/// The inverted-dropout mask of one training step (Srivastava et al. 2014).
+///
+/// Whether a unit is dropped is a pure function of (seed, shard, step, row, layer, unit), so the
+/// mask does not depend on threads or evaluation order. Immutable and thread-safe.
 class Dropout {
  public:
-  /// Leaves out none.
+  /// Creates a mask that keeps every unit.
   Dropout() = default;
-  /// Leaves out `share` of them, in [0, 1). `step` counts from the beginning of the job.
-  Dropout(double share, std::uint64_t seed, std::uint32_t shard, std::uint64_t step);
+  /// Creates a mask that drops each unit with probability `rate`, in [0, 1). `step` is the number
+  /// of optimiser steps since the start of the job.
+  Dropout(double rate, std::uint64_t seed, std::uint32_t shard, std::uint64_t step);
 
-  [[nodiscard]] bool is_none() const { return bound_ == 0; }
+  [[nodiscard]] bool is_disabled() const { return bound_ == 0; }
 
-  /// What the step leaves out after the first `rows` of its batch.
+  /// Returns the mask for the remainder of the batch after its first `rows` rows.
   [[nodiscard]] Dropout after(std::size_t rows) const;
 
-  /// Multiplies the outputs of units from `first` on of one row, or their deltas, by 0 where they
-  /// are left out, and else by 1 / (1 - share).
+  /// Applies the mask in place to one row of activations or deltas: dropped units become 0, and the
+  /// others are scaled by 1 / (1 - rate). `first` is the index of `units[0]` within the layer.
   template <class T>
   void apply(std::span<T> units, std::size_t first, std::size_t layer, std::size_t row) const;
 
  private:
   std::uint64_t key_ = 0;
-  std::uint32_t bound_ = 0;  // A unit whose draw is below is left out.
+  std::uint32_t bound_ = 0;  // A unit is dropped if its random number is below this value.
   double scale_ = 1;
   std::size_t rows_before_ = 0;
 };

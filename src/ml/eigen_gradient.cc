@@ -86,7 +86,7 @@ Matrix<T> softmax(Matrix<T> z) {
 /// A_n or D_n, multiplied by M_n.
 template <class T>
 void leave_out(const Dropout& dropout, std::size_t layer, Matrix<T>& units) {
-  for (Index r = 0; r < units.rows() && !dropout.is_none(); ++r) {
+  for (Index r = 0; r < units.rows() && !dropout.is_disabled(); ++r) {
     dropout.apply(std::span(&units(r, 0), units.cols()), 0, layer, r);
   }
 }
@@ -149,7 +149,7 @@ template <class T>
 double eigen_gradient(const PlacedNet& net,
                       const RowBatch<T>& batch,
                       const T* parameters,
-                      T* descent) {
+                      T* negative_gradient) {
   const auto row = [&](std::size_t r) { return batch.samples.row(batch.rows[r]); };
   const auto [a, z, p] = forward(net,
                                  block_of<T>(batch.rows.size(), batch.samples.features(), row),
@@ -159,9 +159,9 @@ double eigen_gradient(const PlacedNet& net,
   Matrix<T> d = off_truth(net, batch, p, loss);
   for (std::size_t n = net.layers.size(); n-- > 0;) {
     const LayerView& layer = net.layers[n];
-    Eigen::Map<Matrix<T>>(descent + layer.weight, layer.out, layer.in).noalias() =
+    Eigen::Map<Matrix<T>>(negative_gradient + layer.weight, layer.out, layer.in).noalias() =
         d.transpose() * a[n];
-    Eigen::Map<Row<T>>(descent + layer.bias, layer.out) = d.colwise().sum();
+    Eigen::Map<Row<T>>(negative_gradient + layer.bias, layer.out) = d.colwise().sum();
     if (n > 0) {
       // Not as an argument: Eigen would compute it by rows, not by columns, which rounds otherwise.
       d = d * weights(layer, parameters);

@@ -32,14 +32,14 @@ struct RowBatch {
 /// Rows that the functions below take at a time.
 inline constexpr std::size_t kEigenRows = 128;
 
-/// As gradient_naive() for the rows of the batch: overwrites the tensors in `descent` with minus
-/// the gradient of the loss summed over them, and returns the loss. Hidden units take no part where
-/// the dropout leaves them out. The bits depend on eigen_id().
+/// As gradient_reference() for the rows of the batch: overwrites the tensors in `negative_gradient`
+/// with minus the gradient of the loss summed over them, and returns the loss. Hidden units take no
+/// part where the dropout leaves them out. The bits depend on eigen_id().
 template <class T>
 [[nodiscard]] double eigen_gradient(const PlacedNet& net,
                                     const RowBatch<T>& batch,
                                     const T* parameters,
-                                    T* descent);
+                                    T* negative_gradient);
 
 /// Rows one after the other, `stride` elements apart.
 template <class T>

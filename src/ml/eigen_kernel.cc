@@ -48,22 +48,26 @@ template <class T>
 double EigenKernel<T>::batch(const SampleRows<T>& samples,
                              std::span<const std::uint32_t> rows,
                              T* parameters,
-                             T* descent,
+                             T* negative_gradient,
                              const Step& step,
                              const Dropout& dropout) {
   GRADMILL_CHECK(samples.features() == net_.layers.front().in && !rows.empty());
-  if (descent == nullptr) {
+  if (negative_gradient == nullptr) {
     if (descent_.size() == 0) {
       descent_ = AlignedArray<T>(size_);
     }
-    descent = descent_.data();
+    negative_gradient = descent_.data();
   }
   const FlushSubnormals flush;
-  const double loss = sum_blocks({samples, rows, dropout}, parameters, descent);
+  const double loss = sum_blocks({samples, rows, dropout}, parameters, negative_gradient);
   for (const LayerView& layer : net_.layers) {
     const std::size_t biases = rounded_up(layer.out, kLanes<T>);
-    step({layer.weight, layer.bias - layer.weight, true, descent + layer.weight, layer.in});
-    step({layer.bias, biases, false, descent + layer.bias});
+    step({layer.weight,
+          layer.bias - layer.weight,
+          true,
+          negative_gradient + layer.weight,
+          layer.in});
+    step({layer.bias, biases, false, negative_gradient + layer.bias});
   }
   return loss;
 }
@@ -71,15 +75,17 @@ double EigenKernel<T>::batch(const SampleRows<T>& samples,
 /// Threads share out the blocks, whose gradients are added up one after the other, so that the sums
 /// do not depend on the threads.
 template <class T>
-double EigenKernel<T>::sum_blocks(const RowBatch<T>& batch, const T* parameters, T* descent) const {
+double EigenKernel<T>::sum_blocks(const RowBatch<T>& batch,
+                                  const T* parameters,
+                                  T* negative_gradient) const {
   struct Part {
-    AlignedArray<T> descent;
+    AlignedArray<T> negative_gradient;
     double loss = 0;
   };
   // So many that a thread that gets no processor holds up little, and few enough to keep.
   const std::size_t rows_at_once = 4 * static_cast<std::size_t>(threads_) * kEigenRows;
   double loss = 0;
-  std::fill_n(descent, size_, T(0));
+  std::fill_n(negative_gradient, size_, T(0));
   for (std::size_t next = 0; next < batch.rows.size() && !this->is_stopped();
        next += rows_at_once) {
     const auto rows = batch.rows.subspan(next, std::min(rows_at_once, batch.rows.size() - next));
@@ -89,18 +95,22 @@ double EigenKernel<T>::sum_blocks(const RowBatch<T>& batch, const T* parameters,
       const RowBatch<T> block = {batch.samples,
                                  rows.subspan(first, std::min(kEigenRows, rows.size() - first)),
                                  batch.dropout.after(next + first)};
-      parts[n].descent = AlignedArray<T>(size_);
-      parts[n].loss = eigen_gradient(net_, block, parameters, parts[n].descent.data());
+      parts[n].negative_gradient = AlignedArray<T>(size_);
+      parts[n].loss = eigen_gradient(net_, block, parameters, parts[n].negative_gradient.data());
     });
     for (const Part& part : parts) {
-      std::transform(descent, descent + size_, part.descent.data(), descent, std::plus<>());
+      std::transform(negative_gradient,
+                     negative_gradient + size_,
+                     part.negative_gradient.data(),
+                     negative_gradient,
+                     std::plus<>());
       loss += part.loss;
     }
   }
   return loss;
 }
 
-/// Of up to kRowsAtOnce rows; they last until the next call.
+/// Of up to kMaxRowsPerPass rows; they last until the next call.
 template <class T>
 const T* EigenKernel<T>::probabilities(const T* features,
                                        std::size_t stride,
@@ -108,9 +118,9 @@ const T* EigenKernel<T>::probabilities(const T* features,
                                        const T* parameters) {
   const std::size_t size = rows * net_.layers.back().out;
   if (probabilities_.size() < size) {
-    probabilities_ = AlignedArray<T>::unset(size);
+    probabilities_ = AlignedArray<T>::uninitialized(size);
   }
-  amounts(features, stride, rows, parameters, probabilities_.data());
+  raw_outputs(features, stride, rows, parameters, probabilities_.data());
   return probabilities_.data();
 }
 
@@ -121,8 +131,8 @@ void EigenKernel<T>::classify(const SampleRows<T>& samples,
   GRADMILL_CHECK(samples.features() == net_.layers.front().in);
   GRADMILL_CHECK(classes.size() == samples.rows());
   const std::size_t width = net_.layers.back().out;
-  for (std::size_t first = 0; first < samples.rows(); first += this->kRowsAtOnce) {
-    const std::size_t count = std::min(this->kRowsAtOnce, samples.rows() - first);
+  for (std::size_t first = 0; first < samples.rows(); first += this->kMaxRowsPerPass) {
+    const std::size_t count = std::min(this->kMaxRowsPerPass, samples.rows() - first);
     const T* p = probabilities(samples.row(first), samples.stride(), count, parameters);
     for (std::size_t row = first; row < first + count; ++row, p += width) {
       const auto best = static_cast<std::int32_t>(std::max_element(p, p + width) - p);
@@ -137,7 +147,7 @@ void EigenKernel<T>::predict(const T* features,
                              const T* parameters,
                              std::int32_t* classes,
                              T* probabilities) {
-  GRADMILL_CHECK(rows <= this->kRowsAtOnce);
+  GRADMILL_CHECK(rows <= this->kMaxRowsPerPass);
   const std::size_t width = net_.layers.back().out;
   const T* p = this->probabilities(features, net_.layers.front().in, rows, parameters);
   for (std::size_t row = 0; row < rows; ++row, p += width) {
@@ -148,14 +158,14 @@ void EigenKernel<T>::predict(const T* features,
 }
 
 template <class T>
-void EigenKernel<T>::amounts(
-    const T* features, std::size_t stride, std::size_t rows, const T* parameters, T* amounts) {
+void EigenKernel<T>::raw_outputs(
+    const T* features, std::size_t stride, std::size_t rows, const T* parameters, T* result) {
   parallel_for(rounded_up(rows, kEigenRows) / kEigenRows, threads_, [&](std::size_t n, int) {
     const std::size_t first = n * kEigenRows;
     eigen_outputs<T>(net_,
                      {features + first * stride, stride, std::min(kEigenRows, rows - first)},
                      parameters,
-                     amounts + first * net_.layers.back().out);
+                     result + first * net_.layers.back().out);
   });
 }
 

@@ -16,7 +16,7 @@ namespace gradmill::ml {
 template <class T>
 class EigenKernel final : public GradientKernel<T> {
  public:
-  using typename GradientKernel<T>::Piece;
+  using typename GradientKernel<T>::Chunk;
   using typename GradientKernel<T>::Step;
 
   EigenKernel(const Topology& topology,
@@ -31,7 +31,7 @@ class EigenKernel final : public GradientKernel<T> {
   [[nodiscard]] double batch(const SampleRows<T>& samples,
                              std::span<const std::uint32_t> rows,
                              T* parameters,
-                             T* descent,
+                             T* negative_gradient,
                              const Step& step,
                              const Dropout& dropout = {}) override;
   void classify(const SampleRows<T>& samples,
@@ -42,14 +42,16 @@ class EigenKernel final : public GradientKernel<T> {
                const T* parameters,
                std::int32_t* classes,
                T* probabilities) override;
-  void amounts(const T* features,
-               std::size_t stride,
-               std::size_t rows,
-               const T* parameters,
-               T* amounts) override;
+  void raw_outputs(const T* features,
+                   std::size_t stride,
+                   std::size_t rows,
+                   const T* parameters,
+                   T* result) override;
 
  private:
-  [[nodiscard]] double sum_blocks(const RowBatch<T>& batch, const T* parameters, T* descent) const;
+  [[nodiscard]] double sum_blocks(const RowBatch<T>& batch,
+                                  const T* parameters,
+                                  T* negative_gradient) const;
   const T* probabilities(const T* features,
                          std::size_t stride,
                          std::size_t rows,
@@ -60,7 +62,7 @@ class EigenKernel final : public GradientKernel<T> {
   int threads_;
   std::size_t size_ = 0;
   AlignedArray<T> descent_;        // for those who have no room for it
-  AlignedArray<T> probabilities_;  // [kRowsAtOnce, classes]
+  AlignedArray<T> probabilities_;  // [kMaxRowsPerPass, classes]
 };
 
 extern template class EigenKernel<float>;

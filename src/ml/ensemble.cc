@@ -18,9 +18,10 @@
 namespace gradmill::ml {
 namespace {
 
-/// The features that are no bins. Bins are known by going from -1/2 to 1/2 exactly.
+/// Returns the indices of the features that are not piecewise-linear bins. A bin is recognised by
+/// its range of exactly [-0.5, 0.5].
 template <class T>
-std::vector<std::uint32_t> plain_features(const SampleRows<T>& samples) {
+std::vector<std::uint32_t> non_bin_features(const SampleRows<T>& samples) {
   std::vector<T> least(samples.features());
   std::vector<T> largest(samples.features());
   for (std::size_t row = 0; row < samples.rows(); ++row) {
@@ -29,7 +30,7 @@ std::vector<std::uint32_t> plain_features(const SampleRows<T>& samples) {
       largest[k] = std::max(largest[k], samples.row(row)[k]);
     }
   }
-  std::vector<std::uint32_t> features = {0};  // Bins follow their number, so the first is none.
+  std::vector<std::uint32_t> features = {0};  // Bins follow their numeric column, so 0 is no bin.
   for (std::uint32_t k = 1; k < least.size(); ++k) {
     if (least[k] != T(-0.5) || largest[k] != T(0.5)) {
       features.push_back(k);
@@ -38,16 +39,16 @@ std::vector<std::uint32_t> plain_features(const SampleRows<T>& samples) {
   return features;
 }
 
-/// The parameters of a network after TrainingRule::smooth_start.
+/// Returns the initial parameters `start`, rescaled as TrainingRule::smooth_start specifies.
 template <class T>
-std::string smoothed(std::string_view start,
-                     const TrainingRule& rule,
-                     const SampleRows<T>& samples) {
+std::string apply_smooth_start(std::string_view start,
+                               const TrainingRule& rule,
+                               const SampleRows<T>& samples) {
   if (rule.smooth_start == 0) {
     return std::string(start);
   }
   std::vector<T> parameters = parameters_from<T>(start);
-  const std::vector<std::uint32_t> plain = plain_features(samples);
+  const std::vector<std::uint32_t> plain = non_bin_features(samples);
   const LayerView layer = layer_views(rule.topology).front();
   const double share = static_cast<double>(plain.size()) / static_cast<double>(layer.in);
   const auto factor = static_cast<T>(std::max(1.0, rule.smooth_start / std::sqrt(share)));
@@ -59,7 +60,7 @@ std::string smoothed(std::string_view start,
   return bytes_from<T>(parameters);
 }
 
-/// The result has the parameters as those of `whole`.
+/// Trains a search candidate and returns its parameters embedded in the topology `whole`.
 template <class T>
 FoldResult train_candidate(Candidate candidate,
                            const Topology& whole,
@@ -70,8 +71,8 @@ FoldResult train_candidate(Candidate candidate,
   std::vector<std::uint32_t> features(samples.features());
   std::iota(features.begin(), features.end(), 0U);
   std::optional<SampleRows<T>> fewer;
-  if (!candidate.takes_bins) {
-    features = plain_features(samples);
+  if (!candidate.uses_bins) {
+    features = non_bin_features(samples);
   }
   if (features.size() < samples.features()) {
     fewer.emplace(samples, features);
@@ -79,15 +80,20 @@ FoldResult train_candidate(Candidate candidate,
   TrainingRule& rule = candidate.rule;
   rule.topology.units.front() = static_cast<std::uint32_t>(features.size());
   const SampleRows<T>& rows = fewer ? *fewer : samples;
-  FoldResult result = train_member(
-      rule, rows, smoothed(initial_parameter_bytes(rule), rule, rows), fold, threads, stop);
+  FoldResult result = train_member(rule,
+                                   rows,
+                                   apply_smooth_start(initial_parameter_bytes(rule), rule, rows),
+                                   fold,
+                                   threads,
+                                   stop);
   if (std::string& bytes = result.training.delta; !bytes.empty()) {
-    bytes = bytes_from<T>(embedded<T>(parameters_from<T>(bytes), rule.topology, features, whole));
+    bytes =
+        bytes_from<T>(embed_network<T>(parameters_from<T>(bytes), rule.topology, features, whole));
   }
   return result;
 }
 
-/// A candidate that diverges loses, and does not end the job.
+/// Converts a result to a trial score. Divergence gives the worst score instead of failing the job.
 template <class T>
 TrainingResult as_trial(FoldResult result) {
   constexpr double kWorst = 1e30;
@@ -115,11 +121,11 @@ std::uint32_t networks_after(const TrainingRule& rule, std::uint32_t fits) {
   return fits - std::min(fits, trial_count(rule));
 }
 
-ResultPlace place_of_fit(const TrainingRule& rule, std::uint32_t fit) {
+ResultRange fit_result_range(const TrainingRule& rule, std::uint32_t fit) {
   const std::uint64_t network = network_bytes(rule);
   const std::uint64_t score = element_bytes(rule.precision);
-  return fit < trial_count(rule) ? ResultPlace{weight_bytes(rule) - network + fit * score, score}
-                                 : ResultPlace{networks_after(rule, fit) * network, network};
+  return fit < trial_count(rule) ? ResultRange{weight_bytes(rule) - network + fit * score, score}
+                                 : ResultRange{networks_after(rule, fit) * network, network};
 }
 
 template <class T>
@@ -130,25 +136,27 @@ TrainingResult train_fit(const TrainingRule& rule,
                          int threads,
                          const std::stop_token& stop) {
   if (fit >= fit_count(rule) || samples.rows() < rule.members) {
-    throw invalid_input("the task is no fit of its ensemble, or has fewer rows than folds");
+    throw invalid_input(
+        "invalid ensemble task: its index is out of range, or there are fewer rows than folds");
   }
   if (rule.search == 0) {
-    const ResultPlace place = place_of_fit(rule, fit);
-    return train_member(rule_of_member(rule, fit),
-                        samples,
-                        smoothed(weights.substr(place.offset, place.bytes), rule, samples),
-                        {fit, rule.members},
-                        threads,
-                        stop)
+    const ResultRange place = fit_result_range(rule, fit);
+    return train_member(
+               member_rule(rule, fit),
+               samples,
+               apply_smooth_start(weights.substr(place.offset, place.bytes), rule, samples),
+               {fit, rule.members},
+               threads,
+               stop)
         .training;
   }
   const std::vector<T> stored = parameters_from<T>(
-      weights.substr(place_of_fit(rule, 0).offset, trial_count(rule) * sizeof(T)));
+      weights.substr(fit_result_range(rule, 0).offset, trial_count(rule) * sizeof(T)));
   const std::vector<double> scores(stored.begin(), stored.end());
   if (fit >= trial_count(rule)) {
     const std::uint32_t member = networks_after(rule, fit);
     const std::uint32_t number = finalists(rule, scores)[member % kFinalists];
-    return train_candidate(candidate_of(rule_of_member(rule, member), number),
+    return train_candidate(candidate_of(member_rule(rule, member), number),
                            rule.topology,
                            samples,
                            {member / kFinalists, rule.members},
@@ -156,9 +164,9 @@ TrainingResult train_fit(const TrainingRule& rule,
                            stop)
         .training;
   }
-  constexpr std::uint32_t kFoldsOfTrials = 4;  // A score on fewer rows would be mostly luck.
+  constexpr std::uint32_t kFoldsOfTrials = 4;  // Smaller validation folds would be too noisy.
   const std::uint32_t rung = fit < rule.search ? 0 : 1;
-  const TrialShare share = trial_share(rule, samples.rows(), rung);
+  const TrialBudget share = trial_budget(rule, samples.rows(), rung);
   Candidate candidate =
       candidate_of(rule, rung == 0 ? fit : second_rung(rule, scores)[fit - rule.search]);
   candidate.rule.epochs = share.epochs;

@@ -14,11 +14,11 @@
 namespace gradmill::ml {
 namespace {
 
-std::vector<EvaluatedRow> beside(const std::int32_t* labels,
-                                 const std::vector<std::int32_t>& classes) {
+std::vector<EvaluatedRow> compare_with_labels(const std::int32_t* labels,
+                                              const std::vector<std::int32_t>& classes) {
   std::vector<EvaluatedRow> rows(classes.size());
   for (std::size_t row = 0; row < rows.size(); ++row) {
-    rows[row] = {labels[row], classes[row], error_of(labels[row], classes[row])};
+    rows[row] = {labels[row], classes[row], row_error(labels[row], classes[row])};
   }
   return rows;
 }
@@ -45,7 +45,7 @@ class Evaluator::BlockNetwork final : public Network {
     const auto& blocks = std::get<SampleBlocks<T>>(samples.layout);
     std::vector<std::int32_t> classes(blocks.rows());
     kernel_.classify(blocks, parameters_, classes);
-    return beside(blocks.labels_of(0), classes);
+    return compare_with_labels(blocks.labels_of(0), classes);
   }
 
  private:
@@ -65,26 +65,27 @@ class Evaluator::BatchNetwork final : public Network {
 
   [[nodiscard]] std::vector<EvaluatedRow> evaluate(const Samples& samples) override {
     const auto& rows = std::get<SampleRows<T>>(samples.layout);
-    if (rows.amounts() > 0) {
-      return deviations(rows);
+    if (rows.target_count() > 0) {
+      return regression_errors(rows);
     }
     std::vector<std::int32_t> classes(rows.rows());
     kernel_->classify(rows, block_.data(), classes);
-    return beside(rows.labels(), classes);
+    return compare_with_labels(rows.labels(), classes);
   }
 
  private:
-  std::vector<EvaluatedRow> deviations(const SampleRows<T>& samples) {
-    constexpr std::size_t kRowsAtOnce = GradientKernel<T>::kRowsAtOnce;
+  std::vector<EvaluatedRow> regression_errors(const SampleRows<T>& samples) {
+    constexpr std::size_t kMaxRowsPerPass = GradientKernel<T>::kMaxRowsPerPass;
     std::vector<EvaluatedRow> evaluated(samples.rows());
-    std::vector<T> said(std::min(kRowsAtOnce, samples.rows()) * samples.amounts());
-    for (std::size_t first = 0; first < samples.rows(); first += kRowsAtOnce) {
-      const std::size_t rows = std::min(kRowsAtOnce, samples.rows() - first);
-      kernel_->amounts(samples.row(first), samples.stride(), rows, block_.data(), said.data());
+    std::vector<T> predicted(std::min(kMaxRowsPerPass, samples.rows()) * samples.target_count());
+    for (std::size_t first = 0; first < samples.rows(); first += kMaxRowsPerPass) {
+      const std::size_t rows = std::min(kMaxRowsPerPass, samples.rows() - first);
+      kernel_->raw_outputs(
+          samples.row(first), samples.stride(), rows, block_.data(), predicted.data());
       for (std::size_t row = 0; row < rows; ++row) {
-        const std::span targets(samples.targets(first + row), samples.amounts());
-        evaluated[first + row].error =
-            error_of(targets, &said[row * targets.size()], standardization_, samples.features());
+        const std::span targets(samples.targets(first + row), samples.target_count());
+        evaluated[first + row].error = row_error(
+            targets, &predicted[row * targets.size()], standardization_, samples.features());
       }
     }
     return evaluated;

@@ -1,4 +1,4 @@
-// A trained network against rows of which the truth is known.
+// Evaluation of a trained network on labelled rows.
 #pragma once
 
 #include <cstdint>
@@ -11,24 +11,26 @@
 
 namespace gradmill::ml {
 
-/// What a model says of a row, beside what is true.
+/// The true label, the prediction and the error for one row.
 struct EvaluatedRow {
-  std::int32_t label = -1;      ///< -1 where rows have amounts.
-  std::int32_t predicted = -1;  ///< The model's class; -1 also where values are too large for it.
-  double error = 0;             ///< By error_of().
+  std::int32_t label = -1;      ///< The true class; -1 for regression.
+  std::int32_t predicted = -1;  ///< The predicted class; -1 for regression or on numeric overflow.
+  double error = 0;             ///< Zero-one loss, or mean squared error for regression.
 };
 
-/// One network with its parameters. What it says of a row does not depend on the rows beside it, so
-/// samples may come in pieces of any size. Holds workspaces; not thread-safe.
+/// Evaluates one network on labelled samples. Rows are evaluated independently, so splitting the
+/// samples into chunks does not change the results. Not thread-safe.
 class Evaluator {
  public:
-  /// `parameters` are little endian, parameter_count elements. Calls use up to `threads` threads.
+  /// Creates an evaluator that uses up to `threads` threads. `parameters` holds parameter_count()
+  /// little-endian values in the rule's precision.
   Evaluator(const TrainingRule& rule, std::string_view parameters, int threads);
   Evaluator(Evaluator&&) noexcept;
   Evaluator& operator=(Evaluator&&) noexcept;
   ~Evaluator();
 
-  /// One of each sample, which must be laid out for the rule. The lowest class wins ties.
+  /// Returns one result per sample. `samples` must come from prepare_samples() with the same rule.
+  /// Ties go to the lowest class index.
   [[nodiscard]] std::vector<EvaluatedRow> evaluate(const Samples& samples);
 
  private:
@@ -40,7 +42,7 @@ class Evaluator {
   std::unique_ptr<Network> network_;
 };
 
-/// The sum of the rows' errors.
+/// Returns the sum of the per-row errors.
 [[nodiscard]] double errors_of(const std::vector<EvaluatedRow>& rows);
 
 }  // namespace gradmill::ml

@@ -6,11 +6,11 @@
 
 namespace gradmill::ml {
 
-// Both are those of kernel/lane_math.h, which cannot be called for a single number. Each operation
-// has one result by IEEE 754, std::fma too.
+// Scalar versions of the algorithms in kernel/lane_math.h. IEEE 754 fixes the result of every
+// operation used here, including std::fma.
 
 double exact_exp(double x) {
-  // 2^r on [-1/2, 1/2], from r^1 on.
+  // Polynomial coefficients of 2^r on [-1/2, 1/2], starting at r^1.
   constexpr double kExp2[] = {0.69314718055994529,
                               0.24022650695910097,
                               0.055504108664821597,
@@ -53,17 +53,18 @@ double exact_log(double y) {
 }
 
 bool exact_softmax(std::span<double> logits) {
-  if (!std::all_of(logits.begin(), logits.end(), [](double one) { return std::isfinite(one); })) {
+  if (!std::all_of(
+          logits.begin(), logits.end(), [](double value) { return std::isfinite(value); })) {
     return false;
   }
   const double largest = *std::max_element(logits.begin(), logits.end());
   double sum = 0;
-  for (double& one : logits) {
-    one = exact_exp(one - largest);
-    sum += one;
+  for (double& value : logits) {
+    value = exact_exp(value - largest);
+    sum += value;
   }
-  for (double& one : logits) {
-    one /= sum;
+  for (double& value : logits) {
+    value /= sum;
   }
   return true;
 }

@@ -1,18 +1,18 @@
-// exp and log whose bits do not depend on a C library, or on what a processor can: for decisions
-// that all machines are to make alike.
+// Reproducible exp, log and softmax. Results are bit-identical across C libraries and CPUs, so
+// decisions based on them, such as early stopping, are the same on every machine.
 #pragma once
 
 #include <span>
 
 namespace gradmill::ml {
 
-/// exp(x) for x <= 0, to 1e-13 or so of itself; of less than -700 as much as of -700.
+/// Returns exp(x) for x <= 0 with a relative error of about 1e-13. Clamps x to at least -700.
 [[nodiscard]] double exact_exp(double x);
 
-/// log(y) for normal y > 0, to a few units in the last place.
+/// Returns log(y) for a positive normal number y, accurate to a few units in the last place.
 [[nodiscard]] double exact_log(double y);
 
-/// Turns logits into probabilities; false, with all as it was, unless they are finite.
+/// Applies softmax in place. Returns false and changes nothing if any logit is not finite.
 [[nodiscard]] bool exact_softmax(std::span<double> logits);
 
 }  // namespace gradmill::ml

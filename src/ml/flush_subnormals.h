@@ -1,5 +1,5 @@
-// Subnormal numbers count as zero while training: arithmetic on them is a hundred times slower, and
-// moments that decay towards zero would be full of them.
+// Training flushes subnormal numbers to zero. Arithmetic on them is about a hundred times slower,
+// and decaying optimiser moments would produce many of them.
 #pragma once
 
 #ifdef __SSE2__
@@ -8,8 +8,8 @@
 
 namespace gradmill::ml {
 
-/// For as long as it lives, operations of this thread take and give zero for subnormal numbers; or,
-/// without `Flushes`, they compute with them.
+/// A scope guard that sets the calling thread's floating-point mode. If `Flushes` is true,
+/// subnormal operands and results are treated as zero; otherwise they follow IEEE 754.
 template <bool Flushes>
 class SubnormalMode {
  public:
@@ -27,14 +27,15 @@ class SubnormalMode {
 
  private:
 #ifdef __SSE2__
-  // Flush to zero, and denormals are zero.
+  // The MXCSR bits FTZ (flush to zero) and DAZ (denormals are zero).
   static constexpr unsigned kFlush = 0x8040;
   unsigned before_;
 #endif
 };
 
 using FlushSubnormals = SubnormalMode<true>;
-/// For work within parallel_for() that must give the bits which it gives on a node, outside of it.
+/// Re-enables subnormal numbers within a scope. Use it inside parallel_for(), which flushes them,
+/// when results must be bit-identical to those of the same code outside a parallel loop.
 using KeepSubnormals = SubnormalMode<false>;
 
 }  // namespace gradmill::ml

@@ -1,4 +1,4 @@
-// The course's rule, over whatever computes the gradient.
+// Full-batch gradient descent, independent of the kernel that computes the gradient.
 #pragma once
 
 #include <algorithm>
@@ -14,27 +14,30 @@
 
 namespace gradmill::ml {
 
-/// The change of the summed loss of `rows` rows at which a task has settled. min_loss_change is
-/// that of 1500 rows, as the course's shards have. Fewer rows have less loss and also take shorter
-/// steps, so that the same mean gradient changes their loss by the square of their share. More rows
-/// need a smaller eta, which leaves the share itself.
-[[nodiscard]] inline double least_loss_change(const TrainingRule& rule, std::size_t rows) {
+/// Returns the convergence tolerance for a loss summed over `rows` rows.
+///
+/// `rule.min_loss_change` is the tolerance for 1500 rows, the shard size of the letters dataset.
+/// Below that size the tolerance scales quadratically, because both the loss and the step shrink
+/// with the row count. Above it the scaling is linear, because more rows need a lower learning
+/// rate.
+[[nodiscard]] inline double convergence_tolerance(const TrainingRule& rule, std::size_t rows) {
   const double share = static_cast<double>(rows) / 1500;
   return rule.min_loss_change * share * std::min(share, 1.0);
 }
 
-/// kGd on parameters of any layout: `pass` overwrites the descent and returns the loss, summed over
-/// `rows` rows.
+/// Runs full-batch gradient descent on `parameters` until the loss converges or `rule.epochs` is
+/// reached. `pass()` must fill `negative_gradient`, in the same layout as `parameters`, and return
+/// the loss summed over `rows` rows.
 template <class T, class Pass>
-[[nodiscard]] TrainingResult descend_full_batches(const TrainingRule& rule,
-                                                  std::size_t rows,
-                                                  std::span<T> parameters,
-                                                  std::span<const T> descent,
-                                                  const std::stop_token& stop,
-                                                  const Pass& pass) {
+[[nodiscard]] TrainingResult full_batch_gradient_descent(const TrainingRule& rule,
+                                                         std::size_t rows,
+                                                         std::span<T> parameters,
+                                                         std::span<const T> negative_gradient,
+                                                         const std::stop_token& stop,
+                                                         const Pass& pass) {
   const FlushSubnormals flush;
-  const T eta = static_cast<T>(rule.eta);
-  const double least_change = least_loss_change(rule, rows);
+  const T learning_rate = static_cast<T>(rule.learning_rate);
+  const double tolerance = convergence_tolerance(rule, rows);
   TrainingResult result;
   for (std::uint32_t epoch = 0; epoch < rule.epochs; ++epoch) {
     if (stop.stop_requested()) {
@@ -46,14 +49,14 @@ template <class T, class Pass>
       result.diverged = true;
       return result;
     }
-    const bool settled =
-        epoch > 0 && rule.min_loss_change > 0 && std::abs(result.loss - loss) <= least_change;
+    const bool converged =
+        epoch > 0 && rule.min_loss_change > 0 && std::abs(result.loss - loss) <= tolerance;
     result.loss = loss;
-    if (settled) {
+    if (converged) {
       break;
     }
     for (std::size_t k = 0; k < parameters.size(); ++k) {
-      parameters[k] += eta * descent[k];
+      parameters[k] += learning_rate * negative_gradient[k];
     }
     ++result.epochs;
     ++result.steps;

@@ -1,4 +1,4 @@
-// What training, validation and predictions ask of the kernel for rows, whoever's products it uses.
+// The common interface of the tuned and Eigen mini-batch kernels.
 #pragma once
 
 #include <cstddef>
@@ -14,10 +14,10 @@
 
 namespace gradmill::ml {
 
-/// Softmax cross-entropy of a perceptron over the rows of a batch, and its gradient.
+/// Computes an MLP's predictions, loss and gradient for batches of rows.
 ///
-/// The parameters are a block in the kernel's own layout: whatever works element by element, like
-/// an optimiser, need not know it. Holds workspaces; not thread-safe.
+/// Parameters are stored in a buffer whose layout is private to the kernel. Element-wise code, such
+/// as an optimiser, can update the buffer without knowing the layout. Not thread-safe.
 template <class T>
 class GradientKernel {
  public:
@@ -26,61 +26,68 @@ class GradientKernel {
   GradientKernel& operator=(const GradientKernel&) = delete;
   virtual ~GradientKernel() = default;
 
-  /// Elements of a block in the kernel's layout: the parameters, each tensor padded with zeros.
+  /// Returns the number of elements in a parameter buffer, including zero padding.
   [[nodiscard]] virtual std::size_t size() const = 0;
-  /// From the layout of layer_views() to a block of size() elements on 64 bytes, and back.
+  /// Converts parameters from the layout of layer_views() to the kernel's layout. `block` must have
+  /// size() elements and be aligned to 64 bytes.
   virtual void import_parameters(std::span<const T> flat, T* block) const = 0;
+  /// Converts parameters from the kernel's layout back to the layout of layer_views().
   virtual void export_parameters(const T* block, std::span<T> flat) const = 0;
 
-  /// A part of a block, in whole vectors.
-  struct Piece {
+  /// A contiguous range of the parameter buffer. Its size is a multiple of the SIMD width.
+  struct Chunk {
     std::size_t offset = 0;
     std::size_t size = 0;
-    bool is_weight = false;      ///< A part of a weight matrix, not of biases.
-    const T* descent = nullptr;  ///< [size], while `step` runs.
-    std::size_t inputs = 0;      ///< Of the layer, if it is a part of weights.
+    bool is_weight = false;                ///< True for weights, false for biases.
+    const T* negative_gradient = nullptr;  ///< Has `size` elements; valid only in the callback.
+    std::size_t inputs = 0;                ///< The layer's fan-in for weights; 0 for biases.
   };
-  /// Called once for each piece, possibly by several threads at a time: the descent of the piece is
-  /// ready, and its parameters may change.
-  using Step = std::function<void(const Piece& piece)>;
+  /// A callback that runs once per chunk, as soon as the chunk's gradient is complete. It may
+  /// update the chunk's parameters. It must not throw, and may run concurrently for different
+  /// chunks.
+  using Step = std::function<void(const Chunk& chunk)>;
 
-  /// Overwrites `descent` with minus the gradient of the loss summed over the rows with the given
-  /// indices, and calls `step` for each piece. For up to kRowsAtOnce rows `descent` may be null:
-  /// pieces then live in a cache while `step` runs, and not in memory. Returns the sum over the
-  /// rows of -log(probability of the label + 1e-6); label smoothing takes part in the gradient
-  /// alone. The pieces' order depends on the topology alone. `step` must not throw. Hidden units
-  /// take no part where `dropout` leaves them out.
+  /// Runs a forward and a backward pass over the samples with the indices `rows`, and calls `step`
+  /// for each parameter chunk. The division into chunks depends only on the topology.
+  ///
+  /// Writes the negative gradient of the summed loss to `negative_gradient`, [size()]. For batches
+  /// of at most kMaxRowsPerPass rows, `negative_gradient` may be null; each chunk's gradient then
+  /// stays in the CPU cache. Returns the sum over the rows of -log(probability of the label +
+  /// 1e-6), or of half the squared error for regression. Label smoothing affects the gradient but
+  /// not the returned loss.
   [[nodiscard]] virtual double batch(const SampleRows<T>& samples,
                                      std::span<const std::uint32_t> rows,
                                      T* parameters,
-                                     T* descent,
+                                     T* negative_gradient,
                                      const Step& step,
                                      const Dropout& dropout = {}) = 0;
 
-  /// Once `stop` is requested, batch() ends after the rows in progress, and leaves nothing of use.
-  void obey(const std::stop_token& stop) { stop_ = stop; }
+  /// Makes batch() cancellable. After a stop request it returns early with unspecified results.
+  void set_stop_token(const std::stop_token& stop) { stop_ = stop; }
 
-  /// Rows that go through the network at a time: activations stay within megabytes.
-  static constexpr std::size_t kRowsAtOnce = 1024;
+  /// The maximum number of rows per forward pass, which bounds the memory used for activations.
+  static constexpr std::size_t kMaxRowsPerPass = 1024;
 
-  /// Writes the most probable class, the lowest on ties, of each sample; -1 where its values are
-  /// too large for the arithmetic.
+  /// Writes the most probable class of each sample to `classes`, or -1 on numeric overflow. Ties go
+  /// to the lowest class index.
   virtual void classify(const SampleRows<T>& samples,
                         const T* parameters,
                         std::span<std::int32_t> classes) = 0;
 
-  /// The most probable class of each of up to kRowsAtOnce rows, the lowest on ties, and its
-  /// probability. `features` are row-major without padding; whole vectors of rows are written.
+  /// Predicts the most probable class and its probability for up to kMaxRowsPerPass rows. Ties go
+  /// to the lowest class index. `features` is row-major without padding. Both output arrays must
+  /// hold `rows` rounded up to a multiple of the SIMD width.
   virtual void predict(const T* features,
                        std::size_t rows,
                        const T* parameters,
                        std::int32_t* classes,
                        T* probabilities) = 0;
 
-  /// The outputs [rows, outputs] of a network without classes for up to kRowsAtOnce rows, whose
-  /// features are `stride` elements apart; infinite or NaN where values are too large.
-  virtual void amounts(
-      const T* features, std::size_t stride, std::size_t rows, const T* parameters, T* amounts) = 0;
+  /// Writes the output layer's values (logits or standardised regression predictions) for up to
+  /// kMaxRowsPerPass rows to `result`, [rows, outputs]. Rows of `features` are `stride` elements
+  /// apart. Numeric overflow yields infinity or NaN.
+  virtual void raw_outputs(
+      const T* features, std::size_t stride, std::size_t rows, const T* parameters, T* result) = 0;
 
  protected:
   [[nodiscard]] bool is_stopped() const { return stop_.stop_requested(); }
@@ -89,7 +96,8 @@ class GradientKernel {
   std::stop_token stop_;
 };
 
-/// The one that this process chose, for the network of `rule`. Uses up to `threads` threads.
+/// Creates the kernel selected by choose_kernel() for the network described by `rule`. The kernel
+/// uses up to `threads` threads.
 template <class T>
 [[nodiscard]] std::unique_ptr<GradientKernel<T>> make_gradient_kernel(const TrainingRule& rule,
                                                                       int threads);

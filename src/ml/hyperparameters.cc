@@ -12,103 +12,105 @@ namespace {
 constexpr std::array kAll = {
     Optimizer::kGd, Optimizer::kSgd, Optimizer::kMomentum, Optimizer::kAdam};
 constexpr std::array kGd = {Optimizer::kGd};
-constexpr std::array kByBatches = {Optimizer::kSgd, Optimizer::kMomentum, Optimizer::kAdam};
+constexpr std::array kMiniBatchOptimizers = {
+    Optimizer::kSgd, Optimizer::kMomentum, Optimizer::kAdam};
 constexpr std::array kMomentum = {Optimizer::kMomentum};
 
 constexpr NumberRange up_to(std::uint32_t most) {
   return {.least = 1, .most = static_cast<double>(most), .whole = true};
 }
 
-// Digests of jobs hang on the order, and on which have none_at_zero: add at the end, and with it.
+// Job digests depend on the order of the entries and on zero_disables. To keep existing digests,
+// append new entries and set zero_disables on them.
 constexpr std::array kTable = {
     Hyperparameter{.name = "eta",
-                   .field = &TrainingRule::eta,
+                   .field = &TrainingRule::learning_rate,
                    .range = kAboveZero,
                    .optimizers = kAll,
-                   .help = "step size: of the summed gradient for gd, else the mean"},
+                   .help = "learning rate; gd applies it to the summed gradient, not the mean"},
     Hyperparameter{.name = "epochs",
                    .field = &TrainingRule::epochs,
                    .range = up_to(kEpochsMax),
                    .optimizers = kAll,
-                   .none_at_zero = true,
-                   .help = "passes of a task over its shard in a round"},
+                   .zero_disables = true,
+                   .help = "passes over the training data; with --rounds, passes per round"},
     Hyperparameter{.name = "steps-per-round",
                    .field = &TrainingRule::steps_per_round,
                    .range = up_to(kStepsMax),
-                   .optimizers = kByBatches,
-                   .none_at_zero = true,
-                   .help = "steps of a task in a round"},
+                   .optimizers = kMiniBatchOptimizers,
+                   .zero_disables = true,
+                   .help = "optimiser steps per shard in each round"},
     Hyperparameter{.name = "min-loss-change",
                    .field = &TrainingRule::min_loss_change,
                    .range = {},
                    .optimizers = kGd,
-                   .fallback = TrainingRule().min_loss_change,
-                   .help = "end a task when the loss of 1500 rows changes by X or less; 0: never"},
+                   .default_value = TrainingRule().min_loss_change,
+                   .help = "stop a task when its loss per 1500 rows changes by at most X; 0: off"},
     Hyperparameter{.name = "batch-size",
                    .field = &TrainingRule::batch_size,
                    .range = up_to(kBatchMax),
-                   .optimizers = kByBatches,
-                   .fallback = 64,
-                   .help = "rows of a step"},
+                   .optimizers = kMiniBatchOptimizers,
+                   .default_value = 64,
+                   .help = "rows per mini-batch"},
     Hyperparameter{.name = "momentum",
                    .field = &TrainingRule::momentum,
                    .range = kFraction,
                    .optimizers = kMomentum,
-                   .fallback = TrainingRule().momentum,
-                   .help = "share of the last step that goes on"},
+                   .default_value = TrainingRule().momentum,
+                   .help = "momentum coefficient"},
     Hyperparameter{.name = "weight-decay",
                    .field = &TrainingRule::weight_decay,
                    .range = {},
-                   .optimizers = kByBatches,
-                   .fallback = 0,
-                   .help = "decoupled decay of the weights"},
+                   .optimizers = kMiniBatchOptimizers,
+                   .default_value = 0,
+                   .help = "decoupled weight decay"},
     Hyperparameter{.name = "label-smoothing",
                    .field = &TrainingRule::label_smoothing,
                    .range = kFraction,
-                   .optimizers = kByBatches,
+                   .optimizers = kMiniBatchOptimizers,
                    .objective = Objective::kCrossEntropy,
-                   .fallback = 0,
-                   .help = "share of each target that all classes get"},
+                   .default_value = 0,
+                   .help = "probability mass spread uniformly over all classes"},
     Hyperparameter{.name = "dropout",
                    .field = &TrainingRule::dropout,
                    .range = kFraction,
-                   .optimizers = kByBatches,
-                   .fallback = 0,
-                   .none_at_zero = true,
-                   .help = "share of the hidden units that each step leaves out"},
+                   .optimizers = kMiniBatchOptimizers,
+                   .default_value = 0,
+                   .zero_disables = true,
+                   .help = "dropout rate of the hidden layers"},
     Hyperparameter{.name = "members",
                    .field = &TrainingRule::members,
                    .range = {.least = 2, .most = kMembersMax, .whole = true},
-                   .optimizers = kByBatches,
-                   .none_at_zero = true,
-                   .help = "networks of an ensemble, each without its fold of the rows"},
+                   .optimizers = kMiniBatchOptimizers,
+                   .zero_disables = true,
+                   .help = "ensemble size; each member holds out one cross-validation fold"},
     Hyperparameter{.name = "eta-inputs",
-                   .field = &TrainingRule::eta_inputs,
+                   .field = &TrainingRule::learning_rate_fan_in,
                    .range = {.least = 0, .most = kUnitsMax, .whole = true},
-                   .optimizers = kByBatches,
-                   .fallback = 0,
-                   .none_at_zero = true,
-                   .help = "a layer of n inputs steps by eta * sqrt(N / n); 0: all by eta"},
+                   .optimizers = kMiniBatchOptimizers,
+                   .default_value = 0,
+                   .zero_disables = true,
+                   .help = "scale each layer's learning rate by sqrt(N / fan-in); 0: off"},
     Hyperparameter{.name = "dropout-fade",
                    .field = &TrainingRule::dropout_fade,
                    .range = kFraction,
-                   .optimizers = kByBatches,
-                   .fallback = 0,
-                   .none_at_zero = true,
-                   .help = "last share of the job, in which dropout falls to 0"},
+                   .optimizers = kMiniBatchOptimizers,
+                   .default_value = 0,
+                   .zero_disables = true,
+                   .help = "anneal dropout to 0 over this final fraction of training"},
     Hyperparameter{.name = "search",
                    .field = &TrainingRule::search,
                    .range = {.least = kFinalists, .most = kCandidatesMax, .whole = true},
-                   .optimizers = kByBatches,
-                   .none_at_zero = true,
-                   .help = "try N variants of the recipe, 32 if N is left out, and keep the best"},
+                   .optimizers = kMiniBatchOptimizers,
+                   .zero_disables = true,
+                   .help = "search N hyperparameter configurations (32 if N is omitted)"},
     Hyperparameter{.name = "smooth-start",
                    .field = &TrainingRule::smooth_start,
                    .range = {.least = 0, .most = 10},
-                   .optimizers = kByBatches,
-                   .fallback = 0,
-                   .none_at_zero = true,
-                   .help = "how much members go by numbers rather than by their bins at first"},
+                   .optimizers = kMiniBatchOptimizers,
+                   .default_value = 0,
+                   .zero_disables = true,
+                   .help = "initial weight gain for inputs that are not piecewise-linear bins"},
 };
 
 }  // namespace
@@ -117,16 +119,32 @@ std::span<const Hyperparameter> hyperparameters() { return kTable; }
 
 const Hyperparameter* find_hyperparameter(std::string_view name) {
   const std::span<const Hyperparameter> all = hyperparameters();
-  const auto found = std::find_if(
-      all.begin(), all.end(), [&](const Hyperparameter& one) { return one.name == name; });
+  const auto found = std::find_if(all.begin(), all.end(), [&](const Hyperparameter& parameter) {
+    return parameter.name == name;
+  });
   return found == all.end() ? nullptr : &*found;
 }
 
-bool Hyperparameter::is_of(Optimizer optimizer) const {
+std::string option_name(std::string_view key) {
+  constexpr std::array<std::pair<std::string_view, std::string_view>, 4> kOptionsByKey = {{
+      {"eta", "--learning-rate"},
+      {"eta-inputs", "--lr-fan-in"},
+      {"dropout-fade", "--dropout-anneal"},
+      {"server-eta", "--server-learning-rate"},
+  }};
+  for (const auto& [known_key, option] : kOptionsByKey) {
+    if (known_key == key) {
+      return std::string(option);
+    }
+  }
+  return "--" + std::string(key);
+}
+
+bool Hyperparameter::applies_to(Optimizer optimizer) const {
   return std::find(optimizers.begin(), optimizers.end(), optimizer) != optimizers.end();
 }
 
-double Hyperparameter::in(const TrainingRule& rule) const {
+double Hyperparameter::get(const TrainingRule& rule) const {
   return std::visit([&](auto member) { return static_cast<double>(rule.*member); }, field);
 }
 

@@ -1,5 +1,5 @@
-// The numbers of a job's rules, each said once: all that the command line, the checks, the wire,
-// stored texts, digests and reports know of them are these tables.
+// Tables of the numeric hyperparameters. Command-line options, validation, serialisation, job
+// digests and reports are all derived from these tables.
 #pragma once
 
 #include <array>
@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <optional>
 #include <span>
+#include <string>
 #include <string_view>
 #include <variant>
 
@@ -16,59 +17,67 @@
 
 namespace gradmill::ml {
 
-/// One number of a training rule. A new one is a member of TrainingRule and an entry in
-/// hyperparameters.cc.
+/// Describes one numeric hyperparameter. To add a hyperparameter, add a member to TrainingRule and
+/// append an entry to the table in hyperparameters.cc.
 struct Hyperparameter {
-  std::string_view name;  ///< As in `--name`; JSON has '_' for '-'.
+  /// The serialised key, which must never change. JSON uses '_' for '-'. See also option_name().
+  std::string_view name;
   std::variant<double TrainingRule::*, std::uint32_t TrainingRule::*> field;
   NumberRange range;
-  std::span<const Optimizer> optimizers;  ///< That have it.
-  std::optional<Objective> objective{};   ///< The only one that has it, unless all do.
-  /// What a user gets who does not say it; nothing where each recipe has to.
-  std::optional<double> fallback{};
-  /// 0 stands for none of it, in range or not, and no digest names that: jobs without it are what
-  /// they were before there was such a number.
-  bool none_at_zero = false;
+  std::span<const Optimizer> optimizers;  ///< The optimisers that use this hyperparameter.
+  std::optional<Objective> objective{};   ///< If set, the only loss function that it applies to.
+  /// The default value, or std::nullopt if the user or a preset must supply the value.
+  std::optional<double> default_value{};
+  /// If true, 0 means "disabled", even if it is outside `range`. Job digests omit disabled values,
+  /// so adding such a hyperparameter does not change the digests of existing jobs.
+  bool zero_disables = false;
   std::string_view help;
 
-  [[nodiscard]] bool is_of(Optimizer optimizer) const;
-  [[nodiscard]] bool is_of(Objective of) const { return objective.value_or(of) == of; }
-  /// Its value in a rule.
-  [[nodiscard]] double in(const TrainingRule& rule) const;
-  /// Throws Error(kInvalidInput) that names it and its range if `value` is not in that.
+  /// Returns true if the hyperparameter applies to the given optimiser or loss function.
+  [[nodiscard]] bool applies_to(Optimizer optimizer) const;
+  [[nodiscard]] bool applies_to(Objective of) const { return objective.value_or(of) == of; }
+  /// Returns the value of this hyperparameter in `rule`.
+  [[nodiscard]] double get(const TrainingRule& rule) const;
+  /// Stores `value` in `rule`. Throws Error(kInvalidInput) if the value is out of range.
   void set(TrainingRule& rule, double value) const;
+  /// Throws Error(kInvalidInput), naming the key and the valid range, if `value` is out of range.
   void check(double value) const;
 };
 
-/// All of them, in the order in which digests name them.
+/// Returns all hyperparameters in the order in which they are hashed into a job digest.
 [[nodiscard]] std::span<const Hyperparameter> hyperparameters();
 
-/// The one of this name; null if there is none.
+/// Returns the hyperparameter with the given serialised key, or nullptr if there is none.
 [[nodiscard]] const Hyperparameter* find_hyperparameter(std::string_view name);
 
-/// One number of the coordinator's rule.
+/// Returns the command-line option for a serialised hyperparameter key, such as "--dropout" for
+/// "dropout" or "--learning-rate" for "eta".
+[[nodiscard]] std::string option_name(std::string_view key);
+
+/// Describes one numeric hyperparameter of the server optimiser, with which the coordinator applies
+/// the averaged update of each round.
 struct ServerHyperparameter {
-  std::string_view name;  ///< As that of a Hyperparameter.
+  std::string_view name;  ///< The serialised key, which must never change.
   double ServerRule::*field;
   NumberRange range;
-  /// What a user gets who does not say it, by optimiser, in the order of the enumeration; nothing
-  /// where it is not used, and 0.
-  std::array<std::optional<double>, 3> fallbacks;
+  /// The default values, indexed by ServerOptimizer. std::nullopt means that the optimiser does not
+  /// use the hyperparameter, whose value must then be 0.
+  std::array<std::optional<double>, 3> defaults;
   std::string_view help;
 
-  [[nodiscard]] std::optional<double> fallback_for(ServerOptimizer optimizer) const {
-    return fallbacks[static_cast<std::size_t>(optimizer)];
+  [[nodiscard]] std::optional<double> default_for(ServerOptimizer optimizer) const {
+    return defaults[static_cast<std::size_t>(optimizer)];
   }
 };
 
-/// All of them, in the order in which digests name them.
+/// All server hyperparameters, in the order in which they are hashed into a job digest.
 inline constexpr std::array<ServerHyperparameter, 2> kServerHyperparameters = {{
-    {"server-eta", &ServerRule::eta, kAboveZero, {1, 1, 0.01}, "its step size"},
+    {"server-eta", &ServerRule::learning_rate, kAboveZero, {1, 1, 0.01}, "server learning rate"},
     {"server-momentum",
      &ServerRule::momentum,
      kFraction,
      {std::nullopt, 0.9, 0.9},
-     "share of its last step that goes on"},
+     "server momentum coefficient"},
 }};
 
 }  // namespace gradmill::ml

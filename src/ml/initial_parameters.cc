@@ -8,14 +8,14 @@
 namespace gradmill::ml {
 namespace {
 
-/// A double in [0, 1) of 53 bits from two outputs of the generator.
+/// Returns a uniform double in [0, 1) with 53 random bits, as NumPy's RandomState does.
 double uniform(std::mt19937& generator) {
   const auto high = static_cast<std::uint32_t>(generator() >> 5U);
   const auto low = static_cast<std::uint32_t>(generator() >> 6U);
   return (high * 67108864.0 + low) / 9007199254740992.0;
 }
 
-/// Weights of layer n lie within this of 0.
+/// Returns the bound b of layer n's initial weights, which are uniform in [-b, b).
 double bound_of(const TrainingRule& rule, std::size_t n) {
   if (rule.optimizer == Optimizer::kGd) {
     return 0.01;

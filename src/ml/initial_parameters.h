@@ -1,4 +1,4 @@
-// The weights a job starts from.
+// Weight initialisation.
 #pragma once
 
 #include <vector>
@@ -7,13 +7,15 @@
 
 namespace gradmill::ml {
 
-/// Draws from MT19937, seeded with the low 32 bits of the rule's seed, as 53-bit doubles: the last
-/// layer first, and in each layer the bias row, then a row per input, as the course's program draws
-/// them. In the layout of layer_views(), rounded to T.
+/// Returns random initial parameters for one network, in the layout of layer_views().
 ///
-/// kGd: weights and biases uniform in [-0.01, 0.01), the course's. Else biases 0 and weights
-/// uniform in [-b, b), with b^2 = 6 / inputs for relu (He et al. 2015) and 6 / (inputs + outputs)
-/// for the others and for the last layer (Glorot and Bengio 2010).
+/// For full-batch gradient descent, weights and biases are uniform in [-0.01, 0.01). Otherwise
+/// biases are 0 and weights are uniform in [-b, b), with b^2 = 6 / fan_in for ReLU layers (He et
+/// al. 2015) and b^2 = 6 / (fan_in + fan_out) for all other layers (Glorot and Bengio 2010).
+///
+/// Values are 53-bit doubles from MT19937, seeded with the low 32 bits of `rule.seed`. They are
+/// drawn in the same order as in the original Python implementation: the last layer first,
+/// and within a layer the biases, followed by the weights of each input.
 template <class T>
 [[nodiscard]] std::vector<T> initial_parameters(const TrainingRule& rule);
 

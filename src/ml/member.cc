@@ -14,7 +14,7 @@
 namespace gradmill::ml {
 namespace {
 
-/// The loss that training lowers, and the score, over the fold of one member.
+/// Computes the validation loss and score (see FoldResult) on a member's held-out fold.
 template <class T>
 class FoldLoss {
  public:
@@ -23,24 +23,26 @@ class FoldLoss {
 
   [[nodiscard]] std::pair<double, double> operator()(GradientKernel<T>& kernel,
                                                      const T* parameters) const {
-    constexpr std::size_t kAtOnce = GradientKernel<T>::kRowsAtOnce;
+    constexpr std::size_t kMaxRowsPerPass = GradientKernel<T>::kMaxRowsPerPass;
     const std::size_t outputs = rule_.topology.outputs();
-    const std::size_t apart = fold_.apart;
-    std::vector<T> said;
-    std::vector<double> of_row(outputs);
+    const std::size_t fold_count = fold_.fold_count;
+    std::vector<T> predicted;
+    std::vector<double> row_outputs(outputs);
     double loss = 0;
     double score = 0;
     double weights = 0;
     for (std::size_t row = fold_.first; row < samples_.rows();) {
-      const std::size_t rows = std::min(kAtOnce, (samples_.rows() - row + apart - 1) / apart);
-      said.resize(rows * outputs);
-      kernel.amounts(samples_.row(row), apart * samples_.stride(), rows, parameters, said.data());
-      for (std::size_t n = 0; n < rows; ++n, row += apart) {
-        std::copy_n(&said[n * outputs], outputs, of_row.begin());
+      const std::size_t rows =
+          std::min(kMaxRowsPerPass, (samples_.rows() - row + fold_count - 1) / fold_count);
+      predicted.resize(rows * outputs);
+      kernel.raw_outputs(
+          samples_.row(row), fold_count * samples_.stride(), rows, parameters, predicted.data());
+      for (std::size_t n = 0; n < rows; ++n, row += fold_count) {
+        std::copy_n(&predicted[n * outputs], outputs, row_outputs.begin());
         const double weight = samples_.weights().empty() ? 1 : samples_.weights()[row];
-        loss +=
-            weight * (samples_.amounts() > 0 ? squares(row, of_row) : cross_entropy(row, of_row));
-        score += weight * squares(row, of_row);
+        loss += weight * (samples_.target_count() > 0 ? squares(row, row_outputs)
+                                                      : cross_entropy(row, row_outputs));
+        score += weight * squares(row, row_outputs);
         weights += weight;
       }
     }
@@ -48,29 +50,29 @@ class FoldLoss {
   }
 
  private:
-  [[nodiscard]] double squares(std::size_t row, std::span<const double> said) const {
+  [[nodiscard]] double squares(std::size_t row, std::span<const double> predicted) const {
     double sum = 0;
-    for (std::size_t k = 0; k < said.size(); ++k) {
-      const double off = said[k] - (samples_.amounts() > 0 ? samples_.targets(row)[k]
-                                    : std::cmp_equal(samples_.labels()[row], k) ? 1
-                                                                                : 0);
+    for (std::size_t k = 0; k < predicted.size(); ++k) {
+      const double off = predicted[k] - (samples_.target_count() > 0 ? samples_.targets(row)[k]
+                                         : std::cmp_equal(samples_.labels()[row], k) ? 1
+                                                                                     : 0);
       sum += off * off;
     }
     return sum;
   }
 
-  /// Leaves probabilities in the place of the logits.
+  /// Returns one row's label-smoothed cross-entropy and overwrites `logits` with probabilities.
   [[nodiscard]] double cross_entropy(std::size_t row, std::span<double> logits) const {
     constexpr double kLeast = 1e-6;
     if (!exact_softmax(logits)) {
       return std::numeric_limits<double>::infinity();
     }
-    const double of_all = rule_.label_smoothing / static_cast<double>(logits.size());
+    const double off_target = rule_.label_smoothing / static_cast<double>(logits.size());
     const auto label = static_cast<std::size_t>(samples_.labels()[row]);
     double sum = 0;
     for (std::size_t k = 0; k < logits.size(); ++k) {
-      sum -=
-          (of_all + (k == label ? 1 - rule_.label_smoothing : 0)) * exact_log(logits[k] + kLeast);
+      sum -= (off_target + (k == label ? 1 - rule_.label_smoothing : 0)) *
+             exact_log(logits[k] + kLeast);
     }
     return sum;
   }
@@ -83,7 +85,7 @@ class FoldLoss {
 std::vector<std::uint32_t> rows_outside(const Fold& fold, std::size_t all) {
   std::vector<std::uint32_t> rows;
   for (std::uint32_t row = 0; row < all; ++row) {
-    if (row % fold.apart != fold.first) {
+    if (row % fold.fold_count != fold.first) {
       rows.push_back(row);
     }
   }
@@ -96,7 +98,7 @@ std::vector<std::uint32_t> rows_outside(const Fold& fold, std::size_t all) {
 
 }  // namespace
 
-TrainingRule rule_of_member(TrainingRule rule, std::uint32_t member) {
+TrainingRule member_rule(TrainingRule rule, std::uint32_t member) {
   rule.seed += member;
   return rule;
 }
@@ -116,17 +118,18 @@ FoldResult train_member(const TrainingRule& rule,
   TrainingResult& best = result.training;
   best.loss = std::numeric_limits<double>::infinity();
   const std::uint32_t patience = std::max(1U, rule.epochs / 3);
-  const auto look = [&](std::uint32_t epoch, GradientKernel<T>& kernel, const T* parameters) {
-    if (const auto [loss, score] = loss_of(kernel, parameters); loss < best.loss) {
-      result.score = score;
-      best.loss = loss;
-      best.epochs = epoch;
-      best_block.assign(parameters, parameters + kernel.size());
-    }
-    return epoch < best.epochs + patience;
-  };
+  const auto after_epoch =
+      [&](std::uint32_t epoch, GradientKernel<T>& kernel, const T* parameters) {
+        if (const auto [loss, score] = loss_of(kernel, parameters); loss < best.loss) {
+          result.score = score;
+          best.loss = loss;
+          best.epochs = epoch;
+          best_block.assign(parameters, parameters + kernel.size());
+        }
+        return epoch < best.epochs + patience;
+      };
   BatchTrainer<T> trainer(rule, threads);
-  const TrainingResult last = trainer.train(rule, samples, start, {}, stop, {rows, look});
+  const TrainingResult last = trainer.train(rule, samples, start, {}, stop, {rows, after_epoch});
   if (!best_block.empty()) {
     std::vector<T> parameters(parameter_count(rule.topology));
     trainer.kernel().export_parameters(best_block.data(), parameters);

@@ -1,4 +1,4 @@
-// One network of an ensemble: bagging over the folds of a cross-validation.
+// Training of one ensemble member. Each member holds out one cross-validation fold.
 #pragma once
 
 #include <cstdint>
@@ -11,26 +11,30 @@
 
 namespace gradmill::ml {
 
-/// Which rows a network does not learn from, and is measured on.
+/// A cross-validation fold: a row is held out if its index modulo `fold_count` equals `first`.
 struct Fold {
   std::uint32_t first = 0;
-  std::uint32_t apart = 2;              ///< From one of them to the next: the number of folds.
-  std::uint32_t rows_max = UINT32_MAX;  ///< Of the others it learns from an even sample of so many.
+  std::uint32_t fold_count = 2;         ///< The number of folds.
+  std::uint32_t rows_max = UINT32_MAX;  ///< Training rows are evenly subsampled to this limit.
 };
 
 struct FoldResult {
-  /// Its delta is the parameters themselves, after the epoch that `epochs` and `loss` tell.
+  /// The best epoch and its validation loss. `delta` holds the parameters, not a difference.
   TrainingResult training;
-  /// Then, on the fold: the Brier score, or the mean squared error of the standardized targets.
+  /// The validation score at the best epoch; lower is better. It is the Brier score for
+  /// classification, and the mean squared error of the standardised targets for regression.
   double score = 0;
 };
 
-/// The ensemble's rule with a seed of the member's own.
-[[nodiscard]] TrainingRule rule_of_member(TrainingRule rule, std::uint32_t member);
+/// Returns a copy of `rule` with a distinct random seed for the given ensemble member.
+[[nodiscard]] TrainingRule member_rule(TrainingRule rule, std::uint32_t member);
 
-/// Trains one network from `start`, and keeps the epoch of the lowest loss on its fold; the error
-/// would take fewer values, and flatter. It ends once a third of all epochs brought nothing better.
-/// A cancelled one has the best so far, if any. There are no fewer samples than folds.
+/// Trains one network from the parameters `start`, with early stopping on the held-out `fold`.
+///
+/// Returns the epoch with the lowest validation loss. (Selecting by error rate would be coarser and
+/// would bias the reported metric.) Training stops after `rule.epochs / 3` epochs without
+/// improvement. If cancelled, it returns the best epoch so far, if any. There must be at least as
+/// many samples as folds.
 template <class T>
 [[nodiscard]] FoldResult train_member(const TrainingRule& rule,
                                       const SampleRows<T>& samples,

@@ -6,7 +6,7 @@
 namespace gradmill::ml {
 namespace {
 
-/// Transposes a square of bits by exchanging its off-diagonal halves, then theirs, and so on
+/// Transposes a square bit matrix by recursively swapping its off-diagonal blocks
 /// (Warren, Hacker's Delight, 7-3).
 template <std::size_t Half = kMaskBits / 2>
 void transpose_bits(Mask* square) {
@@ -30,17 +30,17 @@ void Nonzeros::find(const KernelTable<T>& table,
                     const UnitPanels<const T>& matrix,
                     std::size_t units,
                     std::size_t rows) {
-  // A multiply-add of the sparse loop costs up to two of a dense tile, and each row some more.
+  // A sparse multiply-add costs up to twice as much as a dense one, plus an overhead per row.
   constexpr std::size_t kPercentMax = 40;
-  const FlushSubnormals flush;  // as in the products
+  const FlushSubnormals flush;  // The products also treat subnormals as zero.
   panels_ = rounded_up(units, kPanelUnits<T>) / kPanelUnits<T>;
   by_row_.resize(rows * panels_);
-  are_few_ =
+  is_sparse_ =
       100 * table.find_nonzeros(by_row_.data(), matrix, units, rows) <= kPercentMax * units * rows;
 }
 
 void Nonzeros::transpose() {
-  if (!are_few_) {
+  if (!is_sparse_) {
     return;
   }
   const std::size_t rows = by_row_.size() / panels_;

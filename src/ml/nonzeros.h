@@ -1,4 +1,4 @@
-// Where a matrix of a batch is not zero, for the products of kernel/sparse_tiles.h.
+// Sparsity patterns for the matrix products in kernel/sparse_tiles.h.
 #pragma once
 
 #include <cstddef>
@@ -8,8 +8,10 @@
 
 namespace gradmill::ml {
 
-/// Knows the places of one matrix [rows][units] if they are so few that skipping the others pays.
-/// That depends on the matrix alone, and not on the machine. Threads may read it at the same time.
+/// Bit masks that locate the non-zero elements of a [rows][units] matrix.
+///
+/// The masks are available only if the matrix is sparse enough for a sparse product to be faster.
+/// That decision depends on the matrix alone, never on the machine. Concurrent reads are safe.
 class Nonzeros {
  public:
   template <class T>
@@ -17,21 +19,21 @@ class Nonzeros {
             const UnitPanels<const T>& matrix,
             std::size_t units,
             std::size_t rows);
-  void forget() { are_few_ = false; }
-  /// Makes columns_of() tell what find() found.
+  void mark_dense() { is_sparse_ = false; }
+  /// Builds the per-column masks. Call it after find() and before column_masks().
   void transpose();
 
-  /// For LayerSize, from this row on; null if there are many.
-  [[nodiscard]] const Mask* rows_from(std::size_t row) const {
-    return are_few_ ? &by_row_[row * panels_] : nullptr;
+  /// Returns the per-row masks starting at `row`, or null if the matrix is treated as dense.
+  [[nodiscard]] const Mask* row_masks(std::size_t row) const {
+    return is_sparse_ ? &by_row_[row * panels_] : nullptr;
   }
-  /// For unit_gradient() of this panel of units; null if there are many.
-  [[nodiscard]] const Mask* columns_of(std::size_t panel) const {
-    return are_few_ ? &by_column_[panel * (by_column_.size() / panels_)] : nullptr;
+  /// Returns the per-column masks of one panel of units, or null if the matrix is treated as dense.
+  [[nodiscard]] const Mask* column_masks(std::size_t panel) const {
+    return is_sparse_ ? &by_column_[panel * (by_column_.size() / panels_)] : nullptr;
   }
 
  private:
-  bool are_few_ = false;
+  bool is_sparse_ = false;
   std::size_t panels_ = 0;
   std::vector<Mask> by_row_;     // [rows][panels]
   std::vector<Mask> by_column_;  // [panels][rows / kMaskBits][kMaskBits]

@@ -1,6 +1,6 @@
-// What a network learns at its outputs: name, metric, and a row's part in that. Loss and gradient
-// stand in each kernel, since they are fast only in its own layout: kernel/sample_softmax.h and
-// squared_error.h, eigen_gradient.cc, gradient_naive.cc.
+// Training objectives and their validation metrics. Each kernel implements the losses in its own
+// memory layout: see kernel/sample_softmax.h, squared_error.h, eigen_gradient.cc and
+// gradient_reference.cc.
 #pragma once
 
 #include <array>
@@ -15,14 +15,13 @@
 
 namespace gradmill::ml {
 
-/// The loss at the outputs, whose gradient training follows, and the metric by which a validation
-/// tells how good the network is.
+/// The loss that training minimises. It also determines the validation metric.
 enum class Objective {
-  kCrossEntropy,  ///< Of classes, by softmax; the share of rows in another class than their label.
-  kSquaredError,  ///< Of amounts, halved; the root of its mean over rows and amounts.
+  kCrossEntropy,  ///< Classification: softmax cross-entropy. The metric is the error rate.
+  kSquaredError,  ///< Regression: half the squared error. The metric is the RMSE.
 };
 
-/// In the order of the enumeration.
+/// The name of each objective, indexed by Objective.
 inline constexpr std::array<std::string_view, 2> kObjectiveNames = {"cross-entropy",
                                                                     "squared-error"};
 
@@ -30,43 +29,44 @@ inline constexpr std::array<std::string_view, 2> kObjectiveNames = {"cross-entro
   return kObjectiveNames[static_cast<std::size_t>(objective)];
 }
 
-/// Whether rows have a class; else they have an amount for each output.
+/// Returns true for classification and false for regression.
 [[nodiscard]] constexpr bool has_classes(Objective objective) {
   return objective == Objective::kCrossEntropy;
 }
 
-/// Amounts of a row: as many as outputs, or none.
-[[nodiscard]] inline std::uint32_t amounts_of(Objective objective, const Topology& topology) {
+/// Returns the number of regression targets per row, or 0 for classification.
+[[nodiscard]] inline std::uint32_t regression_target_count(Objective objective,
+                                                           const Topology& topology) {
   return has_classes(objective) ? 0 : topology.outputs();
 }
 
-/// What a standardization has a mean and a deviation of: the features of a row, then its amounts.
+/// Returns the number of columns in a Standardization: features plus regression targets.
 [[nodiscard]] inline std::size_t columns_of(Objective objective, const Topology& topology) {
-  return std::size_t{topology.features()} + amounts_of(objective, topology);
+  return std::size_t{topology.features()} + regression_target_count(objective, topology);
 }
 
-/// The error of a row: 0 if its class is right, else 1.
-[[nodiscard]] constexpr double error_of(std::int32_t label, std::int32_t predicted) {
+/// Returns the zero-one loss of a row: 0 if the predicted class is correct, otherwise 1.
+[[nodiscard]] constexpr double row_error(std::int32_t label, std::int32_t predicted) {
   return label == predicted ? 0 : 1;
 }
 
-/// That of a row with amounts: the mean of their squared deviations from the targets, as both were
-/// before they were standardized, behind so many features.
+/// Returns the mean squared error of one regression row in the targets' original units. `targets`
+/// and `predicted` are standardised; their statistics start at column `features` of `stats`.
 template <class T>
-[[nodiscard]] double error_of(std::span<const T> targets,
-                              const T* predicted,
-                              const Standardization& by,
-                              std::size_t features) {
+[[nodiscard]] double row_error(std::span<const T> targets,
+                               const T* predicted,
+                               const Standardization& stats,
+                               std::size_t features) {
   double sum = 0;
   for (std::size_t k = 0; k < targets.size(); ++k) {
-    const double off =
-        restored(predicted[k], by, features + k) - restored(targets[k], by, features + k);
+    const double off = unstandardized(predicted[k], stats, features + k) -
+                       unstandardized(targets[k], stats, features + k);
     sum += off * off;
   }
   return sum / static_cast<double>(targets.size());
 }
 
-/// The metric over `rows` rows whose errors add up to `errors`.
+/// Converts the summed error of `rows` rows to the validation metric: error rate or RMSE.
 [[nodiscard]] inline double metric_of(Objective objective, double errors, std::uint64_t rows) {
   const double mean = errors / static_cast<double>(rows);
   return objective == Objective::kSquaredError ? std::sqrt(mean) : mean;

@@ -6,7 +6,7 @@
 namespace gradmill::ml {
 namespace {
 
-// As Kingma and Ba 2015; epsilon stands under the root, as its square.
+// The defaults of Kingma and Ba 2015, except that epsilon is squared and added under the root.
 constexpr double kBeta1 = 0.9;
 constexpr double kBeta2 = 0.999;
 constexpr double kEpsilonSquared = 1e-16;
@@ -26,8 +26,8 @@ BatchOptimizer<T>::BatchOptimizer(Optimizer optimizer, std::size_t size, const K
 
 template <class T>
 void BatchOptimizer<T>::start(const TrainingRule& rule) {
-  eta_ = rule.eta;
-  eta_inputs_ = rule.eta_inputs;
+  learning_rate_ = rule.learning_rate;
+  learning_rate_fan_in_ = rule.learning_rate_fan_in;
   weight_decay_ = rule.weight_decay;
   momentum_ = static_cast<T>(rule.momentum);
   std::fill_n(first_.data(), first_.size(), T(0));
@@ -38,10 +38,10 @@ void BatchOptimizer<T>::start(const TrainingRule& rule) {
 
 template <class T>
 void BatchOptimizer<T>::begin_step(double factor, std::size_t rows) {
-  const double eta = eta_ * factor;
+  const double learning_rate = learning_rate_ * factor;
   const double scale = 1.0 / static_cast<double>(rows);
-  step_eta_ = static_cast<T>(eta);
-  keep_ = static_cast<T>(1 - eta * weight_decay_);
+  scheduled_rate_ = static_cast<T>(learning_rate);
+  keep_ = static_cast<T>(1 - learning_rate * weight_decay_);
   scale_ = static_cast<T>(scale);
   beta1_power_ *= kBeta1;
   beta2_power_ *= kBeta2;
@@ -51,28 +51,39 @@ void BatchOptimizer<T>::begin_step(double factor, std::size_t rows) {
            .keep = keep_,
            .beta1 = static_cast<T>(kBeta1),
            .beta2 = static_cast<T>(kBeta2),
-           .rate = static_cast<T>(eta * std::sqrt(correction2) / correction1),
+           .rate = static_cast<T>(learning_rate * std::sqrt(correction2) / correction1),
            .floor = static_cast<T>(correction2 * kEpsilonSquared)};
 }
 
 template <class T>
-void BatchOptimizer<T>::step_piece(
-    T* parameters, const T* descent, std::size_t offset, std::size_t size, std::size_t inputs) {
+void BatchOptimizer<T>::update_chunk(T* parameters,
+                                     const T* negative_gradient,
+                                     std::size_t offset,
+                                     std::size_t size,
+                                     std::size_t inputs) {
   T* const p = parameters + offset;
   const T keep = inputs > 0 ? keep_ : T(1);
-  const T of_layer = inputs > 0 && eta_inputs_ > 0
-                         ? static_cast<T>(std::sqrt(eta_inputs_ / static_cast<double>(inputs)))
-                         : T(1);
+  const T layer_scale =
+      inputs > 0 && learning_rate_fan_in_ > 0
+          ? static_cast<T>(std::sqrt(learning_rate_fan_in_ / static_cast<double>(inputs)))
+          : T(1);
   if (optimizer_ == Optimizer::kAdam) {
     AdamStep<T> adam = adam_;
     adam.keep = keep;
-    adam.rate *= of_layer;
-    table_.adam_step(p, first_.data() + offset, second_.data() + offset, descent, size, adam);
+    adam.rate *= layer_scale;
+    table_.adam_step(
+        p, first_.data() + offset, second_.data() + offset, negative_gradient, size, adam);
   } else if (optimizer_ == Optimizer::kMomentum) {
-    table_.momentum_step(
-        p, first_.data() + offset, descent, size, scale_, step_eta_ * of_layer, keep, momentum_);
+    table_.momentum_step(p,
+                         first_.data() + offset,
+                         negative_gradient,
+                         size,
+                         scale_,
+                         scheduled_rate_ * layer_scale,
+                         keep,
+                         momentum_);
   } else {
-    table_.sgd_step(p, descent, size, step_eta_ * of_layer * scale_, keep);
+    table_.sgd_step(p, negative_gradient, size, scheduled_rate_ * layer_scale * scale_, keep);
   }
 }
 

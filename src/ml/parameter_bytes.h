@@ -1,4 +1,4 @@
-// Parameters as bytes: little endian, as they lie in blobs and model files.
+// Conversion between parameter vectors and the little-endian bytes of blobs and model files.
 #pragma once
 
 #include <algorithm>
@@ -18,7 +18,7 @@ template <class T>
 [[nodiscard]] std::vector<T> parameters_from(std::string_view bytes) {
   GRADMILL_CHECK(bytes.size() % sizeof(T) == 0);
   std::vector<T> values(bytes.size() / sizeof(T));
-  // Not memcpy, which may not be given the null pointer of an empty vector.
+  // memcpy would be undefined for the null pointer of an empty vector.
   std::copy(bytes.begin(), bytes.end(), reinterpret_cast<char*>(values.data()));
   return values;
 }

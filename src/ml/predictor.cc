@@ -18,8 +18,8 @@
 namespace gradmill::ml {
 namespace {
 
-// Beyond so many features a table of bytes does not stay in a cache.
-constexpr std::size_t kFeaturesOfTable = 1024;
+// With more features, the standardisation lookup table no longer fits in the cache.
+constexpr std::size_t kMaxLookupFeatures = 1024;
 
 TrainingRule rule_of(const Network& network) {
   TrainingRule rule;
@@ -29,8 +29,8 @@ TrainingRule rule_of(const Network& network) {
   return rule;
 }
 
-/// Hands on what a kernel says of `rows` rows. The sign of a NaN depends on the instructions that
-/// made it, so all become one.
+/// Copies a kernel's predictions to the output arrays. NaNs are canonicalised, because their sign
+/// depends on the instruction set.
 template <class T>
 void write_predictions(const std::int32_t* best,
                        const T* probability,
@@ -52,23 +52,23 @@ struct PreparedNetwork::Layout {
   Layout(const Layout&) = delete;
   Layout& operator=(const Layout&) = delete;
   virtual ~Layout() = default;
-  [[nodiscard]] virtual std::unique_ptr<Predictor::Work> work() const = 0;
+  [[nodiscard]] virtual std::unique_ptr<Predictor::Backend> make_backend() const = 0;
   [[nodiscard]] virtual std::size_t bytes() const = 0;
 
   Network network;
 };
 
-class Predictor::Work {
+class Predictor::Backend {
  public:
-  Work() = default;
-  Work(const Work&) = delete;
-  Work& operator=(const Work&) = delete;
-  virtual ~Work() = default;
+  Backend() = default;
+  Backend(const Backend&) = delete;
+  Backend& operator=(const Backend&) = delete;
+  virtual ~Backend() = default;
   virtual void predict(const RowsView& rows, std::uint16_t* classes, float* probabilities) = 0;
-  virtual void tell(const RowsView& rows, double* outputs) = 0;
+  virtual void predict_outputs(const RowsView& rows, double* outputs) = 0;
 };
 
-/// The parameters for one precision.
+/// A network's parameters in the kernels' layouts, with element type T.
 template <class T>
 struct PreparedNetwork::LayoutOf final : Layout {
   explicit LayoutOf(Network of) : Layout(std::move(of)) {
@@ -78,29 +78,29 @@ struct PreparedNetwork::LayoutOf final : Layout {
     GRADMILL_CHECK(!flat.empty() && flat.size() % count == 0);
     is_small = flat.size() == count && uses_blocks(rule_of(network));
     if (is_small) {
-      parameters = AlignedArray<T>::unset(flat.size());
+      parameters = AlignedArray<T>::uninitialized(flat.size());
       std::copy(flat.begin(), flat.end(), parameters.data());
     }
     const auto kernel = make_gradient_kernel<T>(rule_of(network), 1);
     for (std::size_t first = 0; first < flat.size(); first += count) {
-      members.push_back(AlignedArray<T>::unset(kernel->size()));
+      members.push_back(AlignedArray<T>::uninitialized(kernel->size()));
       kernel->import_parameters({&flat[first], count}, members.back().data());
     }
-    if (network.topology.features() <= kFeaturesOfTable) {
-      of_byte = standardized_bytes<T>(network.standardization, network.topology.features());
+    if (network.topology.features() <= kMaxLookupFeatures) {
+      byte_table = standardized_bytes<T>(network.standardization, network.topology.features());
     }
   }
-  [[nodiscard]] std::unique_ptr<Predictor::Work> work() const override;
+  [[nodiscard]] std::unique_ptr<Predictor::Backend> make_backend() const override;
   [[nodiscard]] std::size_t bytes() const override {
-    return (parameters.size() + members.size() * members.front().size() + of_byte.size()) *
+    return (parameters.size() + members.size() * members.front().size() + byte_table.size()) *
            sizeof(T);
   }
-  /// Writes row `row` as the kernels see it.
+  /// Writes the standardised features of one row to `target`.
   void write(const RowsView& rows, std::size_t row, T* target) const {
     const std::size_t first = row * rows.features;
     if (const auto* const bytes = std::get_if<const std::uint8_t*>(&rows.values)) {
       write_standardized<T>(
-          {*bytes + first, rows.features}, network.standardization, of_byte, target);
+          {*bytes + first, rows.features}, network.standardization, byte_table, target);
     } else {
       const float* const floats = std::get<const float*>(rows.values);
       write_standardized<T>({floats + first, rows.features}, network.standardization, target);
@@ -108,16 +108,16 @@ struct PreparedNetwork::LayoutOf final : Layout {
   }
 
   bool is_small = false;
-  AlignedArray<T> parameters;            ///< Of a small network, as BlockKernel takes them.
-  std::vector<AlignedArray<T>> members;  ///< As GradientKernel takes them.
-  std::vector<T> of_byte;
+  AlignedArray<T> parameters;            ///< Flat parameters for BlockKernel; small networks only.
+  std::vector<AlignedArray<T>> members;  ///< Each member's parameters in GradientKernel's layout.
+  std::vector<T> byte_table;
 };
 
-/// Samples in lanes, for small networks.
+/// Predicts with BlockKernel, which is faster for a single small classifier.
 template <class T>
-class Predictor::InBlocks final : public Work {
+class Predictor::BlockBackend final : public Backend {
  public:
-  explicit InBlocks(const PreparedNetwork::LayoutOf<T>& layout)
+  explicit BlockBackend(const PreparedNetwork::LayoutOf<T>& layout)
       : layout_(layout),
         kernel_(layout.network.topology, layout.network.activation, 1),
         padded_((layout.network.topology.features() + kLanes<T> - 1) / kLanes<T> * kLanes<T>),
@@ -129,29 +129,29 @@ class Predictor::InBlocks final : public Work {
   void predict(const RowsView& rows, std::uint16_t* classes, float* probabilities) override {
     for (std::size_t first = 0; first < rows.rows; first += kBlockRows) {
       const std::size_t count = std::min(kBlockRows, rows.rows - first);
-      take(rows, first, count);
+      load_rows(rows, first, count);
       kernel_.predict(features_.data(), count, best_.data(), probability_.data());
       write_predictions(
           best_.data(), probability_.data(), count, classes + first, probabilities + first);
     }
   }
 
-  void tell(const RowsView& rows, double* outputs) override {
-    if (in_rows_ == nullptr) {
-      in_rows_ = std::make_unique<InRows<T>>(layout_);
+  void predict_outputs(const RowsView& rows, double* outputs) override {
+    if (batch_backend_ == nullptr) {
+      batch_backend_ = std::make_unique<BatchBackend<T>>(layout_);
     }
-    in_rows_->tell(rows, outputs);
+    batch_backend_->predict_outputs(rows, outputs);
   }
 
  private:
-  void take(const RowsView& rows, std::size_t first, std::size_t count) {
+  void load_rows(const RowsView& rows, std::size_t first, std::size_t count) {
     const auto* const bytes = std::get_if<const std::uint8_t*>(&rows.values);
     if (bytes != nullptr && layout_.network.standardization.empty()) {
-      for (std::size_t k = 0; k < count; k += kRowsOfBytes) {
+      for (std::size_t k = 0; k < count; k += kByteTileRows) {
         kernels().table<T>().transpose_from_bytes(features_.data() + k,
                                                   kBlockRows,
                                                   *bytes + (first + k) * rows.features,
-                                                  std::min(kRowsOfBytes, count - k),
+                                                  std::min(kByteTileRows, count - k),
                                                   rows.features);
       }
       return;
@@ -167,24 +167,24 @@ class Predictor::InBlocks final : public Work {
 
   const PreparedNetwork::LayoutOf<T>& layout_;
   BlockKernel<T> kernel_;
-  std::unique_ptr<Work> in_rows_;  // for all outputs: BlockKernel tells the largest alone
+  std::unique_ptr<Backend> batch_backend_;  // BlockKernel returns only the top class
   std::size_t padded_;
   AlignedArray<T> features_;  // [features][kBlockRows]
-  AlignedArray<T> strip_;     // a vector of rows
+  AlignedArray<T> strip_;     // [kLanes][padded_], before transposition
   std::array<std::int32_t, kBlockRows> best_{};
   alignas(kLaneBytes) std::array<T, kBlockRows> probability_{};
 };
 
-/// Units in lanes, for all others.
+/// Predicts with a GradientKernel, which supports every kind of model.
 template <class T>
-class Predictor::InRows final : public Work {
+class Predictor::BatchBackend final : public Backend {
  public:
-  explicit InRows(const PreparedNetwork::LayoutOf<T>& layout)
+  explicit BatchBackend(const PreparedNetwork::LayoutOf<T>& layout)
       : layout_(layout), kernel_(make_gradient_kernel<T>(rule_of(layout.network), 1)) {}
 
   void predict(const RowsView& rows, std::uint16_t* classes, float* probabilities) override {
-    for (std::size_t first = 0; first < rows.rows; first += GradientKernel<T>::kRowsAtOnce) {
-      const std::size_t count = take(rows, first);
+    for (std::size_t first = 0; first < rows.rows; first += GradientKernel<T>::kMaxRowsPerPass) {
+      const std::size_t count = load_rows(rows, first);
       kernel_->predict(features_.data(),
                        count,
                        layout_.members.front().data(),
@@ -195,16 +195,17 @@ class Predictor::InRows final : public Work {
     }
   }
 
-  void tell(const RowsView& rows, double* outputs) override {
+  void predict_outputs(const RowsView& rows, double* outputs) override {
     const std::size_t width = layout_.network.topology.outputs();
     std::fill_n(outputs, rows.rows * width, 0.0);
-    for (std::size_t first = 0; first < rows.rows; first += GradientKernel<T>::kRowsAtOnce) {
-      const std::size_t count = take(rows, first);
-      amounts_.resize(count * width);
+    for (std::size_t first = 0; first < rows.rows; first += GradientKernel<T>::kMaxRowsPerPass) {
+      const std::size_t count = load_rows(rows, first);
+      raw_outputs_.resize(count * width);
       for (const AlignedArray<T>& member : layout_.members) {
-        kernel_->amounts(features_.data(), rows.features, count, member.data(), amounts_.data());
+        kernel_->raw_outputs(
+            features_.data(), rows.features, count, member.data(), raw_outputs_.data());
         for (std::size_t row = 0; row < count; ++row) {
-          add_share(&amounts_[row * width], outputs + (first + row) * width);
+          add_to_mean(&raw_outputs_[row * width], outputs + (first + row) * width);
         }
       }
     }
@@ -216,14 +217,14 @@ class Predictor::InRows final : public Work {
       return;
     }
     rows_ = (rows + kLanes<T> - 1) / kLanes<T> * kLanes<T>;
-    features_ = AlignedArray<T>::unset(rows_ * features);
+    features_ = AlignedArray<T>::uninitialized(rows_ * features);
     best_.resize(rows_);
-    probability_ = AlignedArray<T>::unset(rows_);
+    probability_ = AlignedArray<T>::uninitialized(rows_);
   }
 
-  /// Lays out some rows from `first` on; returns how many.
-  std::size_t take(const RowsView& rows, std::size_t first) {
-    const std::size_t count = std::min(GradientKernel<T>::kRowsAtOnce, rows.rows - first);
+  /// Standardises the next batch, starting at row `first`, into features_. Returns its row count.
+  std::size_t load_rows(const RowsView& rows, std::size_t first) {
+    const std::size_t count = std::min(GradientKernel<T>::kMaxRowsPerPass, rows.rows - first);
     reserve(count, rows.features);
     for (std::size_t row = 0; row < count; ++row) {
       layout_.write(rows, first + row, features_.data() + row * rows.features);
@@ -231,16 +232,18 @@ class Predictor::InRows final : public Work {
     return count;
   }
 
-  /// Adds a member's share to the mean of a row, by what the kernel said in its own unit.
-  void add_share(const T* said, double* mean) {
+  /// Converts a member's raw outputs for one row to probabilities or original units, and adds their
+  /// contribution to the ensemble mean.
+  void add_to_mean(const T* predicted, double* mean) {
     const Network& network = layout_.network;
-    row_.assign(said, said + network.topology.outputs());
+    row_.assign(predicted, predicted + network.topology.outputs());
     bool is_finite = true;
     if (has_classes(network.objective)) {
       is_finite = exact_softmax(row_);
     } else {
       for (std::size_t k = 0; k < row_.size(); ++k) {
-        row_[k] = restored(said[k], network.standardization, network.topology.features() + k);
+        row_[k] =
+            unstandardized(predicted[k], network.standardization, network.topology.features() + k);
         is_finite = is_finite && std::isfinite(row_[k]);
       }
     }
@@ -252,20 +255,20 @@ class Predictor::InRows final : public Work {
 
   const PreparedNetwork::LayoutOf<T>& layout_;
   std::unique_ptr<GradientKernel<T>> kernel_;
-  std::size_t rows_ = 0;  // that there is room for
+  std::size_t rows_ = 0;  // capacity of the buffers
   AlignedArray<T> features_;
   std::vector<std::int32_t> best_;
   AlignedArray<T> probability_;
-  std::vector<T> amounts_;
+  std::vector<T> raw_outputs_;
   std::vector<double> row_;
 };
 
 template <class T>
-std::unique_ptr<Predictor::Work> PreparedNetwork::LayoutOf<T>::work() const {
+std::unique_ptr<Predictor::Backend> PreparedNetwork::LayoutOf<T>::make_backend() const {
   if (is_small) {
-    return std::make_unique<Predictor::InBlocks<T>>(*this);
+    return std::make_unique<Predictor::BlockBackend<T>>(*this);
   }
-  return std::make_unique<Predictor::InRows<T>>(*this);
+  return std::make_unique<Predictor::BatchBackend<T>>(*this);
 }
 
 PreparedNetwork::PreparedNetwork(Network network) {
@@ -285,18 +288,18 @@ Objective PreparedNetwork::objective() const { return layout_->network.objective
 std::size_t PreparedNetwork::bytes() const { return layout_->bytes(); }
 
 Predictor::Predictor(std::shared_ptr<const PreparedNetwork> network)
-    : network_(std::move(network)), work_(network_->layout_->work()) {}
+    : network_(std::move(network)), backend_(network_->layout_->make_backend()) {}
 
 Predictor::~Predictor() = default;
 
 void Predictor::predict(const RowsView& rows, std::uint16_t* classes, float* probabilities) {
   GRADMILL_CHECK(rows.features == network_->topology().features());
-  work_->predict(rows, classes, probabilities);
+  backend_->predict(rows, classes, probabilities);
 }
 
-void Predictor::tell(const RowsView& rows, double* outputs) {
+void Predictor::predict_outputs(const RowsView& rows, double* outputs) {
   GRADMILL_CHECK(rows.features == network_->topology().features());
-  work_->tell(rows, outputs);
+  backend_->predict_outputs(rows, outputs);
 }
 
 }  // namespace gradmill::ml

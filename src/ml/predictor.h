@@ -1,4 +1,4 @@
-// What a trained network says of rows.
+// Inference with trained networks.
 #pragma once
 
 #include <cstddef>
@@ -13,28 +13,28 @@
 
 namespace gradmill::ml {
 
-/// A trained network as its model file has it, or several of one shape: an ensemble.
+/// A trained network, or an ensemble of networks with the same topology, as stored in a model file.
 struct Network {
   Topology topology;
   Objective objective = Objective::kCrossEntropy;
   Activation activation = Activation::kRelu;
   Precision precision = Precision::kFloat;
   Standardization standardization{};
-  std::string parameters;  ///< The flat block of each member, little endian.
-  bool tells_all = false;  ///< Its answers have the probability of every class.
+  std::string parameters;  ///< The members' flat parameter vectors, concatenated, little endian.
+  bool returns_all_probabilities = false;  ///< If false, only the top class is reported.
 };
 
-/// Raw features of rows that somebody else owns: row-major, bytes or floats.
+/// A non-owning view of unstandardised features: row-major [rows, features], as bytes or floats.
 struct RowsView {
   std::size_t rows = 0;
   std::size_t features = 0;
   std::variant<const std::uint8_t*, const float*> values;
 };
 
-/// A network laid out for the kernels. Immutable, so threads may share it.
+/// A network converted to the kernels' memory layout. Immutable, so threads may share it.
 class PreparedNetwork {
  public:
-  /// The sizes of `network` must agree with each other.
+  /// Converts `network`. The sizes of its parameters and standardisation must match its topology.
   explicit PreparedNetwork(Network network);
   PreparedNetwork(const PreparedNetwork&) = delete;
   PreparedNetwork& operator=(const PreparedNetwork&) = delete;
@@ -42,7 +42,7 @@ class PreparedNetwork {
 
   [[nodiscard]] const Topology& topology() const;
   [[nodiscard]] Objective objective() const;
-  /// Of memory, about.
+  /// Returns the approximate memory use in bytes.
   [[nodiscard]] std::size_t bytes() const;
 
  private:
@@ -53,8 +53,9 @@ class PreparedNetwork {
   std::unique_ptr<const Layout> layout_;
 };
 
-/// The arithmetic of training and validation, forward alone: the same bits, whatever rows are asked
-/// about together. Holds workspaces and allocates nothing a row; for one thread at a time.
+/// Runs inference with the same arithmetic as training and validation. A row's prediction is
+/// bit-identical however the rows are batched. Buffers are reused between calls. Not thread-safe:
+/// use one Predictor per thread.
 class Predictor {
  public:
   explicit Predictor(std::shared_ptr<const PreparedNetwork> network);
@@ -62,24 +63,27 @@ class Predictor {
   Predictor& operator=(const Predictor&) = delete;
   ~Predictor();
 
-  /// Writes the most probable class of each row, the lowest on ties, and its probability; NaN, with
-  /// the same bits always, where values are too large for the arithmetic. `rows` has as many
-  /// features as the network, as below. Not for ensembles.
+  /// Writes the most probable class of each row and its probability; both arrays are [rows].
+  ///
+  /// Ties go to the lowest class index. On numeric overflow the probability is the canonical quiet
+  /// NaN. `rows.features` must match the network. For ensembles, use predict_outputs() instead.
   void predict(const RowsView& rows, std::uint16_t* classes, float* probabilities);
-  /// The outputs [rows, outputs]: the probability of each class, or the amounts; of an ensemble
-  /// their mean over the members. All of a row are NaN where its values are too large.
-  void tell(const RowsView& rows, double* outputs);
+  /// Writes class probabilities or predicted regression values to `outputs`, [rows, outputs].
+  ///
+  /// An ensemble's outputs are averaged over its members. On numeric overflow, all outputs of the
+  /// affected row are NaN. `rows.features` must match the network.
+  void predict_outputs(const RowsView& rows, double* outputs);
 
  private:
   friend class PreparedNetwork;
-  class Work;
+  class Backend;
   template <class T>
-  class InBlocks;
+  class BlockBackend;
   template <class T>
-  class InRows;
+  class BatchBackend;
 
   std::shared_ptr<const PreparedNetwork> network_;
-  std::unique_ptr<Work> work_;
+  std::unique_ptr<Backend> backend_;
 };
 
 }  // namespace gradmill::ml

@@ -37,9 +37,9 @@ std::span<const std::uint32_t> RowOrder::next() {
                                    std::min<std::size_t>(batch_size_, order_.size() - first));
 }
 
-/// Fisher and Yates.
+/// Computes the current epoch's row order with a Fisher-Yates shuffle.
 void RowOrder::shuffle() {
-  // Each word goes through the mixer, so neighbouring keys share nothing.
+  // Hash each component separately so that similar keys give uncorrelated orders.
   std::uint64_t key = SplitMix64(seed_).next();
   key = SplitMix64(key ^ epoch_).next();
   key = SplitMix64(key ^ shard_).next();
@@ -54,8 +54,8 @@ void RowOrder::shuffle() {
   }
 }
 
-/// Lays the weights end to end, and takes the rows at even distances, the first at `start` in [0,
-/// 1) of one.
+/// Systematic resampling: picks rows at equal intervals along the cumulative weights. `start`, in
+/// [0, 1), is the offset of the first pick as a fraction of the interval.
 void RowOrder::resample(double start) {
   const std::vector<std::uint32_t> rows = order_;
   double all = 0;

@@ -1,4 +1,4 @@
-// The order in which a task takes the rows of its shard.
+// Reproducible shuffling of a shard's rows into mini-batches.
 #pragma once
 
 #include <cstdint>
@@ -7,20 +7,20 @@
 
 namespace gradmill::ml {
 
-/// Which rows of a shard an epoch draws from. Both lists belong to somebody else.
+/// Selects and weights the rows that training samples from a shard. Does not own the arrays.
 struct RowChoice {
-  std::span<const std::uint32_t> rows{};  ///< Empty: all of them.
-  /// Of all rows of the shard; empty: an epoch has each row once. Else it has each as often as its
-  /// share of the weight says, rounded up or down: systematic resampling (Kitagawa 1996).
+  std::span<const std::uint32_t> rows{};  ///< Indices of the selected rows; empty means all rows.
+  /// One sample weight per row of the shard. Each epoch draws rows in proportion to their weights
+  /// by systematic resampling (Kitagawa 1996). If empty, each epoch visits every selected row once.
   std::span<const float> weights{};
 };
 
-/// Walks through a shard in batches, each epoch in an order of its own: a permutation of (seed,
-/// epoch, shard), whoever asks and whenever. The last batch of an epoch has what is left.
+/// Iterates over a shard in shuffled mini-batches. The order is a pure function of (seed, epoch,
+/// shard). The last batch of an epoch may be smaller than the others.
 class RowOrder {
  public:
-  /// Starts at the job's global step `step`, from 0. rows >= 1 counts those that are chosen;
-  /// batch_size >= 1.
+  /// Positions the iterator at the job's zero-based global `step`. `rows` is the number of selected
+  /// rows. Both `rows` and `batch_size` must be at least 1.
   RowOrder(std::uint64_t seed,
            std::uint32_t shard,
            std::uint32_t rows,
@@ -28,7 +28,7 @@ class RowOrder {
            std::uint64_t step,
            RowChoice choice = {});
 
-  /// The rows of the next batch; valid until the next call.
+  /// Returns the row indices of the next batch. The span is valid until the next call.
   [[nodiscard]] std::span<const std::uint32_t> next();
 
   [[nodiscard]] static std::uint64_t steps_per_epoch(std::uint32_t rows, std::uint32_t batch_size) {
@@ -43,7 +43,7 @@ class RowOrder {
   std::uint32_t shard_;
   std::uint32_t batch_size_;
   std::uint64_t epoch_;
-  std::uint64_t position_;  // of the next batch in its epoch
+  std::uint64_t position_;  // index of the next batch within the epoch
   std::vector<std::uint32_t> order_;
   RowChoice choice_;
 };

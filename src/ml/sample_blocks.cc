@@ -11,10 +11,10 @@ template <class T>
 SampleBlocks<T>::SampleBlocks(const BorrowedShard& shard, const Standardization& standardization)
     : rows_(shard.rows), features_(shard.features) {
   static_assert(kBlockRows % kLanes<T> == 0);
-  // The transposition works on whole vectors of features; those beyond the last are overwritten by
-  // the next block, or spare.
+  // Transposition pads the features to the SIMD width. The next block overwrites that padding, and
+  // the last block needs spare space for it.
   const std::size_t spare = (padded_features() - features_) * kBlockRows;
-  values_ = AlignedArray<T>::unset(blocks() * features_ * kBlockRows + spare);
+  values_ = AlignedArray<T>::uninitialized(blocks() * features_ * kBlockRows + spare);
   labels_ = AlignedArray<std::int32_t>(blocks() * kBlockRows);
   const auto* const bytes = std::get_if<const std::uint8_t*>(&shard.values);
   if (bytes != nullptr && standardization.empty()) {
@@ -22,7 +22,7 @@ SampleBlocks<T>::SampleBlocks(const BorrowedShard& shard, const Standardization&
   } else {
     take_rows(StandardizedRows<T>(shard, standardization));
   }
-  // The rest of the last block, of which so far only whole vectors are set.
+  // Zero the unused rows of the last block.
   if (rows_ > 0) {
     T* const last = values_.data() + (blocks() - 1) * features_ * kBlockRows;
     for (std::size_t feature = 0; feature < features_; ++feature) {
@@ -38,7 +38,7 @@ std::size_t SampleBlocks<T>::padded_features() const {
   return (features_ + kLanes<T> - 1) / kLanes<T> * kLanes<T>;
 }
 
-/// Where the first feature of a row is.
+/// Returns the address of a row's first feature.
 template <class T>
 T* SampleBlocks<T>::place_of(std::size_t row) {
   return values_.data() + row / kBlockRows * features_ * kBlockRows + row % kBlockRows;
@@ -46,13 +46,13 @@ T* SampleBlocks<T>::place_of(std::size_t row) {
 
 template <class T>
 void SampleBlocks<T>::take_bytes(const std::uint8_t* values) {
-  static_assert(kBlockRows % kRowsOfBytes == 0);
+  static_assert(kBlockRows % kByteTileRows == 0);
   const KernelTable<T>& table = kernels().table<T>();
-  for (std::size_t first = 0; first < rows_; first += kRowsOfBytes) {
+  for (std::size_t first = 0; first < rows_; first += kByteTileRows) {
     table.transpose_from_bytes(place_of(first),
                                kBlockRows,
                                values + first * features_,
-                               std::min(kRowsOfBytes, rows_ - first),
+                               std::min(kByteTileRows, rows_ - first),
                                features_);
   }
 }

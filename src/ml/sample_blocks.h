@@ -1,4 +1,4 @@
-// A shard with its samples in lanes: feature-major blocks of a fixed number of samples.
+// The feature-major sample layout used by BlockKernel.
 #pragma once
 
 #include <cstddef>
@@ -11,11 +11,11 @@
 
 namespace gradmill::ml {
 
-/// Rows that the kernels transpose from bytes at a time.
-inline constexpr std::size_t kRowsOfBytes = 16;
+/// The maximum number of rows that one call to transpose_from_bytes() converts.
+inline constexpr std::size_t kByteTileRows = 16;
 
-/// Rows of one block, whatever the topology and the threads: block boundaries, and with them every
-/// sum, depend on the data alone.
+/// The number of rows per block. It is fixed so that the summation order, and therefore the result,
+/// does not depend on the thread count.
 inline constexpr std::size_t kBlockRows = 384;
 
 /// Samples in blocks of kBlockRows: features [blocks][features][kBlockRows] and labels
@@ -28,16 +28,16 @@ class SampleBlocks {
 
   [[nodiscard]] std::size_t rows() const { return rows_; }
   [[nodiscard]] std::size_t blocks() const { return (rows_ + kBlockRows - 1) / kBlockRows; }
-  /// Samples of a block that are not padding.
+  /// Returns the number of samples in a block, excluding padding.
   [[nodiscard]] std::size_t rows_of(std::size_t block) const {
     return block + 1 < blocks() ? kBlockRows : rows_ - block * kBlockRows;
   }
   [[nodiscard]] std::size_t features() const { return features_; }
-  /// [features][kBlockRows]
+  /// Returns the features of a block, [features][kBlockRows].
   [[nodiscard]] const T* features_of(std::size_t block) const {
     return values_.data() + block * features_ * kBlockRows;
   }
-  /// [kBlockRows]
+  /// Returns the class labels of a block, [kBlockRows].
   [[nodiscard]] const std::int32_t* labels_of(std::size_t block) const {
     return labels_.data() + block * kBlockRows;
   }

@@ -9,7 +9,7 @@ template <class T>
 SampleRows<T>::SampleRows(const BorrowedShard& shard, const Standardization& standardization)
     : rows_(shard.rows),
       features_(shard.features),
-      amounts_(shard.amounts),
+      target_count_(shard.target_count),
       values_(rows_ * row_stride<T>(features_)),
       labels_(shard.labels.size()),
       targets_(shard.targets.size()),
@@ -20,7 +20,7 @@ SampleRows<T>::SampleRows(const BorrowedShard& shard, const Standardization& sta
   }
   std::copy(shard.labels.begin(), shard.labels.end(), labels_.data());
   for (std::size_t n = 0; n < targets_.size(); ++n) {
-    targets_[n] = standardized<T>(shard.targets[n], standardization, features_ + n % amounts_);
+    targets_[n] = standardized<T>(shard.targets[n], standardization, features_ + n % target_count_);
   }
   has_bins_ = find_bins();
 }
@@ -29,7 +29,7 @@ template <class T>
 SampleRows<T>::SampleRows(const SampleRows& all, std::span<const std::uint32_t> features)
     : rows_(all.rows_),
       features_(features.size()),
-      amounts_(all.amounts_),
+      target_count_(all.target_count_),
       values_(rows_ * row_stride<T>(features_)),
       labels_(all.labels_.size()),
       targets_(all.targets_),

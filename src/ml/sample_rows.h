@@ -1,4 +1,4 @@
-// A shard with its units in lanes: row-major samples.
+// The row-major sample layout used by GradientKernel.
 #pragma once
 
 #include <cstddef>
@@ -12,21 +12,21 @@
 
 namespace gradmill::ml {
 
-/// Elements from one row of `units` units to the next: whole vectors, and an odd number of them, so
-/// that the rows of a column do not fall on the same few lines of a cache.
+/// Returns the stride, in elements, for rows of `units` values. The stride is an odd number of
+/// SIMD vectors, which avoids cache-set conflicts when reading down a column.
 template <class T>
 [[nodiscard]] constexpr std::size_t row_stride(std::size_t units) {
   constexpr std::size_t kLanes = kLaneBytes / sizeof(T);
   return ((units + kLanes - 1) / kLanes | 1U) * kLanes;
 }
 
-/// Samples [rows][stride], padded with zeros, and labels [rows] or targets. Immutable once built,
-/// so threads may share it.
+/// Standardised features, [rows][stride] with zero padding, and their class labels or regression
+/// targets. Immutable once built, so threads may share it.
 template <class T>
 class SampleRows {
  public:
   SampleRows(const BorrowedShard& shard, const Standardization& standardization);
-  /// With these of its features alone.
+  /// Copies `all`, keeping only the feature columns with the given indices.
   SampleRows(const SampleRows& all, std::span<const std::uint32_t> features);
 
   [[nodiscard]] std::size_t rows() const { return rows_; }
@@ -34,14 +34,16 @@ class SampleRows {
   [[nodiscard]] std::size_t stride() const { return row_stride<T>(features_); }
   [[nodiscard]] const T* row(std::size_t row) const { return values_.data() + row * stride(); }
   [[nodiscard]] const std::int32_t* labels() const { return labels_.data(); }
-  /// Of each row; 0 where rows have labels.
-  [[nodiscard]] std::size_t amounts() const { return amounts_; }
-  /// The targets of a row, standardized.
-  [[nodiscard]] const T* targets(std::size_t row) const { return targets_.data() + row * amounts_; }
-  /// Whether most features are bins of a piecewise-linear encoding, which are 1/2 up to some place
-  /// and -1/2 after it, and no other one is much larger.
+  /// Returns the number of regression targets per row, or 0 for classification.
+  [[nodiscard]] std::size_t target_count() const { return target_count_; }
+  /// Returns the standardised regression targets of a row.
+  [[nodiscard]] const T* targets(std::size_t row) const {
+    return targets_.data() + row * target_count_;
+  }
+  /// Returns whether the features look piecewise-linear encoded: more than half of the values are
+  /// exactly +0.5 or -0.5, and none exceeds 4 in magnitude.
   [[nodiscard]] bool has_bins() const { return has_bins_; }
-  /// As Shard::weights.
+  /// Returns one sample weight per row, or an empty span if rows are weighted equally.
   [[nodiscard]] std::span<const float> weights() const { return weights_; }
   [[nodiscard]] std::size_t bytes() const {
     return (values_.size() + targets_.size()) * sizeof(T) + labels_.size() * sizeof(std::int32_t) +
@@ -53,7 +55,7 @@ class SampleRows {
 
   std::size_t rows_;
   std::size_t features_;
-  std::size_t amounts_;
+  std::size_t target_count_;
   AlignedArray<T> values_;
   AlignedArray<std::int32_t> labels_;
   std::vector<T> targets_;

@@ -11,7 +11,7 @@ namespace gradmill::ml {
 bool uses_blocks(const TrainingRule& rule) {
   return chosen_kernel() == KernelChoice::kGradmill && rule.optimizer == Optimizer::kGd &&
          has_classes(rule.objective) && rule.label_smoothing == 0 &&
-         parameter_count(rule.topology) <= BlockKernel<float>::kParametersBest;
+         parameter_count(rule.topology) <= BlockKernel<float>::kMaxParameters;
 }
 
 Samples prepare_samples(const BorrowedShard& shard, const TrainingRule& rule) {

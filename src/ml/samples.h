@@ -1,4 +1,4 @@
-// A shard laid out for the kernel that its job uses.
+// Conversion of a shard to the memory layout of a kernel.
 #pragma once
 
 #include <cstddef>
@@ -12,7 +12,7 @@
 
 namespace gradmill::ml {
 
-/// A shard laid out for one kernel and precision. Immutable, so threads may share it.
+/// A shard in the memory layout and precision of one kernel. Immutable, so threads may share it.
 struct Samples {
   std::variant<SampleBlocks<float>, SampleBlocks<double>, SampleRows<float>, SampleRows<double>>
       layout;
@@ -22,14 +22,15 @@ struct Samples {
   }
 };
 
-/// Whether jobs of this rule use BlockKernel: full batches on small networks for classes, whose
-/// labels are not smoothed; else, and always where Eigen's kernel is chosen, a GradientKernel.
+/// Returns whether `rule` is trained with BlockKernel rather than a GradientKernel. BlockKernel
+/// handles full-batch training of small classifiers without label smoothing, unless the Eigen
+/// kernel is selected.
 [[nodiscard]] bool uses_blocks(const TrainingRule& rule);
 
-/// Lays `shard` out for `rule`.
+/// Standardises `shard` and converts it to the layout and precision that `rule` needs.
 [[nodiscard]] Samples prepare_samples(const BorrowedShard& shard, const TrainingRule& rule);
 
-/// Names the layout: rules with equal keys can share the samples of a shard.
+/// Returns a cache key for prepare_samples(). Rules with equal keys can share prepared samples.
 [[nodiscard]] std::string samples_key(const TrainingRule& rule);
 
 }  // namespace gradmill::ml

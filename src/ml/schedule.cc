@@ -3,8 +3,8 @@
 namespace gradmill::ml {
 namespace {
 
-/// (1 + cos(pi x)) / 2 for x in [0, 1]: from 1 down to 0. By Taylor's series around 1/2 and plain
-/// arithmetic, since the C library's cosine may differ between machines.
+/// Returns (1 + cos(pi x)) / 2 for x in [0, 1]. It uses a Taylor series around 1/2, because
+/// std::cos may differ between platforms.
 double half_cosine(double x) {
   constexpr double kPi = 3.14159265358979323846;
   const double y = kPi * (0.5 - x);
@@ -16,7 +16,7 @@ double half_cosine(double x) {
   return 0.5 + 0.5 * y * (1 + sine);
 }
 
-// As in Smith and Topin 2018, with the numbers that PyTorch's users know.
+// The one-cycle policy (Smith and Topin 2018) with the defaults of PyTorch's OneCycleLR.
 constexpr double kRise = 0.3;
 constexpr double kStart = 1.0 / 25;
 constexpr double kEnd = kStart * 1e-4;
@@ -47,7 +47,7 @@ double schedule_position(const TaskPosition& task, std::uint64_t step, std::uint
   return (static_cast<double>(task.round - 1) + in_round) / static_cast<double>(task.rounds);
 }
 
-double dropout_share(const TrainingRule& rule, double position) {
+double dropout_rate(const TrainingRule& rule, double position) {
   const double into_fade = position - (1 - rule.dropout_fade);
   return into_fade > 0
              ? rule.dropout * schedule_factor(Schedule::kCosine, into_fade / rule.dropout_fade)

@@ -1,4 +1,4 @@
-// The factor on eta over a job.
+// Learning rate and dropout schedules.
 #pragma once
 
 #include <cstdint>
@@ -7,16 +7,17 @@
 
 namespace gradmill::ml {
 
-/// The factor at `position`, from 0 (the first step of the first round) to 1 (the end). The same
-/// bits on every machine.
+/// Returns the learning rate multiplier at `position`, which runs from 0 at the start of the job to
+/// 1 at its end. The result is bit-identical on every machine.
 [[nodiscard]] double schedule_factor(Schedule schedule, double position);
 
-/// Where step `step` of `steps`, both of one task, is in its job.
+/// Returns the fraction of the job completed before the zero-based `step` of a task that has
+/// `steps` steps.
 [[nodiscard]] double schedule_position(const TaskPosition& task,
                                        std::uint64_t step,
                                        std::uint64_t steps);
 
-/// The share of units that dropout leaves out at such a position.
-[[nodiscard]] double dropout_share(const TrainingRule& rule, double position);
+/// Returns the dropout rate at `position`, the completed fraction of the job.
+[[nodiscard]] double dropout_rate(const TrainingRule& rule, double position);
 
 }  // namespace gradmill::ml

@@ -8,7 +8,7 @@
 namespace gradmill::ml {
 namespace {
 
-/// Places of scores, the best first.
+/// Returns the indices of `scores`, sorted from best (lowest) to worst.
 std::vector<std::uint32_t> ranked(std::span<const double> scores) {
   std::vector<std::uint32_t> places(scores.size());
   std::iota(places.begin(), places.end(), 0U);
@@ -18,8 +18,9 @@ std::vector<std::uint32_t> ranked(std::span<const double> scores) {
   return places;
 }
 
-/// With at most `layers` hidden layers, each a part of the narrowest. A network without any needs
-/// two units for each output to pass it through ReLU.
+/// Returns a topology with at most `layers` hidden layers, each 1 / `parts` as wide as the
+/// narrowest hidden layer of `whole`. It keeps one hidden layer if `whole` is too narrow to embed a
+/// linear model, which takes two ReLU units per output.
 Topology narrowed(const Topology& whole, std::size_t layers, std::uint32_t parts) {
   const std::uint32_t narrowest = *std::min_element(whole.units.begin() + 1, whole.units.end() - 1);
   const std::size_t fewest = 2 * whole.outputs() <= narrowest ? 0 : 1;
@@ -30,19 +31,20 @@ Topology narrowed(const Topology& whole, std::size_t layers, std::uint32_t parts
   return part;
 }
 
-/// Weight decay is in proportion to eta, and these are for one of about 0.004.
+/// Samples a candidate's hyperparameters. The effect of weight decay is proportional to the
+/// learning rate; these choices assume a rate of about 0.004.
 void draw_variant(std::uint32_t number, Candidate& candidate) {
   SplitMix64 random(SplitMix64(number).next());
   const auto one_of = [&](std::initializer_list<double> all) {
     return all.begin()[random.below(static_cast<std::uint32_t>(all.size()))];
   };
   TrainingRule& rule = candidate.rule;
-  candidate.takes_bins = random.below(3) > 0;
+  candidate.uses_bins = random.below(3) > 0;
   if (const std::uint32_t shape = random.below(5); shape < 3) {
     rule.topology =
         shape == 0 ? narrowed(rule.topology, 1, 4) : narrowed(rule.topology, kLayersMax, 2);
   }
-  rule.eta *= one_of({0.2, 0.4, 0.7, 1, 1.5});
+  rule.learning_rate *= one_of({0.2, 0.4, 0.7, 1, 1.5});
   rule.dropout = one_of({0, 0.1, 0.2, 0.35, 0.5});
   rule.weight_decay = one_of({0, 0, 0.1, 0.4});
   rule.label_smoothing *= one_of({0, 0.5, 1});
@@ -71,8 +73,8 @@ std::uint32_t trial_count(const TrainingRule& rule) {
   return rule.search == 0 ? 0 : rule.search + std::max(kFinalists, rule.search / 4);
 }
 
-TrialShare trial_share(const TrainingRule& rule, std::size_t rows, std::uint32_t rung) {
-  // On a small sample of a large table, networks would win that are too small for all of it.
+TrialBudget trial_budget(const TrainingRule& rule, std::size_t rows, std::uint32_t rung) {
+  // A tiny sample of a large table would favour networks that underfit the full table.
   const std::uint32_t sample = std::max(1000U, static_cast<std::uint32_t>(rows / 4));
   return {sample * (rung + 1), std::max(1U, rule.epochs / (rung == 0 ? 5 : 2))};
 }
@@ -102,10 +104,10 @@ std::vector<std::uint32_t> finalists(const TrainingRule& rule, std::span<const d
 }
 
 template <class T>
-std::vector<T> embedded(std::span<const T> parameters,
-                        const Topology& part,
-                        std::span<const std::uint32_t> features,
-                        const Topology& whole) {
+std::vector<T> embed_network(std::span<const T> parameters,
+                             const Topology& part,
+                             std::span<const std::uint32_t> features,
+                             const Topology& whole) {
   const std::vector<LayerView> from = layer_views(part);
   const std::vector<LayerView> to = layer_views(whole);
   std::vector<T> all(parameter_count(whole));
@@ -139,13 +141,13 @@ std::vector<T> embedded(std::span<const T> parameters,
   return all;
 }
 
-template std::vector<float> embedded(std::span<const float>,
-                                     const Topology&,
-                                     std::span<const std::uint32_t>,
-                                     const Topology&);
-template std::vector<double> embedded(std::span<const double>,
-                                      const Topology&,
-                                      std::span<const std::uint32_t>,
-                                      const Topology&);
+template std::vector<float> embed_network(std::span<const float>,
+                                          const Topology&,
+                                          std::span<const std::uint32_t>,
+                                          const Topology&);
+template std::vector<double> embed_network(std::span<const double>,
+                                           const Topology&,
+                                           std::span<const std::uint32_t>,
+                                           const Topology&);
 
 }  // namespace gradmill::ml

@@ -1,7 +1,9 @@
-// Successive halving over variants of a rule (Jamieson and Talwalkar 2016): all are tried on few
-// rows and epochs, a quarter of them on more, and the best two join the rule itself if they beat it
-// in both rungs. Rungs end before the next begins and ties go to the lower number, so that the
-// choice is the same wherever it is made.
+// Hyperparameter search by successive halving (Jamieson and Talwalkar 2016).
+//
+// The first rung trains every candidate on a small budget of rows and epochs. The second trains the
+// best quarter on a larger budget. Up to two candidates that beat the baseline configuration in
+// both rungs join it in the ensemble. Rungs are synchronous and ties go to the lower candidate
+// number, so the outcome is deterministic.
 #pragma once
 
 #include <cstddef>
@@ -13,44 +15,48 @@
 
 namespace gradmill::ml {
 
-/// A variant of an ensemble's rule, whose network can be written as one of the rule's own topology.
+/// A configuration tried by the hyperparameter search. Its network is no larger than the baseline
+/// network, so it can be stored in the baseline topology.
 struct Candidate {
-  TrainingRule rule;       ///< Of one network.
-  bool takes_bins = true;  ///< Else it does without the piecewise-linear features.
+  TrainingRule rule;      ///< The configuration for training a single network.
+  bool uses_bins = true;  ///< Whether the inputs include the piecewise-linear encoded features.
 };
 
-/// Number 0 is the rule itself; a few plain ones follow, and the others are drawn by their number.
+/// Returns search candidate `number`. Candidate 0 is the baseline `rule`, 1 to 3 are fixed simpler
+/// variants, and the rest are sampled randomly with `number` as the seed.
 [[nodiscard]] Candidate candidate_of(const TrainingRule& rule, std::uint32_t number);
 
-/// Of both rungs; 0 without a search. The first rung has one for each candidate.
+/// Returns the total number of trials in both successive-halving rungs, or 0 if search is disabled.
+/// The first rung has one trial per candidate.
 [[nodiscard]] std::uint32_t trial_count(const TrainingRule& rule);
 
-/// What a trial may spend.
-struct TrialShare {
+/// The maximum number of training rows and epochs for one search trial.
+struct TrialBudget {
   std::uint32_t rows_max = 0;
   std::uint32_t epochs = 0;
 };
-/// In rung 0 or 1, for a table of `rows` rows.
-[[nodiscard]] TrialShare trial_share(const TrainingRule& rule,
-                                     std::size_t rows,
-                                     std::uint32_t rung);
+/// Returns the budget of a trial in successive-halving rung 0 or 1, for a table of `rows` rows.
+[[nodiscard]] TrialBudget trial_budget(const TrainingRule& rule,
+                                       std::size_t rows,
+                                       std::uint32_t rung);
 
-/// The candidates of the second rung, in the order of its trials, by the scores of the first. The
-/// rule itself is always the first.
+/// Returns the candidates promoted to the second rung, in trial order, given the first rung's
+/// `scores` (lower is better). The baseline, candidate 0, is always promoted and comes first.
 [[nodiscard]] std::vector<std::uint32_t> second_rung(const TrainingRule& rule,
                                                      std::span<const double> scores);
-/// The kFinalists candidates whose networks make the model, by the scores of all trials. The rule
-/// itself takes the place of those that are not clearly better: of many, some win on one fold by
-/// luck.
+/// Returns the kFinalists candidates that form the final ensemble, given the scores of all trials.
+/// A candidate must beat the baseline in both rungs, and by 5 % in the second, because small wins
+/// on one fold are often noise. The baseline comes first and also fills any remaining places.
 [[nodiscard]] std::vector<std::uint32_t> finalists(const TrainingRule& rule,
                                                    std::span<const double> scores);
 
-/// The parameters of a candidate's network of ReLU as those of the same function in `whole`:
-/// missing units are 0, missing layers pass their inputs on, and input k is feature `features[k]`.
+/// Embeds a ReLU network with the topology `part` in the larger topology `whole`, and returns
+/// parameters that compute the same function. Extra units get zero weights, extra layers are
+/// identity maps, and input k of the small network becomes input `features[k]`.
 template <class T>
-[[nodiscard]] std::vector<T> embedded(std::span<const T> parameters,
-                                      const Topology& part,
-                                      std::span<const std::uint32_t> features,
-                                      const Topology& whole);
+[[nodiscard]] std::vector<T> embed_network(std::span<const T> parameters,
+                                           const Topology& part,
+                                           std::span<const std::uint32_t> features,
+                                           const Topology& whole);
 
 }  // namespace gradmill::ml

@@ -15,12 +15,12 @@ namespace {
 constexpr double kAdamBeta2 = 0.99;
 constexpr double kAdamEpsilon = 1e-3;
 
-// Strips stay in cache; within one, each element still sums its shards in order.
+// Elements per strip, sized to fit in the cache. Each element still sums the shards in order.
 constexpr std::size_t kStrip = 2048;
 using Strip = Eigen::Array<double, Eigen::Dynamic, 1, Eigen::ColMajor, kStrip, 1>;
-// Of a delta that is not in memory so many are read at once, which is slow for less.
+// Strips per call to WeightedDelta::read. Smaller reads are slow.
 constexpr std::size_t kStripsRead = 16;
-// Of one delta, in a call of advance().
+// The work per call to advance(), in strips summed over all deltas.
 constexpr std::size_t kStripsAtOnce = 512;
 
 template <class T>
@@ -30,7 +30,7 @@ T element(std::string_view bytes, std::size_t index) {
   return value;
 }
 
-/// By squaring: std::pow may differ in the last bit between machines.
+/// Exponentiation by squaring. std::pow may differ in the last bit between platforms.
 double power(double base, std::uint32_t exponent) {
   double result = 1;
   for (; exponent > 0; exponent >>= 1U, base *= base) {
@@ -39,14 +39,14 @@ double power(double base, std::uint32_t exponent) {
   return result;
 }
 
-/// `size` elements of a list, from `first` on.
+/// Views the elements [first, first + size) of a byte buffer as an Eigen array.
 template <class T>
 auto elements(std::string_view bytes, std::size_t first, std::size_t size) {
   using Elements = Eigen::Array<T, Eigen::Dynamic, 1>;
   return Eigen::Map<const Elements>(reinterpret_cast<const T*>(bytes.data()) + first, size);
 }
 
-/// The elements from `first` to `last`, of a state that may be all zeros, behind those in `to`.
+/// Appends the elements [first, last) of `from` to `to`. An empty `from` means all zeros.
 void copy_range(const std::vector<double>& from,
                 std::size_t first,
                 std::size_t last,
@@ -60,7 +60,7 @@ void copy_range(const std::vector<double>& from,
   }
 }
 
-/// One rule at one round: turns average deltas into steps and moves the state along.
+/// Applies the server optimiser for one round and updates its state.
 class Rule {
  public:
   Rule(const ServerRule& rule, std::uint32_t round, ServerState& state)
@@ -69,7 +69,7 @@ class Rule {
         correction1_(1 - power(rule.momentum, round)),
         correction2_(1 - power(kAdamBeta2, round)) {}
 
-  /// The steps of the elements from `first` on, by their average deltas.
+  /// Returns the weight change for the strip that starts at `first`, given its averaged delta.
   Strip step(std::size_t first, const Strip& delta) {
     const double beta = rule_.momentum;
     switch (rule_.optimizer) {
@@ -78,19 +78,19 @@ class Rule {
       case ServerOptimizer::kMomentum: {
         Eigen::Map<Strip> velocity(state_.first.data() + first, delta.size());
         velocity = beta * velocity + delta;
-        return rule_.eta * velocity;
+        return rule_.learning_rate * velocity;
       }
       case ServerOptimizer::kAdam: {
         Eigen::Map<Strip> mean(state_.first.data() + first, delta.size());
         Eigen::Map<Strip> square(state_.second.data() + first, delta.size());
         mean = beta * mean + (1 - beta) * delta;
         square = kAdamBeta2 * square + (1 - kAdamBeta2) * delta.square();
-        // The bias corrections, once instead of a division an element.
-        return rule_.eta / correction1_ * mean /
+        // Fold the bias corrections into scalars to avoid extra divisions per element.
+        return rule_.learning_rate / correction1_ * mean /
                ((1 / correction2_ * square).sqrt() + kAdamEpsilon);
       }
     }
-    return rule_.eta * delta;
+    return rule_.learning_rate * delta;
   }
 
  private:
@@ -100,7 +100,8 @@ class Rule {
   const double correction2_;
 };
 
-/// Whether all are below `infinity` but for the sign; by the largest, which vectorises well.
+/// Returns whether all values are finite. It compares the largest magnitude with the bit pattern of
+/// infinity, because a maximum vectorises well.
 template <class Bits>
 bool finite(std::string_view bytes, Bits infinity) {
   Bits largest = 0;

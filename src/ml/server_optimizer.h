@@ -1,4 +1,5 @@
-// The coordinator's step: how a round's deltas become the next round's weights.
+// Federated averaging: the coordinator combines a round's parameter updates (deltas) into the
+// weights for the next round.
 #pragma once
 
 #include <cstddef>
@@ -14,39 +15,40 @@
 
 namespace gradmill::ml {
 
-/// How the coordinator moves the weights by the averaged delta.
+/// The optimiser that the coordinator uses to apply the averaged parameter update (delta).
 enum class ServerOptimizer {
-  kAverage,   ///< w += eta * delta
-  kMomentum,  ///< v = momentum * v + delta; w += eta * v
-  kAdam,  ///< Adam on -delta: momentum is beta 1; beta 2 is 0.99, epsilon 1e-3 (Reddi et al. 2021).
+  kAverage,   ///< FedAvg: w += learning_rate * delta.
+  kMomentum,  ///< FedAvgM: v = momentum * v + delta; w += learning_rate * v.
+  kAdam,      ///< FedAdam (Reddi et al. 2021) with beta1 = momentum, beta2 = 0.99, epsilon = 1e-3.
 };
 
-/// The coordinator's rule of one job.
+/// The configuration of the coordinator's optimiser for one job.
 struct ServerRule {
   ServerOptimizer optimizer = ServerOptimizer::kAverage;
-  double eta = 1;       ///< > 0
-  double momentum = 0;  ///< In [0, 1); 0 for kAverage.
+  double learning_rate = 1;  ///< The server learning rate; must be positive.
+  double momentum = 0;       ///< The momentum coefficient, in [0, 1); 0 for kAverage.
 };
 
-/// What the coordinator's optimiser remembers between rounds. Empty vectors count as zero.
+/// The state of the coordinator's optimiser between rounds. An empty vector means all zeros.
 struct ServerState {
   std::vector<double> first;   ///< kMomentum: velocity; kAdam: first moment.
   std::vector<double> second;  ///< kAdam: second moment.
 };
 
-/// One shard's part of a round.
+/// The parameter update from one shard, with its weight in the average.
 struct WeightedDelta {
-  std::string_view delta;  ///< Little endian, as long as the weights.
-  std::uint64_t rows = 0;  ///< The weight of this shard, >= 1.
-  /// Instead of `delta`, if that is not in memory: fills `to` with its bytes from `offset` on. What
-  /// it throws ends the step.
+  std::string_view delta;  ///< The update as little-endian values, one per parameter.
+  std::uint64_t rows = 0;  ///< The shard's row count, used as its weight; at least 1.
+  /// An optional reader that replaces `delta` when the update is not in memory. It must fill `to`
+  /// with the bytes starting at `offset`. Exceptions propagate and abort the step.
   std::function<void(std::uint64_t offset, std::span<char> to)> read{};
 };
 
-/// The next weights: the average delta is (sum over shards of rows * delta) / (sum of rows), summed
-/// in the order given, in double; the rule's step is made in double and rounded once to
-/// `precision`. Changes `state`. `round`, from 1, is for Adam's bias correction. All byte strings
-/// have the length of `weights`.
+/// Averages `deltas`, applies the server optimiser, updates `state` and returns the new weights.
+///
+/// The average is weighted by row count and summed in the given order. All arithmetic is in double
+/// precision, with one final rounding to `precision`. `round` is one-based and is used for Adam's
+/// bias correction. Every delta must have the same length as `weights`.
 [[nodiscard]] std::string server_step(std::string_view weights,
                                       std::span<const WeightedDelta> deltas,
                                       Precision precision,
@@ -54,11 +56,12 @@ struct WeightedDelta {
                                       std::uint32_t round,
                                       ServerState& state);
 
-/// server_step() a few elements at a time, for one who has others to serve in between: the sums of
-/// an element are the same however many are made at once. For one thread.
+/// An incremental form of server_step() that lets the caller do other work between chunks. The
+/// result is bit-identical. Not thread-safe.
 class ServerStep {
  public:
-  /// As server_step(), but `before` stays as it is. Whatever these look at must outlive the step.
+  /// Takes the same arguments as server_step(), but does not modify the optimiser state `before`.
+  /// `before` and the data behind `weights` and `deltas` must outlive this object.
   ServerStep(std::string_view weights,
              std::vector<WeightedDelta> deltas,
              Precision precision,
@@ -66,17 +69,18 @@ class ServerStep {
              std::uint32_t round,
              const ServerState& before);
 
-  /// Makes the next elements, which takes about a millisecond. Returns their bytes, which last
-  /// until the next call; none once all are made.
+  /// Computes the next chunk of weights, which takes about a millisecond. Returns the chunk's
+  /// bytes, valid until the next call, or an empty view when the step is complete.
   [[nodiscard]] std::string_view advance();
-  /// Once all are made: the next weights, and the state with them.
+  /// Moves out the new weights. The step must be complete.
   [[nodiscard]] std::string take_weights() { return std::move(next_); }
+  /// Moves out the new optimiser state. The step must be complete.
   [[nodiscard]] ServerState take_state() { return std::move(after_); }
 
  private:
   template <class T>
   void make(std::size_t first, std::size_t last);
-  /// Puts the weighted sums of `size` elements, from `first` on, into sums_.
+  /// Stores the weighted sum of the deltas for elements [first, first + size) in sums_.
   template <class T>
   void sum(std::size_t first, std::size_t size);
 
@@ -89,13 +93,13 @@ class ServerStep {
   double rows_ = 0;
   std::size_t summed_at_once_ = 0;  // elements
   std::vector<double> sums_;
-  std::string part_;  // of a delta that is not in memory
-  // As far as they are made.
+  std::string part_;  // buffer for WeightedDelta::read
+  // The weights and optimiser state computed so far.
   std::string next_;
   ServerState after_;
 };
 
-/// Whether every element is finite, by the exponent bits.
+/// Returns whether every little-endian floating-point value in `elements` is finite.
 [[nodiscard]] bool all_finite(std::string_view elements, Precision precision);
 
 }  // namespace gradmill::ml

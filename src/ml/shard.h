@@ -1,4 +1,4 @@
-// Rows of a data set: what a CSV file holds and what a shard blob carries.
+// A shard: one partition of a dataset's rows.
 #pragma once
 
 #include <cstddef>
@@ -8,20 +8,22 @@
 
 namespace gradmill::ml {
 
-/// A shard in memory. Features are row-major [rows, features], as bytes where all of them are
-/// integers in 0..255, else as float. A row has a label, below `classes`, or `amounts` targets.
+/// A partition of a dataset, held in memory. Features are row-major [rows, features]. They are
+/// stored as bytes if all are integers in 0..255, and as floats otherwise. Each row has either a
+/// class label or regression targets.
 struct Shard {
   std::uint32_t rows = 0;
   std::uint32_t features = 0;
-  std::uint32_t classes = 0;  ///< Largest label of this shard + 1; 0 where there are none.
-  std::uint32_t amounts = 0;  ///< Targets of a row; 0 where rows have labels.
+  std::uint32_t classes = 0;       ///< The largest label in this shard plus 1; 0 for regression.
+  std::uint32_t target_count = 0;  ///< Regression targets per row; 0 for classification.
   std::variant<std::vector<std::uint8_t>, std::vector<float>> values;
-  std::vector<std::uint16_t> labels{};  ///< [rows], or none.
-  std::vector<double> targets{};        ///< [rows, amounts], or none.
-  /// [rows], each above 0: how often training draws a row beside the others. None: all alike.
+  std::vector<std::uint16_t> labels{};  ///< Class labels, [rows]; empty for regression.
+  std::vector<double> targets{};        ///< Regression targets, [rows, target_count], or empty.
+  /// Positive sample weights, [rows]. Training draws rows in proportion to their weights. If empty,
+  /// rows are weighted equally.
   std::vector<float> weights{};
 
-  /// Feature `column` of row `row`, whatever the element type.
+  /// Returns one feature value as a float, regardless of the storage type.
   [[nodiscard]] float value(std::size_t row, std::size_t column) const {
     const std::size_t index = row * features + column;
     if (const auto* bytes = std::get_if<std::vector<std::uint8_t>>(&values)) {
@@ -31,8 +33,8 @@ struct Shard {
   }
 };
 
-/// A shard whose features, which are nearly all of it, stay where they are: their owner must
-/// outlive it.
+/// A shard that references its feature matrix instead of owning it. The matrix must outlive this
+/// object. Labels, targets and weights are small and are copied.
 struct BorrowedShard {
   using Values = std::variant<const std::uint8_t*, const float*>;
 
@@ -40,12 +42,12 @@ struct BorrowedShard {
       : rows(shard.rows),
         features(shard.features),
         classes(shard.classes),
-        amounts(shard.amounts),
+        target_count(shard.target_count),
         values(lent),
         labels(shard.labels),
         targets(shard.targets),
         weights(shard.weights) {}
-  // NOLINTNEXTLINE(google-explicit-constructor): as a string gives its view
+  // NOLINTNEXTLINE(google-explicit-constructor): implicit, like string to string_view
   BorrowedShard(const Shard& shard)
       : BorrowedShard(
             shard, std::visit([](const auto& own) { return Values(own.data()); }, shard.values)) {}
@@ -53,7 +55,7 @@ struct BorrowedShard {
   std::uint32_t rows;
   std::uint32_t features;
   std::uint32_t classes;
-  std::uint32_t amounts;
+  std::uint32_t target_count;
   Values values;
   std::vector<std::uint16_t> labels;
   std::vector<double> targets;

@@ -1,12 +1,13 @@
-// Random numbers of training: 64 well-mixed bits for each counter.
+// The pseudo-random number generator for shuffling, dropout and hyperparameter search.
 #pragma once
 
 #include <cstdint>
 
 namespace gradmill::ml {
 
-/// SplitMix64 (Steele, Lea and Flood 2014). Neighbouring states share nothing after one number, so
-/// that keys can be chained: the number of one, with the next word, is the state of another.
+/// The SplitMix64 generator (Steele, Lea and Flood 2014). Similar seeds give uncorrelated outputs,
+/// so several values can be hashed into one seed by repeating
+/// `key = SplitMix64(key ^ value).next()`.
 class SplitMix64 {
  public:
   explicit SplitMix64(std::uint64_t state) : state_(state) {}
@@ -15,7 +16,7 @@ class SplitMix64 {
     state_ += kStep;
     return mixed(state_);
   }
-  /// Uniform in [0, bound), by multiplication; the bias is below 2^-32 of a bound of 32 bits.
+  /// Returns a uniform integer in [0, bound). Each value's probability is within 2^-32 of exact.
   std::uint32_t below(std::uint32_t bound) {
     return static_cast<std::uint32_t>(((next() >> 32U) * bound) >> 32U);
   }

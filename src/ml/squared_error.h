@@ -1,4 +1,4 @@
-// Squared error at the outputs of a network.
+// The regression loss of the tuned kernel.
 #pragma once
 
 #include <cstddef>
@@ -8,8 +8,8 @@
 
 namespace gradmill::ml {
 
-/// Turns the outputs of `rows` rows into minus the gradient of half their squared distance from
-/// `targets` [rows, units], and returns that half, added up in the order of the rows.
+/// Returns half the squared error between `outputs` and `targets`, [rows, units], summed in row
+/// order. Overwrites `outputs` with the negative gradient, `targets - outputs`.
 template <class T>
 [[nodiscard]] double squared_error(const UnitPanels<T>& outputs,
                                    std::span<const T> targets,

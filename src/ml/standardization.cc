@@ -19,19 +19,19 @@ Standardization standardization_of(std::span<const Shard> shards) {
   GRADMILL_CHECK(!shards.empty());
   const auto mean_of = [&](const auto& term) {
     const std::size_t features = shards.front().features;
-    const std::size_t amounts = shards.front().amounts;
-    Eigen::ArrayXd x = Eigen::ArrayXd::Zero(static_cast<Eigen::Index>(features + amounts));
+    const std::size_t target_count = shards.front().target_count;
+    Eigen::ArrayXd x = Eigen::ArrayXd::Zero(static_cast<Eigen::Index>(features + target_count));
     Eigen::ArrayXd sum = x;
     double rows = 0;
     for (const Shard& shard : shards) {
-      GRADMILL_CHECK(shard.features == features && shard.amounts == amounts);
+      GRADMILL_CHECK(shard.features == features && shard.target_count == target_count);
       rows += shard.rows;
       for (std::size_t row = 0; row < shard.rows; ++row) {
         for (std::size_t k = 0; k < features; ++k) {
           x[static_cast<Eigen::Index>(k)] = shard.value(row, k);
         }
-        for (std::size_t k = 0; k < amounts; ++k) {
-          x[static_cast<Eigen::Index>(features + k)] = shard.targets[row * amounts + k];
+        for (std::size_t k = 0; k < target_count; ++k) {
+          x[static_cast<Eigen::Index>(features + k)] = shard.targets[row * target_count + k];
         }
         sum += term(x);
       }
@@ -41,55 +41,55 @@ Standardization standardization_of(std::span<const Shard> shards) {
   };
   const Eigen::ArrayXd mean = mean_of([](const auto& x) -> const auto& { return x; });
   Eigen::ArrayXd deviation = mean_of([&](const auto& x) { return (x - mean).square(); }).sqrt();
-  // A constant column, or one whose spread no double can hold, carries nothing.
+  // Do not scale a column that is constant or whose variance overflows.
   deviation = (deviation > 0 && deviation.isFinite()).select(deviation, 1);
   return {{mean.begin(), mean.end()}, {deviation.begin(), deviation.end()}};
 }
 
-bool changes_features(const Standardization& by, std::size_t features) {
+bool changes_features(const Standardization& stats, std::size_t features) {
   const auto differs = [&](const std::vector<double>& list, double from) {
     return std::any_of(list.begin(),
                        list.begin() + static_cast<std::ptrdiff_t>(std::min(features, list.size())),
-                       [&](double one) { return one != from; });
+                       [&](double value) { return value != from; });
   };
-  return differs(by.mean, 0) || differs(by.deviation, 1);
+  return differs(stats.mean, 0) || differs(stats.deviation, 1);
 }
 
 template <class T>
-std::vector<T> standardized_bytes(const Standardization& by, std::size_t features) {
-  std::vector<T> of_byte(by.empty() ? 0 : features * kByteValues);
-  for (std::size_t k = 0; k < features && !by.empty(); ++k) {
+std::vector<T> standardized_bytes(const Standardization& stats, std::size_t features) {
+  std::vector<T> byte_table(stats.empty() ? 0 : features * kByteValues);
+  for (std::size_t k = 0; k < features && !stats.empty(); ++k) {
     for (std::size_t byte = 0; byte < kByteValues; ++byte) {
-      of_byte[k * kByteValues + byte] = standardized<T>(static_cast<float>(byte), by, k);
+      byte_table[k * kByteValues + byte] = standardized<T>(static_cast<float>(byte), stats, k);
     }
   }
-  return of_byte;
+  return byte_table;
 }
 
 template <class T>
 void write_standardized(std::span<const std::uint8_t> row,
-                        const Standardization& by,
-                        std::span<const T> of_byte,
+                        const Standardization& stats,
+                        std::span<const T> byte_table,
                         T* target) {
-  if (!of_byte.empty()) {
+  if (!byte_table.empty()) {
     for (std::size_t k = 0; k < row.size(); ++k) {
-      target[k] = of_byte[k * kByteValues + row[k]];
+      target[k] = byte_table[k * kByteValues + row[k]];
     }
-  } else if (by.empty()) {
+  } else if (stats.empty()) {
     for (std::size_t k = 0; k < row.size(); ++k) {
       target[k] = static_cast<T>(row[k]);
     }
   } else {
     for (std::size_t k = 0; k < row.size(); ++k) {
-      target[k] = standardized<T>(row[k], by, k);
+      target[k] = standardized<T>(row[k], stats, k);
     }
   }
 }
 
 template <class T>
-void write_standardized(std::span<const float> row, const Standardization& by, T* target) {
+void write_standardized(std::span<const float> row, const Standardization& stats, T* target) {
   for (std::size_t k = 0; k < row.size(); ++k) {
-    target[k] = standardized<T>(row[k], by, k);
+    target[k] = standardized<T>(row[k], stats, k);
   }
 }
 
@@ -98,7 +98,7 @@ StandardizedRows<T>::StandardizedRows(const BorrowedShard& shard,
                                       const Standardization& standardization)
     : shard_(shard), standardization_(standardization) {
   if (shard.rows >= kByteValues && std::holds_alternative<const std::uint8_t*>(shard.values)) {
-    of_byte_ = standardized_bytes<T>(standardization, shard.features);
+    byte_table_ = standardized_bytes<T>(standardization, shard.features);
   }
 }
 
@@ -106,7 +106,8 @@ template <class T>
 void StandardizedRows<T>::write(std::size_t row, T* target) const {
   const std::size_t features = shard_.features;
   if (const auto* bytes = std::get_if<const std::uint8_t*>(&shard_.values)) {
-    write_standardized<T>({*bytes + row * features, features}, standardization_, of_byte_, target);
+    write_standardized<T>(
+        {*bytes + row * features, features}, standardization_, byte_table_, target);
   } else {
     const float* const floats = std::get<const float*>(shard_.values);
     write_standardized<T>({floats + row * features, features}, standardization_, target);

@@ -1,4 +1,4 @@
-// Columns brought to mean 0 and deviation 1.
+// Standardisation of columns to zero mean and unit variance.
 #pragma once
 
 #include <cstddef>
@@ -10,56 +10,57 @@
 
 namespace gradmill::ml {
 
-/// Each column becomes (x - mean) / deviation, in double, rounded once to the job's precision: the
-/// features of a row, and then its targets. Empty lists leave all as they are.
+/// Per-column statistics for the transform (x - mean) / deviation. Feature columns come first,
+/// followed by regression targets. Empty vectors mean the identity transform.
 struct Standardization {
-  std::vector<double> mean;       ///< One a column, finite.
-  std::vector<double> deviation;  ///< One a column, finite and above 0.
+  std::vector<double> mean;       ///< The mean of each column; finite.
+  std::vector<double> deviation;  ///< The standard deviation of each column; finite and positive.
 
   [[nodiscard]] bool empty() const { return mean.empty(); }
   friend bool operator==(const Standardization&, const Standardization&) = default;
 };
 
-/// Mean and deviation (of the population) of each column over all rows of all shards, in two
-/// passes, in double; the deviation of a constant column counts as 1. There is at least one row.
+/// Computes the mean and population standard deviation of each column over all shards, in two
+/// passes. A constant column gets a deviation of 1. There must be at least one row.
 [[nodiscard]] Standardization standardization_of(std::span<const Shard> shards);
 
-/// Whether the features do not stay as they are. Where rows have amounts, these always are
-/// standardized, and the lists are not empty.
-[[nodiscard]] bool changes_features(const Standardization& by, std::size_t features);
+/// Returns whether `stats` changes any of the first `features` columns. A non-empty standardisation
+/// may leave the features unchanged and scale only the regression targets.
+[[nodiscard]] bool changes_features(const Standardization& stats, std::size_t features);
 
-/// Column `column` of a row as the kernels of T see it.
+/// Standardises one value of `column` in double precision and rounds the result to T.
 template <class T>
-[[nodiscard]] T standardized(double value, const Standardization& by, std::size_t column) {
-  if (by.empty()) {
+[[nodiscard]] T standardized(double value, const Standardization& stats, std::size_t column) {
+  if (stats.empty()) {
     return static_cast<T>(value);
   }
-  return static_cast<T>((value - by.mean[column]) / by.deviation[column]);
+  return static_cast<T>((value - stats.mean[column]) / stats.deviation[column]);
 }
 
-/// What each byte becomes as each feature, [features][256]: for many rows that is cheaper than
-/// arithmetic. Empty where the features stay as they are.
+/// Returns a lookup table, [features][256], of the standardised value of every byte in every
+/// feature column. The table is empty if `stats` is empty.
 template <class T>
-[[nodiscard]] std::vector<T> standardized_bytes(const Standardization& by, std::size_t features);
+[[nodiscard]] std::vector<T> standardized_bytes(const Standardization& stats, std::size_t features);
 
-/// What a target was that is `value` to the kernels.
+/// Converts a standardised value of `column` back to its original units.
 template <class T>
-[[nodiscard]] double restored(T value, const Standardization& by, std::size_t column) {
+[[nodiscard]] double unstandardized(T value, const Standardization& stats, std::size_t column) {
   const auto exact = static_cast<double>(value);
-  return by.empty() ? exact : exact * by.deviation[column] + by.mean[column];
+  return stats.empty() ? exact : exact * stats.deviation[column] + stats.mean[column];
 }
 
-/// Writes a row of raw features as the kernels of T see it; `of_byte` is standardized_bytes(), or
-/// empty.
+/// Standardises one row of features into `target`. `byte_table` is the table from
+/// standardized_bytes(); if it is empty, the values are computed directly.
 template <class T>
 void write_standardized(std::span<const std::uint8_t> row,
-                        const Standardization& by,
-                        std::span<const T> of_byte,
+                        const Standardization& stats,
+                        std::span<const T> byte_table,
                         T* target);
 template <class T>
-void write_standardized(std::span<const float> row, const Standardization& by, T* target);
+void write_standardized(std::span<const float> row, const Standardization& stats, T* target);
 
-/// The standardized features of a shard, row by row; keeps references to both.
+/// Standardises a shard's features one row at a time. The shard and the standardisation must
+/// outlive this object.
 template <class T>
 class StandardizedRows {
  public:
@@ -71,7 +72,7 @@ class StandardizedRows {
  private:
   const BorrowedShard& shard_;
   const Standardization& standardization_;
-  std::vector<T> of_byte_;  // where that is worth it
+  std::vector<T> byte_table_;  // built only for byte shards with enough rows to amortise it
 };
 
 extern template class StandardizedRows<float>;

@@ -1,4 +1,4 @@
-// The shape of a multilayer perceptron, and where each tensor lies in its flat parameter block.
+// The layer sizes of an MLP and the layout of its flat parameter vector.
 #pragma once
 
 #include <cstddef>
@@ -7,26 +7,27 @@
 
 namespace gradmill::ml {
 
-/// Caps that every shape must keep; a hostile or mistaken shape is refused before any allocation.
+/// Limits on network size. They reject mistaken or malicious input before memory is allocated.
 inline constexpr std::size_t kLayersMax = 64;
 inline constexpr std::uint32_t kUnitsMax = 65'536;
 inline constexpr std::uint64_t kParametersMax = 100'000'000;
 
-/// Units of each layer, from the features to the outputs, which are classes or amounts: {16, 24,
-/// 26} for letters with h 24.
+/// The width of each layer of an MLP, from input to output. For example, {16, 24, 26} has 16
+/// features, 24 hidden units and 26 outputs.
 struct Topology {
   std::vector<std::uint32_t> units;
 
   [[nodiscard]] std::uint32_t features() const { return units.front(); }
   [[nodiscard]] std::uint32_t outputs() const { return units.back(); }
-  /// The outputs of a network that tells classes.
+  /// Returns the number of classes of a classifier, which equals outputs().
   [[nodiscard]] std::uint32_t classes() const { return units.back(); }
-  /// Layers of weights: one fewer than layers of units.
+  /// Returns the number of weight layers: the hidden layers plus the output layer.
   [[nodiscard]] std::size_t layers() const { return units.size() - 1; }
   friend bool operator==(const Topology&, const Topology&) = default;
 };
 
-/// One layer of weights in the flat block: `layers.N.weight` [out, in], then `layers.N.bias` [out].
+/// The location of one layer in the flat parameter vector: `layers.N.weight` [out, in], followed by
+/// `layers.N.bias` [out].
 struct LayerView {
   std::uint32_t in = 0;
   std::uint32_t out = 0;
@@ -34,16 +35,16 @@ struct LayerView {
   std::size_t bias = 0;    ///< Offset of bias [out], in elements.
 };
 
-/// The number of parameters, or 0 if the topology breaks a cap (too many layers, units or
-/// parameters, a layer without units, fewer than two layers of units).
+/// Returns the number of weights and biases, or 0 if the topology is invalid: it exceeds a size
+/// limit, has an empty layer, or lacks an input or output layer.
 [[nodiscard]] std::uint64_t parameter_count(const Topology& topology);
 
-/// The layers of a topology within the caps, in the order of the flat block, which is also the
-/// order of the model file's data.
+/// Returns the location of every layer in the flat parameter vector, from input to output. Model
+/// files use the same order. The topology must be valid.
 [[nodiscard]] std::vector<LayerView> layer_views(const Topology& topology);
 
-/// Floating-point operations of one sample in one pass forward and back, counted as the products
-/// alone.
+/// Returns the floating-point operations per sample of one forward and backward pass, counting
+/// only the matrix products.
 [[nodiscard]] double pass_flop(const Topology& topology);
 
 }  // namespace gradmill::ml

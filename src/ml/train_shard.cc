@@ -19,7 +19,7 @@ TrainingResult train_shard(const TrainingRule& rule,
 std::string initial_parameter_bytes(const TrainingRule& rule) {
   std::string bytes;
   for (std::uint32_t member = 0; member < network_count(rule); ++member) {
-    const TrainingRule own = rule_of_member(rule, member);
+    const TrainingRule own = member_rule(rule, member);
     bytes += rule.precision == Precision::kDouble
                  ? bytes_from<double>(initial_parameters<double>(own))
                  : bytes_from<float>(initial_parameters<float>(own));

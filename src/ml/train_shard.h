@@ -1,4 +1,4 @@
-// One task: training on one shard from given weights.
+// The entry point of a training task.
 #pragma once
 
 #include <stop_token>
@@ -11,16 +11,15 @@
 
 namespace gradmill::ml {
 
-/// Trains by `rule` from `parameters` (little endian, weight_bytes()); ensemble.h says how a
-/// member of an ensemble is trained.
+/// Trains on one shard, starting from `parameters` (weight_bytes() bytes, little endian), and
+/// returns the parameter update. For ensembles, see train_fit().
 ///
-/// kGd, each epoch: take the loss and its gradient over all rows; stop if the loss has changed by
-/// min_loss_change for 1500 rows, or less, since the epoch before; step by eta times the gradient.
-/// The others step by the mean gradient of a batch; the order of rows and the schedule go on over
-/// the rounds.
+/// Full-batch gradient descent takes one step per epoch along the summed gradient, and stops early
+/// when the loss converges. The other optimisers use the mean gradient of each mini-batch; their
+/// row order and learning rate schedule continue from one round to the next.
 ///
-/// The bits depend on the rule, the samples, the parameters and the position alone, not on
-/// `threads`. Looks at `stop` between steps, and within those of large networks.
+/// The result is bit-identical for any number of `threads`. `stop` is checked between steps, and
+/// also within the steps of large networks.
 [[nodiscard]] TrainingResult train_shard(const TrainingRule& rule,
                                          const Samples& samples,
                                          std::string_view parameters,
@@ -28,7 +27,7 @@ namespace gradmill::ml {
                                          int threads,
                                          const std::stop_token& stop);
 
-/// The initial parameters of a job, little endian, in the rule's precision.
+/// Returns the initial parameters of all networks of a job, little endian, in the rule's precision.
 [[nodiscard]] std::string initial_parameter_bytes(const TrainingRule& rule);
 
 }  // namespace gradmill::ml

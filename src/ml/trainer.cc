@@ -24,11 +24,11 @@ class Trainer::Impl {
                                      const std::stop_token& stop) const {
     const std::vector<T> start = parameters_from<T>(bytes);
     std::vector<T> parameters = start;
-    std::vector<T> descent(parameters.size());
+    std::vector<T> negative_gradient(parameters.size());
     BlockKernel<T> kernel(rule.topology, rule.activation, threads_);
-    TrainingResult result =
-        descend_full_batches<T>(rule, samples.rows(), parameters, descent, stop, [&] {
-          return kernel.pass(samples, parameters, descent);
+    TrainingResult result = full_batch_gradient_descent<T>(
+        rule, samples.rows(), parameters, negative_gradient, stop, [&] {
+          return kernel.pass(samples, parameters, negative_gradient);
         });
     set_delta<T>(result, start, parameters);
     return result;
@@ -50,7 +50,7 @@ class Trainer::Impl {
   template <class T>
   BatchTrainer<T>& batches(const TrainingRule& rule) {
     auto* const last = std::get_if<BatchTrainer<T>>(&last_);
-    if (last != nullptr && last->suits(rule)) {
+    if (last != nullptr && last->is_compatible(rule)) {
       return *last;
     }
     return last_.emplace<BatchTrainer<T>>(rule, threads_);
@@ -60,7 +60,7 @@ class Trainer::Impl {
   std::variant<std::monostate, BatchTrainer<float>, BatchTrainer<double>> last_;
 };
 
-Trainer::Trainer(int threads) : kept_(std::make_unique<Impl>(threads)) {}
+Trainer::Trainer(int threads) : impl_(std::make_unique<Impl>(threads)) {}
 Trainer::Trainer(Trainer&&) noexcept = default;
 Trainer& Trainer::operator=(Trainer&&) noexcept = default;
 Trainer::~Trainer() = default;
@@ -71,7 +71,7 @@ TrainingResult Trainer::train(const TrainingRule& rule,
                               const TaskPosition& position,
                               const std::stop_token& stop) {
   return std::visit(
-      [&](const auto& layout) { return kept_->train(rule, layout, parameters, position, stop); },
+      [&](const auto& layout) { return impl_->train(rule, layout, parameters, position, stop); },
       samples.layout);
 }
 

@@ -1,4 +1,4 @@
-// Tasks one after the other, with memory that stays between them.
+// Runs consecutive training tasks without reallocating memory.
 #pragma once
 
 #include <memory>
@@ -11,11 +11,11 @@
 
 namespace gradmill::ml {
 
-/// train_shard() for one who calls it again and again, mostly for the same job: keeps the
-/// workspaces of the last network. Not thread-safe.
+/// A stateful form of train_shard() that reuses its buffers while consecutive tasks have the same
+/// architecture and optimiser. Not thread-safe.
 class Trainer {
  public:
-  /// Each call uses up to `threads` threads.
+  /// Creates a trainer that uses up to `threads` threads per task.
   explicit Trainer(int threads);
   Trainer(Trainer&&) noexcept;
   Trainer& operator=(Trainer&&) noexcept;
@@ -29,7 +29,7 @@ class Trainer {
 
  private:
   class Impl;
-  std::unique_ptr<Impl> kept_;
+  std::unique_ptr<Impl> impl_;
 };
 
 }  // namespace gradmill::ml

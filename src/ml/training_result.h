@@ -1,4 +1,4 @@
-// What comes of a task.
+// The result of a training task.
 #pragma once
 
 #include <cstdint>
@@ -6,15 +6,16 @@
 
 namespace gradmill::ml {
 
-/// What a task returns.
+/// The parameter update and statistics produced by one training task.
 struct TrainingResult {
   std::string delta;         ///< New parameters minus old, little endian, in the rule's precision.
-  std::uint32_t epochs = 0;  ///< Whole passes over the shard.
-  std::uint64_t steps = 0;   ///< Steps of the optimiser.
-  /// kGd: summed cross-entropy of the last pass, before its step if any. Else the mean over the
-  /// rows of all steps, each before its step, times the rows of the shard.
+  std::uint32_t epochs = 0;  ///< The number of complete passes over the shard.
+  std::uint64_t steps = 0;   ///< The number of optimiser steps.
+  /// The training loss, summed over the shard. For full-batch gradient descent it is the loss of
+  /// the last forward pass. Otherwise it is the mean per-row loss of all batches times the row
+  /// count.
   double loss = 0;
-  bool cancelled = false;  ///< Stopped on request: the rest means nothing.
+  bool cancelled = false;  ///< Training was stopped on request; the other fields are unspecified.
   bool diverged = false;   ///< The loss or the parameters are no longer finite.
 };
 

@@ -1,4 +1,4 @@
-// What a task does with its shard: everything that decides the bits of a delta besides the data.
+// The training configuration: everything besides the data that determines a task's result.
 #pragma once
 
 #include <cstdint>
@@ -9,100 +9,105 @@
 
 namespace gradmill::ml {
 
-/// The arithmetic of a job: its weights, deltas and kernels.
+/// The floating-point type of a job's weights, updates and arithmetic.
 enum class Precision { kFloat, kDouble };
 
-/// The function of the hidden units.
+/// The activation function of the hidden layers.
 enum class Activation {
   kRelu,
   kTanh,
   kSigmoid,
-  /// The course's Python program: identity forward, masked by (pre-activation >= 0) backward. For
-  /// one hidden layer.
+  /// Reproduces the original Python implementation: the identity in the forward pass, but
+  /// ReLU's derivative in the backward pass. Intended for networks with one hidden layer.
   kMlPy,
 };
 
-/// How a task moves its weights. Each task starts from a zero state.
+/// The optimiser used within a training task. Its state is reset at the start of each task.
 enum class Optimizer {
-  kGd,        ///< The course's: one step a pass over the shard, by the summed gradient.
-  kSgd,       ///< A step a batch, by the mean gradient.
-  kMomentum,  ///< kSgd with Nesterov momentum.
+  kGd,        ///< Full-batch gradient descent: one step per epoch along the summed gradient.
+  kSgd,       ///< Stochastic gradient descent: one step per mini-batch along the mean gradient.
+  kMomentum,  ///< Stochastic gradient descent with Nesterov momentum.
   kAdam,      ///< Adam with decoupled weight decay (Loshchilov and Hutter 2019).
 };
 
-/// The factor on eta over the whole job.
+/// The learning rate schedule: a multiplier that varies over the whole job.
 enum class Schedule {
   kConstant,
-  kCosine,    ///< From 1 down to 0 along half a cosine.
-  kOneCycle,  ///< Up from 1/25 to 1 over the first 30 %, down to 1e-4/25, both along half a cosine.
+  kCosine,    ///< Cosine annealing from 1 to 0.
+  kOneCycle,  ///< Cosine warm-up from 1/25 to 1 over the first 30 %, then annealing to 1e-4/25.
 };
 
-/// The training rule of one job. What its numbers may be is in hyperparameters.cc.
+/// The architecture and hyperparameters of a training job. hyperparameters.cc has the valid ranges.
 struct TrainingRule {
   Topology topology{};
   Objective objective = Objective::kCrossEntropy;
   Activation activation = Activation::kRelu;
   Precision precision = Precision::kFloat;
   Optimizer optimizer = Optimizer::kGd;
-  double eta = 0;                     ///< Step: per summed gradient for kGd, else per mean.
-  std::uint32_t epochs = 0;           ///< Passes over the shard a round; 0 where steps are given.
-  std::uint32_t steps_per_round = 0;  ///< Steps a round instead of epochs; 0 where epochs are.
-  std::uint32_t batch_size = 0;       ///< Rows of a step; 0 for kGd, which takes them all.
+  /// Multiplies the summed gradient in full-batch gradient descent, and the mean gradient
+  /// otherwise.
+  double learning_rate = 0;
+  std::uint32_t epochs = 0;           ///< Epochs per round; 0 if steps_per_round is set.
+  std::uint32_t steps_per_round = 0;  ///< Optimiser steps per round; 0 if epochs is set.
+  std::uint32_t batch_size = 0;       ///< Rows per mini-batch; 0 for full-batch gradient descent.
   double momentum = 0.9;
-  double weight_decay = 0;     ///< Decoupled, on weights and not on biases.
-  double label_smoothing = 0;  ///< s: the target is (1 - s) onehot + s / classes.
-  double dropout = 0;  ///< Share of the hidden units that a step leaves out, anew for each row.
+  double weight_decay = 0;     ///< Decoupled weight decay; not applied to biases.
+  double label_smoothing = 0;  ///< With smoothing s, the target is (1 - s) * one_hot + s / classes.
+  double dropout = 0;          ///< The probability of dropping a hidden unit, per row and step.
   Schedule schedule = Schedule::kConstant;
-  double min_loss_change = 0.2;       ///< kGd: when a task stops early; see full_batch.h.
-  std::uint64_t seed = 1;             ///< Of the initial weights and the order of rows.
-  Standardization standardization{};  ///< Of the columns; none by default.
-  /// Networks of an ensemble, each trained once, without its fold of the rows; 0: one network,
-  /// trained in rounds.
+  double min_loss_change = 0.2;       ///< Convergence tolerance of full-batch gradient descent.
+  std::uint64_t seed = 1;             ///< Seeds weight initialisation, shuffling and dropout.
+  Standardization standardization{};  ///< Scaling of features and targets; none by default.
+  /// The number of ensemble members, each of which holds out one cross-validation fold. If 0, a
+  /// single network is trained in rounds of federated averaging.
   std::uint32_t members = 0;
-  /// eta is the step of biases, and of a layer with so many inputs; one with n takes sqrt(this / n)
-  /// of it, so that one eta suits 4 inputs and 500 (Holzmueller et al. 2024). 0: all take eta.
-  std::uint32_t eta_inputs = 0;
-  double dropout_fade = 0;  ///< The last share of the job, in which dropout falls to 0 by a cosine.
-  std::uint32_t search = 0;  ///< Candidates among which an ensemble chooses its members: search.h.
-  /// Members begin with larger weights for the features that are no bins: this share of those in a
-  /// network without bins. So they learn the trend of a column before its steps. 0: all are alike.
+  /// The reference fan-in for per-layer learning rates (Holzmueller et al. 2024). The learning rate
+  /// of weights with fan-in n is multiplied by sqrt(this value / n), so that one setting suits both
+  /// narrow and wide layers. Biases are not affected. 0 disables the scaling.
+  std::uint32_t learning_rate_fan_in = 0;
+  double dropout_fade = 0;   ///< The final fraction of training over which dropout anneals to 0.
+  std::uint32_t search = 0;  ///< The number of hyperparameter search candidates; 0 disables search.
+  /// Enlarges an ensemble member's initial weights for inputs that are not piecewise-linear bins,
+  /// so that it learns a column's overall trend before its detail. At 1, those weights are as large
+  /// as in a network without bins. They are never reduced, so 0 has no effect.
   double smooth_start = 0;
 
   friend bool operator==(const TrainingRule&, const TrainingRule&) = default;
 };
 
-/// Caps of a task's length: passes, steps, rows of a step.
+/// Upper limits on epochs per round, steps per round and batch size.
 inline constexpr std::uint32_t kEpochsMax = 1'000'000'000;
 inline constexpr std::uint32_t kStepsMax = 1'000'000'000;
 inline constexpr std::uint32_t kBatchMax = 1'000'000'000;
-/// Cap of the networks of a model.
+/// Upper limits on the number of ensemble members and of search candidates.
 inline constexpr std::uint32_t kMembersMax = 64;
 inline constexpr std::uint32_t kCandidatesMax = 1024;
-/// Candidates of a search that are trained on all folds.
+/// The number of search candidates that are trained on every fold and form the final ensemble.
 inline constexpr std::uint32_t kFinalists = 3;
 
-/// Where in its job a task is. Rounds count from 1.
+/// Identifies a task within its job: its one-based round, the total rounds, and its shard index.
 struct TaskPosition {
   std::uint32_t round = 1;
   std::uint32_t rounds = 1;
   std::uint32_t shard = 0;
 };
 
-/// Bytes of one parameter.
+/// Returns the size of one parameter in bytes.
 [[nodiscard]] constexpr std::uint32_t element_bytes(Precision precision) {
   return precision == Precision::kFloat ? 4 : 8;
 }
 
-/// Bytes of the parameters of one network.
+/// Returns the size of one network's parameters in bytes.
 [[nodiscard]] inline std::uint64_t network_bytes(const TrainingRule& rule) {
   return parameter_count(rule.topology) * element_bytes(rule.precision);
 }
 
-/// Networks of a job. Its weights are their parameters, one network after the other.
+/// Returns the number of networks in the trained model: 1 unless the model is an ensemble.
 [[nodiscard]] inline std::uint32_t network_count(const TrainingRule& rule) {
   return rule.members == 0 ? 1 : rule.members * (rule.search == 0 ? 1 : kFinalists);
 }
 
+/// Returns the size in bytes of a job's weights: the concatenated parameters of all its networks.
 [[nodiscard]] inline std::uint64_t weight_bytes(const TrainingRule& rule) {
   return network_count(rule) * network_bytes(rule);
 }

@@ -1,4 +1,4 @@
-// How many threads have lately come to work at one loop.
+// An estimate of how many threads are actually available to parallel loops.
 #pragma once
 
 #include <algorithm>
@@ -6,31 +6,33 @@
 
 namespace gradmill::ml {
 
-/// Where processors are fewer than threads, or busy, most threads never get a piece. Work that
-/// costs more the finer it is cut should then not be cut for all of them. Not thread-safe.
+/// Tracks how many threads took part in recent parallel loops. When the CPUs are oversubscribed,
+/// most threads never claim any work, so splitting a loop for all of them only adds overhead. Not
+/// thread-safe.
 class Turnout {
  public:
-  /// At first all `threads` are expected.
-  explicit Turnout(int threads) : before_(threads) {}
+  /// Initially assumes that all `threads` threads are available.
+  explicit Turnout(int threads) : previous_peak_(threads) {}
 
-  /// So many threads had a piece of one loop, the caller among them.
-  void add(int came) {
-    lately_ = std::max(lately_, came);
+  /// Records how many threads, including the calling thread, took part in one loop.
+  void add(int participants) {
+    current_peak_ = std::max(current_peak_, participants);
     if (++loops_ == kLoops) {
-      before_ = std::exchange(lately_, 1);
+      previous_peak_ = std::exchange(current_peak_, 1);
       loops_ = 0;
     }
   }
 
-  /// Twice the most that came to one of the last loops, so that more can show that they would.
-  [[nodiscard]] int parts() const { return 2 * std::max(before_, lately_); }
+  /// Returns how many parts to split the next loop into: twice the recent peak thread count, so
+  /// that the estimate can grow when more threads become available.
+  [[nodiscard]] int parts() const { return 2 * std::max(previous_peak_, current_peak_); }
 
-  /// A loop is remembered for at least so many: most are too short for all threads to wake.
+  /// The length of the observation window in loops. Most single loops end before all threads wake.
   static constexpr int kLoops = 32;
 
  private:
-  int before_;
-  int lately_ = 1;
+  int previous_peak_;
+  int current_peak_ = 1;
   int loops_ = 0;
 };
 

@@ -13,19 +13,20 @@
 #include "base/number.h"
 #include "base/plain_text.h"
 #include "program/completion.h"
+#include "program/suggestion.h"
 
 namespace gradmill::program {
 namespace {
 
 namespace po = boost::program_options;
 
-[[noreturn]] void refuse(const std::string& name,
-                         const std::string& value,
-                         const std::string& wanted) {
-  throw invalid_input(name + ": " + in_quotes(value) + " is not " + wanted);
+[[noreturn]] void throw_invalid_value(const std::string& name,
+                                      const std::string& value,
+                                      const std::string& expected) {
+  throw invalid_input(name + ": " + in_quotes(value) + " is not " + expected);
 }
 
-/// What stands between the commas.
+/// Splits a comma-separated list, keeping empty elements.
 std::vector<std::string> split(const std::string& value) {
   std::vector<std::string> elements;
   for (std::size_t begin = 0; begin <= value.size();) {
@@ -39,23 +40,23 @@ std::vector<std::string> split(const std::string& value) {
 template <class T>
 void add_once(std::vector<T>& list, T value, const std::string& name, const std::string& text) {
   if (std::find(list.begin(), list.end(), value) != list.end()) {
-    throw invalid_input(name + ": " + in_quotes(text) + " is there twice");
+    throw invalid_input(name + ": " + in_quotes(text) + " is listed twice");
   }
   list.push_back(std::move(value));
 }
 
 template <class T>
-T whole_number(const std::string& name, const std::string& value, T least, T most) {
+T parse_bounded_integer(const std::string& name, const std::string& value, T min, T max) {
   const std::optional<T> number = parse_integer<T>(value);
-  if (!number || *number < least || *number > most) {
-    refuse(name,
-           value,
-           "a whole number from " + std::to_string(least) + " to " + std::to_string(most));
+  if (!number || *number < min || *number > max) {
+    throw_invalid_value(
+        name, value, "an integer from " + std::to_string(min) + " to " + std::to_string(max));
   }
   return *number;
 }
 
-// The library's texts put values where a word of the line has their placeholders, and never end.
+// Boost expands %placeholders% in its error messages and loops forever if the offending argument
+// itself contains a placeholder, so such option names must not reach it.
 void check_names(const std::vector<std::string>& words, const std::string& program) {
   for (const std::string& word : words) {
     const std::string name = word.substr(0, word.find('='));
@@ -66,13 +67,12 @@ void check_names(const std::vector<std::string>& words, const std::string& progr
   }
 }
 
-/// The library's text, unless it might not end.
+/// Returns Boost's error message, unless formatting it could loop forever (see check_names()).
 std::string text_of(const po::error& error, const std::vector<std::string>& words) {
   const auto unsafe = std::find_if(words.begin(), words.end(), [](const std::string& word) {
     return word.starts_with("--") && word.find('%') != std::string::npos;
   });
-  return unsafe == words.end() ? plain_line(error.what())
-                               : "cannot understand " + in_quotes(*unsafe);
+  return unsafe == words.end() ? plain_line(error.what()) : "cannot parse " + in_quotes(*unsafe);
 }
 
 }  // namespace
@@ -85,7 +85,7 @@ std::string in_quotes(const std::string& value) {
 const std::string& Arguments::text(const std::string& name) const {
   const std::string& value = values_.at(name);
   if (value.empty() && given(name)) {
-    throw invalid_input(name + ": is empty");
+    throw invalid_input(name + ": must not be empty");
   }
   return value;
 }
@@ -96,39 +96,40 @@ bool Arguments::has(const std::string& name) const {
 }
 
 std::uint64_t Arguments::integer(const std::string& name,
-                                 std::uint64_t least,
-                                 std::uint64_t most) const {
-  return whole_number(name, values_.at(name), least, most);
+                                 std::uint64_t min,
+                                 std::uint64_t max) const {
+  return parse_bounded_integer(name, values_.at(name), min, max);
 }
 
 std::int64_t Arguments::signed_integer(const std::string& name,
-                                       std::int64_t least,
-                                       std::int64_t most) const {
-  return whole_number(name, values_.at(name), least, most);
+                                       std::int64_t min,
+                                       std::int64_t max) const {
+  return parse_bounded_integer(name, values_.at(name), min, max);
 }
 
 std::vector<std::uint64_t> Arguments::integers(const std::string& name,
-                                               std::uint64_t least,
-                                               std::uint64_t most,
-                                               std::size_t count_most) const {
+                                               std::uint64_t min,
+                                               std::uint64_t max,
+                                               std::size_t max_count) const {
   const std::string& value = values_.at(name);
   const auto commas = static_cast<std::size_t>(std::count(value.begin(), value.end(), ','));
-  const auto refuse_list = [&] {
-    refuse(name,
-           value,
-           "a whole number from " + std::to_string(least) + " to " + std::to_string(most) +
-               ", or up to " + std::to_string(count_most) + " of them with commas between");
+  const auto throw_invalid_list = [&] {
+    throw_invalid_value(name,
+                        value,
+                        "an integer from " + std::to_string(min) + " to " + std::to_string(max) +
+                            ", or a comma-separated list of up to " + std::to_string(max_count) +
+                            " of them");
   };
-  if (commas >= count_most) {
-    refuse_list();
+  if (commas >= max_count) {
+    throw_invalid_list();
   }
   std::vector<std::uint64_t> numbers;
   for (std::size_t begin = 0; begin <= value.size();) {
     const std::size_t end = std::min(value.find(',', begin), value.size());
     const auto number =
         parse_integer<std::uint64_t>(std::string_view(value).substr(begin, end - begin));
-    if (!number || *number < least || *number > most) {
-      refuse_list();
+    if (!number || *number < min || *number > max) {
+      throw_invalid_list();
     }
     numbers.push_back(*number);
     begin = end + 1;
@@ -140,7 +141,7 @@ double Arguments::number(const std::string& name, const NumberRange& range) cons
   const std::string& value = values_.at(name);
   const std::optional<double> number = range.parse(value);
   if (!number) {
-    refuse(name, value, range.in_words());
+    throw_invalid_value(name, value, range.in_words());
   }
   return *number;
 }
@@ -148,7 +149,7 @@ double Arguments::number(const std::string& name, const NumberRange& range) cons
 std::chrono::milliseconds Arguments::duration(const std::string& name) const {
   static constexpr std::array<std::pair<std::string_view, double>, 3> kUnits = {
       {{"ms", 1.0}, {"s", 1000.0}, {"min", 60'000.0}}};
-  constexpr double kMost = 1e12;  // some 30 years, in ms
+  constexpr double kMaxMilliseconds = 1e12;  // About 30 years, in milliseconds.
   const std::string& value = values_.at(name);
   for (const auto& [unit, factor] : kUnits) {
     if (!value.ends_with(unit)) {
@@ -156,15 +157,15 @@ std::chrono::milliseconds Arguments::duration(const std::string& name) const {
     }
     const std::string_view digits = std::string_view(value).substr(0, value.size() - unit.size());
     const std::optional<double> number = parse_real<double>(digits);
-    if (number && *number * factor > kMost) {
+    if (number && *number * factor > kMaxMilliseconds) {
       throw invalid_input(name + ": " + in_quotes(value) +
-                          " is too long; the longest is 16666666min");
+                          " is too long; the maximum is 16666666min");
     }
     if (number && *number >= 0) {
       return std::chrono::milliseconds(std::llround(*number * factor));
     }
   }
-  refuse(name, value, "a duration such as 50ms, 3s or 2min");
+  throw_invalid_value(name, value, "a duration such as 50ms, 3s or 2min");
 }
 
 const std::string& Arguments::choice(const std::string& name,
@@ -173,23 +174,24 @@ const std::string& Arguments::choice(const std::string& name,
   if (std::find(choices.begin(), choices.end(), value) != choices.end()) {
     return value;
   }
-  std::string wanted;
+  std::string expected;
   for (const std::string_view one : choices) {
-    wanted += (wanted.empty() ? "" : " or ") + std::string(one);
+    const char* const separator = one == choices.back() ? " or " : ", ";
+    expected += (expected.empty() ? "" : separator) + std::string(one);
   }
-  refuse(name, value, wanted);
+  throw_invalid_value(name, value, expected);
 }
 
 std::string Arguments::host(const std::string& name) const {
   return std::string(without_brackets(text(name)));
 }
 
-Address Arguments::address(const std::string& name, const std::string& wanted) const {
+Address Arguments::address(const std::string& name, const std::string& expected) const {
   const std::string& value = values_.at(name);
   if (const std::optional<Address> address = parse_address(value)) {
     return *address;
   }
-  refuse(name, value, wanted);
+  throw_invalid_value(name, value, expected);
 }
 
 Address Arguments::address(const std::string& name, std::uint16_t port) const {
@@ -198,11 +200,12 @@ Address Arguments::address(const std::string& name, std::uint16_t port) const {
   if (has_brackets || value.find(':') == std::string::npos) {
     return {std::string(without_brackets(value)), port};
   }
-  // Without brackets nothing tells a port from the end of an IPv6 address.
+  // Without brackets, a port cannot be distinguished from the last group of an IPv6 address.
   const bool is_ambiguous = value.front() != '[' && value.find(':') != value.rfind(':');
   const std::optional<Address> address = parse_address(value);
   if (!address || is_ambiguous) {
-    refuse(name, value, std::string("HOST or HOST:PORT") + (is_ambiguous ? "; write [IPV6]" : ""));
+    throw_invalid_value(
+        name, value, std::string("HOST or HOST:PORT") + (is_ambiguous ? "; write [IPV6]" : ""));
   }
   return *address;
 }
@@ -212,7 +215,7 @@ std::vector<std::string> Arguments::names(const std::string& name) const {
   std::vector<std::string> list;
   for (const std::string& element : split(value)) {
     if (element.empty() || !is_plain_text(element)) {
-      refuse(name, value, "one or more names with commas between");
+      throw_invalid_value(name, value, "a comma-separated list of names");
     }
     add_once(list, element, name, element);
   }
@@ -224,7 +227,7 @@ std::vector<Address> Arguments::addresses(const std::string& name) const {
   for (const std::string& element : split(values_.at(name))) {
     const std::optional<Address> address = parse_address(element);
     if (!address) {
-      refuse(name, element, "HOST:PORT");
+      throw_invalid_value(name, element, "HOST:PORT");
     }
     add_once(list, *address, name, element);
   }
@@ -233,7 +236,7 @@ std::vector<Address> Arguments::addresses(const std::string& name) const {
 
 CommandLine::CommandLine(std::string program, std::string purpose)
     : program_(std::move(program)), purpose_(std::move(purpose)) {
-  flag("--help", "show this and exit");
+  flag("--help", "show this help and exit");
   flag("--version", "show the version and exit");
 }
 
@@ -257,10 +260,15 @@ CommandLine& CommandLine::group(const std::string& heading) {
 
 CommandLine& CommandLine::option(const std::string& name,
                                  const std::string& value,
-                                 std::optional<std::string> fallback,
+                                 std::optional<std::string> default_value,
                                  const std::string& help) {
-  options_.push_back({name, value, std::move(fallback), help, group_, {}});
+  options_.push_back({name, value, std::move(default_value), help, group_, {}});
   option_is_last_ = true;
+  return *this;
+}
+
+CommandLine& CommandLine::alias(const std::string& name) {
+  aliases_[name] = options_.back().name;
   return *this;
 }
 
@@ -276,17 +284,34 @@ CommandLine& CommandLine::flag(const std::string& name, const std::string& help)
   return *this;
 }
 
+CommandLine& CommandLine::prologue(const std::string& text) {
+  prologue_ = text;
+  return *this;
+}
+
 CommandLine& CommandLine::epilogue(const std::string& text) {
   epilogue_ = text;
   return *this;
 }
 
-std::optional<Arguments> CommandLine::parse(const std::vector<std::string>& words) const {
-  answer_completion(words);
-  po::options_description accepted;
+std::vector<std::string_view> CommandLine::option_names() const {
+  std::vector<std::string_view> names;
+  names.reserve(options_.size() + aliases_.size());
   for (const Option& option : options_) {
-    const std::string name = option.name.substr(2);
-    if (option.value.empty()) {
+    names.emplace_back(option.name);
+  }
+  for (const auto& entry : aliases_) {
+    names.emplace_back(entry.first);
+  }
+  return names;
+}
+
+std::map<std::string, std::vector<std::string>> CommandLine::tokenize(
+    const std::vector<std::string>& words) const {
+  po::options_description accepted;
+  for (const std::string_view spelling : option_names()) {
+    const std::string name(spelling.substr(2));
+    if (find_option(std::string(spelling))->value.empty()) {
       accepted.add_options()(name.c_str(), "");
     } else {
       accepted.add_options()(name.c_str(), po::value<std::string>(), "");
@@ -295,33 +320,49 @@ std::optional<Arguments> CommandLine::parse(const std::vector<std::string>& word
   accepted.add_options()("positional", po::value<std::vector<std::string>>(), "");
   po::positional_options_description everything;
   everything.add("positional", -1);
-  // Without short options, so that -1 where a number belongs is a bad number, and without guessing,
-  // so that a script does not break when an option is added.
+  // Short options are disabled so that "-1" is parsed as a number. Abbreviations are disabled so
+  // that adding an option cannot break a script.
   constexpr int kStyle = po::command_line_style::allow_long |
                          po::command_line_style::long_allow_next |
                          po::command_line_style::long_allow_adjacent;
   check_names(words, program_);
-  po::variables_map parsed;
+  const std::string see_help = "see " + program_ + " --help";
+  std::map<std::string, std::vector<std::string>> values;
   try {
-    po::store(
-        po::command_line_parser(words).options(accepted).positional(everything).style(kStyle).run(),
-        parsed);
+    const po::parsed_options parsed =
+        po::command_line_parser(words).options(accepted).positional(everything).style(kStyle).run();
+    for (const po::option& item : parsed.options) {
+      const Option* const option = find_option("--" + item.string_key);
+      if (option == nullptr) {
+        values[""].insert(values[""].end(), item.value.begin(), item.value.end());
+      } else if (!values.emplace(option->name, item.value).second) {
+        throw invalid_input("option '" + option->name + "' cannot be specified more than once; " +
+                            see_help);
+      }
+    }
+  } catch (const po::unknown_option& error) {
+    const std::string word = error.get_option_name();
+    throw invalid_input(text_of(error, words) + "; " +
+                        suggestion_or(word.substr(0, word.find('=')), option_names(), see_help));
   } catch (const po::error& error) {
-    throw invalid_input(text_of(error, words) + "; see " + program_ + " --help");
+    throw invalid_input(text_of(error, words) + "; " + see_help);
   }
-  if (parsed.count("help") > 0) {
+  return values;
+}
+
+std::optional<Arguments> CommandLine::parse(const std::vector<std::string>& words) const {
+  throw_if_completing(words);
+  std::map<std::string, std::vector<std::string>> parsed = tokenize(words);
+  if (parsed.contains("--help")) {
     std::cout << help();
     return std::nullopt;
   }
-  if (parsed.count("version") > 0) {
+  if (parsed.contains("--version")) {
     std::cout << program_ << ' ' << GRADMILL_VERSION << '\n';
     return std::nullopt;
   }
   Arguments arguments;
-  std::vector<std::string> values;
-  if (parsed.count("positional") > 0) {
-    values = parsed["positional"].as<std::vector<std::string>>();
-  }
+  const std::vector<std::string>& values = parsed[""];
   if (values.size() > positionals_.size()) {
     throw invalid_input("unexpected argument " + in_quotes(values[positionals_.size()]) + "; see " +
                         program_ + " --help");
@@ -329,7 +370,7 @@ std::optional<Arguments> CommandLine::parse(const std::vector<std::string>& word
   for (std::size_t n = 0; n < positionals_.size(); ++n) {
     if (n >= values.size()) {
       if (n < required_) {
-        throw invalid_input(positionals_[n].name + " is missing; see " + program_ + " --help");
+        throw invalid_input(positionals_[n].name + " is required; see " + program_ + " --help");
       }
       break;
     }
@@ -337,13 +378,13 @@ std::optional<Arguments> CommandLine::parse(const std::vector<std::string>& word
     arguments.given_[positionals_[n].name] = true;
   }
   for (const Option& option : options_) {
-    const std::string name = option.name.substr(2);
-    if (parsed.count(name) > 0) {
+    const auto given = parsed.find(option.name);
+    if (given != parsed.end()) {
       arguments.given_[option.name] = true;
     }
     if (!option.value.empty()) {
       arguments.values_[option.name] =
-          parsed.count(name) > 0 ? parsed[name].as<std::string>() : option.fallback.value_or("");
+          given != parsed.end() ? given->second.at(0) : option.default_value.value_or("");
     }
   }
   return arguments;
@@ -364,7 +405,7 @@ std::string CommandLine::help() const {
   for (const Option& one : options_) {
     width = std::max(width, left(one).size());
   }
-  text << " [options]\n\n" << purpose_ << "\n\n";
+  text << " [options]\n\n" << purpose_ << "\n\n" << (prologue_.empty() ? "" : prologue_ + "\n");
   const auto line = [&](const std::string& what, const std::string& help) {
     text << "  " << what << std::string(width + 2 - what.size(), ' ') << help << '\n';
   };
@@ -379,7 +420,9 @@ std::string CommandLine::help() const {
       text << '\n' << group << ":\n";
     }
     line(left(one),
-         one.help + (one.fallback.value_or("").empty() ? "" : " (default " + *one.fallback + ")"));
+         one.help + (one.default_value.value_or("").empty()
+                         ? ""
+                         : " (default: " + *one.default_value + ")"));
   }
   text << (epilogue_.empty() ? "" : "\n" + epilogue_);
   return text.str();

@@ -1,4 +1,4 @@
-// Command lines: positional arguments, options, and values that are checked strictly.
+// Command-line parsing with strict validation of values, built on Boost.Program_options.
 #pragma once
 
 #include <chrono>
@@ -16,46 +16,50 @@
 
 namespace gradmill::program {
 
-/// The beginning of what the user wrote, in quotes, fit for one line of a terminal.
+/// Quotes user input for an error message, escaping control characters and truncating long values.
 [[nodiscard]] std::string in_quotes(const std::string& value);
 
-/// A parsed command line. Getters take the name of a positional argument (`<port>`) or an option
-/// (`--seed`), and throw Error(kInvalidInput) that names it, its value and what is allowed.
+/// A parsed command line.
+///
+/// Each getter takes the name of a positional argument (`<port>`) or an option (`--seed`). If the
+/// value is invalid, it throws Error(kInvalidInput) with the name, the value and the expected form.
 class Arguments {
  public:
-  /// Whether the user gave it, as opposed to its default.
+  /// Returns true if the user specified the argument; a default value does not count.
   [[nodiscard]] bool given(const std::string& name) const { return given_.contains(name); }
   [[nodiscard]] bool flag(const std::string& name) const { return given(name); }
-  /// Whether it is there, given or by default.
+  /// Returns true if the argument has a non-empty value, either specified or by default.
   [[nodiscard]] bool has(const std::string& name) const;
+  /// Returns the value or its default. An explicitly specified empty string is invalid.
   [[nodiscard]] const std::string& text(const std::string& name) const;
+  /// Parses an integer in the inclusive range from `min` to `max`.
   [[nodiscard]] std::uint64_t integer(const std::string& name,
-                                      std::uint64_t least,
-                                      std::uint64_t most) const;
+                                      std::uint64_t min,
+                                      std::uint64_t max) const;
   [[nodiscard]] std::int64_t signed_integer(const std::string& name,
-                                            std::int64_t least,
-                                            std::int64_t most) const;
-  /// Whole numbers with commas between, at most `count_most` of them.
+                                            std::int64_t min,
+                                            std::int64_t max) const;
+  /// Parses a comma-separated list of at most `max_count` integers.
   [[nodiscard]] std::vector<std::uint64_t> integers(const std::string& name,
-                                                    std::uint64_t least,
-                                                    std::uint64_t most,
-                                                    std::size_t count_most) const;
+                                                    std::uint64_t min,
+                                                    std::uint64_t max,
+                                                    std::size_t max_count) const;
   [[nodiscard]] double number(const std::string& name, const NumberRange& range) const;
-  /// A number with ms, s or min.
+  /// Parses a non-negative number followed by the unit ms, s or min.
   [[nodiscard]] std::chrono::milliseconds duration(const std::string& name) const;
-  /// One of `choices`.
+  /// Returns the value, which must be one of `choices`.
   [[nodiscard]] const std::string& choice(const std::string& name,
                                           std::span<const std::string_view> choices) const;
-  /// A host alone; an IPv6 address may have brackets around it.
+  /// Returns a host name or IP address, removing the optional brackets of an IPv6 address.
   [[nodiscard]] std::string host(const std::string& name) const;
-  /// HOST:PORT, see parse_address(); `wanted` is what the error says that is allowed.
+  /// Parses HOST:PORT. `expected` describes the accepted values in the error message.
   [[nodiscard]] Address address(const std::string& name,
-                                const std::string& wanted = "HOST:PORT") const;
-  /// HOST or HOST:PORT; `port` if there is none. An IPv6 address must have brackets.
+                                const std::string& expected = "HOST:PORT") const;
+  /// Parses HOST or HOST:PORT, with `port` as the default port. IPv6 addresses require brackets.
   [[nodiscard]] Address address(const std::string& name, std::uint16_t port) const;
-  /// One or more different words with commas between.
+  /// Parses a non-empty, comma-separated list of distinct names.
   [[nodiscard]] std::vector<std::string> names(const std::string& name) const;
-  /// One or more different HOST:PORT with commas between.
+  /// Parses a non-empty, comma-separated list of distinct HOST:PORT addresses.
   [[nodiscard]] std::vector<Address> addresses(const std::string& name) const;
 
  private:
@@ -66,62 +70,78 @@ class Arguments {
 
 struct Completion;
 
-/// What a program accepts. Built once, then parse(); not thread-safe.
+/// Declares the arguments of a program or command, and derives its parser, help text and shell
+/// completion from them. Not thread-safe.
 class CommandLine {
  public:
-  /// `purpose` is one sentence for the help.
+  /// `program` is the name in the usage line; `purpose` is a one-line description for the help.
   CommandLine(std::string program, std::string purpose);
 
-  /// A required positional argument, in order; `name` is written <name>.
+  /// Adds the next required positional argument. `name` includes angle brackets, as in "<port>".
   CommandLine& positional(const std::string& name, const std::string& help);
-  /// A positional argument that may be left out, with all that follow it.
+  /// Adds the next optional positional argument. Optional arguments must follow the required ones.
   CommandLine& optional_positional(const std::string& name, const std::string& help);
-  /// The options added from here on stand below this heading in the help.
+  /// Starts a section of the help. Options added after this call are listed under `heading`.
   CommandLine& group(const std::string& heading);
-  /// An option --name VALUE; no default if `fallback` is absent.
+  /// Adds an option that takes a value. `name` includes the dashes, and `value` is the placeholder
+  /// shown in the help, such as "FILE".
   CommandLine& option(const std::string& name,
                       const std::string& value,
-                      std::optional<std::string> fallback,
+                      std::optional<std::string> default_value,
                       const std::string& help);
-  /// Values that what was added last may have, for completion; there may be others, too.
+  /// Accepts `name` as another spelling of the most recently added option. Arguments and messages
+  /// use the primary name; the help and shell completion do not list aliases.
+  CommandLine& alias(const std::string& name);
+  /// Sets the completion candidates of the most recently added argument. They are not enforced.
   CommandLine& values(std::span<const std::string_view> names);
-  /// An option without a value.
+  /// Adds an option that takes no value.
   CommandLine& flag(const std::string& name, const std::string& help);
-  /// Text below the options in the help.
+  /// Sets the text that the help prints between the description and the arguments.
+  CommandLine& prologue(const std::string& text);
+  /// Sets the text that the help prints after the options.
   CommandLine& epilogue(const std::string& text);
 
-  /// Reads the words after the program's name. Nothing if --help or --version was asked for, which
-  /// it then printed on stdout. Throws Error(kInvalidInput) for missing, unknown or repeated ones,
-  /// and Completion if a word is --complete=BEGINNING; the other words are then those before the
-  /// cursor.
+  /// Parses the command line, without the program name.
+  ///
+  /// Returns std::nullopt after printing --help or --version on stdout. Throws Error(kInvalidInput)
+  /// for missing, unknown or repeated arguments. If a word is --complete=PREFIX, throws Completion
+  /// and treats the other words as the text before the shell's cursor.
   [[nodiscard]] std::optional<Arguments> parse(const std::vector<std::string>& words) const;
   [[nodiscard]] std::string help() const;
 
  private:
   struct Option {
     std::string name;
-    std::string value;  // empty: a flag
-    std::optional<std::string> fallback;
+    std::string value;  // The placeholder in the help; empty for a flag.
+    std::optional<std::string> default_value;
     std::string help;
     std::string group;
-    std::vector<std::string> values;  // known ones
+    std::vector<std::string> values;  // Candidates for shell completion.
   };
-  struct Before;
+  struct PartialParse;
 
-  /// Throws Completion if the words ask for it.
-  void answer_completion(const std::vector<std::string>& words) const;
-  [[nodiscard]] const Option* option_called(const std::string& name) const;
-  [[nodiscard]] Before read(const std::vector<std::string>& words) const;
+  /// Returns all accepted option names, including aliases.
+  [[nodiscard]] std::vector<std::string_view> option_names() const;
+  /// Maps the primary name of each specified option to its values, and "" to the positional values.
+  [[nodiscard]] std::map<std::string, std::vector<std::string>> tokenize(
+      const std::vector<std::string>& words) const;
+  /// Throws Completion if `words` contains --complete=PREFIX.
+  void throw_if_completing(const std::vector<std::string>& words) const;
+  /// Returns the option with this name or alias, or nullptr if there is none.
+  [[nodiscard]] const Option* find_option(const std::string& name) const;
+  [[nodiscard]] PartialParse read(const std::vector<std::string>& words) const;
   [[nodiscard]] Completion completion(const std::vector<std::string>& words,
                                       const std::string& cursor) const;
 
   std::string program_;
   std::string purpose_;
   std::vector<Option> positionals_;
-  std::size_t required_ = 0;  // positionals_ that cannot be left out
+  std::size_t required_ = 0;  // The number of required positional arguments.
   std::vector<Option> options_;
-  bool option_is_last_ = false;  // added after all of positionals_
+  std::map<std::string, std::string> aliases_;  // Maps an alias to the option's primary name.
+  bool option_is_last_ = false;  // True if the most recently added argument is an option.
   std::string group_;
+  std::string prologue_;
   std::string epilogue_;
 };
 

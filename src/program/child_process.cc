@@ -58,7 +58,7 @@ int ChildProcess::wait() {
 }
 
 void open_in_browser(const std::string& url) {
-  // The browser is to outlive us, and to hear the signals that this process holds back.
+  // The browser must outlive this process and must not inherit its blocked signals.
   std::vector<std::string> words = {
       "sh", "-c", R"([ -n "$DISPLAY$WAYLAND_DISPLAY" ] && xdg-open "$0" >/dev/null 2>&1 &)", url};
   posix_spawnattr_t attributes;

@@ -1,4 +1,4 @@
-// Another program, which ends with this one.
+// Child processes whose lifetime is tied to their parent.
 #pragma once
 
 #include <optional>
@@ -11,27 +11,30 @@
 
 namespace gradmill::program {
 
-/// It runs in the root folder and in a group of its own, so that Ctrl-C is for its parent alone,
-/// and gets SIGTERM if the thread that made it ends first. For one thread, but for terminate().
+/// Owns a child process.
+///
+/// The child runs in "/" and in its own process group, so Ctrl-C reaches only the parent. It
+/// receives SIGTERM if the creating thread exits. Only terminate() may be called by other threads.
 class ChildProcess {
  public:
-  /// `words` begin with the path of the program; its stderr goes to `log`. Throws Error(kFailed).
+  /// Starts the executable words[0] with the remaining words as arguments, and redirects its stderr
+  /// to `log`. Throws Error(kFailed) if the process cannot be started.
   ChildProcess(std::vector<std::string> words, const Descriptor& log);
   ChildProcess(const ChildProcess&) = delete;
   ChildProcess& operator=(const ChildProcess&) = delete;
-  /// Terminates it unless wait() was called, and waits for that.
+  /// Terminates the child and waits for it to exit, unless wait() has already been called.
   ~ChildProcess();
 
-  /// Sends SIGTERM; not after wait().
+  /// Sends SIGTERM to the child. Must not be called after wait().
   void terminate() const;
-  /// Its exit code, once it has one; 1 if a signal ended it.
+  /// Waits for the child to exit and returns its exit code, or 1 if a signal killed it.
   int wait();
 
  private:
   pid_t id_ = 0;
 };
 
-/// Shows an address in the user's browser, if there is a desktop.
+/// Opens a URL in the default browser. Does nothing if there is no graphical desktop.
 void open_in_browser(const std::string& url);
 
 }  // namespace gradmill::program

@@ -10,8 +10,8 @@
 namespace gradmill::program {
 namespace {
 
-/// Whether a shell takes the word as it is, and a reader sees all of it. Names come from other
-/// users, too.
+/// Returns true if the word needs no shell quoting and has no invisible characters. Candidates are
+/// untrusted, because other users choose job and model names.
 bool is_plain(const std::string& word) {
   constexpr std::string_view kPlain = "%+,-./:=@_";
   return !word.empty() && is_plain_text(word) && std::all_of(word.begin(), word.end(), [&](char c) {
@@ -27,38 +27,40 @@ bool is_file_name(const std::string& placeholder) {
 
 }  // namespace
 
-std::string candidates(const Completion& asked, const std::vector<std::string>& values) {
+std::string candidates(const Completion& request, const std::vector<std::string>& values) {
   std::string lines;
   for (const std::string& value : values) {
-    if (value.starts_with(asked.beginning) && is_plain(value)) {
-      lines += asked.prefix + value + '\n';
+    if (value.starts_with(request.typed) && is_plain(value)) {
+      lines += request.prefix + value + '\n';
     }
   }
   return lines;
 }
 
-std::string shell_answer(const Completion& asked) {
-  return (asked.is_file ? "files\n" : "words\n") + candidates(asked, asked.values);
+std::string completion_response(const Completion& request) {
+  return (request.is_file ? "files\n" : "words\n") + candidates(request, request.values);
 }
 
-/// The words before the cursor.
-struct CommandLine::Before {
+/// The parser state after reading the words before the cursor.
+struct CommandLine::PartialParse {
   Arguments arguments;
   const Option* open = nullptr;  ///< The option whose value comes next.
   std::size_t positionals = 0;
 };
 
-const CommandLine::Option* CommandLine::option_called(const std::string& name) const {
+const CommandLine::Option* CommandLine::find_option(const std::string& name) const {
+  const auto aliased = aliases_.find(name);
+  const std::string& primary = aliased == aliases_.end() ? name : aliased->second;
   const auto at = std::find_if(
-      options_.begin(), options_.end(), [&](const Option& one) { return one.name == name; });
+      options_.begin(), options_.end(), [&](const Option& one) { return one.name == primary; });
   return at == options_.end() ? nullptr : &*at;
 }
 
-CommandLine::Before CommandLine::read(const std::vector<std::string>& words) const {
-  Before before;
+CommandLine::PartialParse CommandLine::read(const std::vector<std::string>& words) const {
+  PartialParse before;
   for (const Option& one : options_) {
     if (!one.value.empty()) {
-      before.arguments.values_[one.name] = one.fallback.value_or("");
+      before.arguments.values_[one.name] = one.default_value.value_or("");
     }
   }
   for (const std::string& word : words) {
@@ -67,7 +69,7 @@ CommandLine::Before CommandLine::read(const std::vector<std::string>& words) con
       before.open = nullptr;
     } else if (word.starts_with("--")) {
       const std::size_t equals = word.find('=');
-      const Option* const option = option_called(word.substr(0, equals));
+      const Option* const option = find_option(word.substr(0, equals));
       if (option == nullptr) {
         continue;
       }
@@ -89,35 +91,35 @@ CommandLine::Before CommandLine::read(const std::vector<std::string>& words) con
 
 Completion CommandLine::completion(const std::vector<std::string>& words,
                                    const std::string& cursor) const {
-  Before before = read(words);
+  PartialParse before = read(words);
   const std::size_t equals = cursor.starts_with("--") ? cursor.find('=') : std::string::npos;
-  Completion asked;
-  asked.beginning = cursor;
-  const Option* wanted = before.open;
-  if (wanted == nullptr && equals != std::string::npos) {
-    asked.prefix = cursor.substr(0, equals + 1);
-    asked.beginning = cursor.substr(equals + 1);
-    wanted = option_called(cursor.substr(0, equals));
-  } else if (wanted == nullptr && !cursor.starts_with('-') &&
+  Completion request;
+  request.typed = cursor;
+  const Option* argument = before.open;
+  if (argument == nullptr && equals != std::string::npos) {
+    request.prefix = cursor.substr(0, equals + 1);
+    request.typed = cursor.substr(equals + 1);
+    argument = find_option(cursor.substr(0, equals));
+  } else if (argument == nullptr && !cursor.starts_with('-') &&
              before.positionals < positionals_.size()) {
-    wanted = &positionals_[before.positionals];
-  } else if (wanted == nullptr) {
+    argument = &positionals_[before.positionals];
+  } else if (argument == nullptr) {
     for (const Option& one : options_) {
       if (!before.arguments.given(one.name)) {
-        asked.values.push_back(one.name);
+        request.values.push_back(one.name);
       }
     }
   }
-  if (wanted != nullptr) {
-    asked.wanted = wanted->name;
-    asked.values = wanted->values;
-    asked.is_file = is_file_name(wanted->value);
+  if (argument != nullptr) {
+    request.argument = argument->name;
+    request.values = argument->values;
+    request.is_file = is_file_name(argument->value);
   }
-  asked.arguments = std::move(before.arguments);
-  return asked;
+  request.arguments = std::move(before.arguments);
+  return request;
 }
 
-void CommandLine::answer_completion(const std::vector<std::string>& words) const {
+void CommandLine::throw_if_completing(const std::vector<std::string>& words) const {
   const auto asking = std::find_if(words.begin(), words.end(), [](const std::string& word) {
     return word.starts_with(kCompleteOption);
   });

@@ -1,4 +1,4 @@
-// What a shell completes command lines with.
+// Shell completion: the programs' side of completions/gradmill.bash.
 #pragma once
 
 #include <string>
@@ -9,25 +9,28 @@
 
 namespace gradmill::program {
 
-/// The word that asks for this instead of the program's work; BEGINNING follows.
+/// The hidden option that requests completion. Its value is the partial word at the cursor.
 inline constexpr std::string_view kCompleteOption = "--complete=";
 
-/// What may stand at the cursor of a shell. CommandLine::parse() throws it, so that it passes
-/// through whatever reads a command line; run_program() answers it.
+/// Describes what can be completed at the shell's cursor. CommandLine::parse() throws it so that
+/// command parsers need no completion logic; run_program() catches it and prints the candidates.
 struct Completion {
-  std::string prefix;     ///< What the word has before the value: `--format=`, or nothing.
-  std::string beginning;  ///< Of the value, or of the name of an option.
-  std::string wanted;     ///< Whose value: `--format`, `<id>`; empty: an option's name.
-  std::vector<std::string> values;  ///< Those known to the command line, whatever they begin with.
-  bool is_file = false;             ///< Names of files may stand there.
-  Arguments arguments;              ///< What the words before the cursor say, unchecked.
+  std::string prefix;  ///< Text to prepend to each candidate, such as `--format=`.
+  std::string typed;   ///< The part of the value or option name that is already typed.
+  /// The argument whose value is being completed, such as `--format` or `<id>`. Empty when an
+  /// option name is being completed.
+  std::string argument;
+  std::vector<std::string> values;  ///< All statically known candidates, not yet filtered.
+  bool is_file = false;             ///< True if the shell should also offer file names.
+  Arguments arguments;              ///< The arguments before the cursor, not validated.
 };
 
-/// A word a line: of `values` those that begin as asked, and need no quotes in a shell.
-[[nodiscard]] std::string candidates(const Completion& asked,
+/// Returns the `values` that match the typed text and need no shell quoting, one per line.
+[[nodiscard]] std::string candidates(const Completion& request,
                                      const std::vector<std::string>& values);
 
-/// What a shell gets: a line `words` or `files`, and the candidates that the command line knows.
-[[nodiscard]] std::string shell_answer(const Completion& asked);
+/// Formats the response for the completion script: a line `files` (also offer file names) or
+/// `words`, followed by the matching static candidates.
+[[nodiscard]] std::string completion_response(const Completion& request);
 
 }  // namespace gradmill::program

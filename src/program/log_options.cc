@@ -13,7 +13,7 @@ constexpr std::array<std::string_view, 2> kFormats = {"text", "json"};
 }  // namespace
 
 void add_log_options(CommandLine& line) {
-  line.option("--log-format", "text|json", "text", "of the log on stderr").values(kFormats);
+  line.option("--log-format", "text|json", "text", "format of the log on stderr").values(kFormats);
 }
 
 void apply_log_options(const Arguments& arguments) {

@@ -1,15 +1,15 @@
-// The log's options, the same in all programs.
+// Logging options shared by the servers.
 #pragma once
 
 #include "program/arguments.h"
 
 namespace gradmill::program {
 
-/// Adds --log-format.
+/// Adds the --log-format option.
 void add_log_options(CommandLine& line);
 
-/// Puts add_log_options() into effect: what is logged from here on has the format asked for. First
-/// thing after parsing, before other threads start. Throws Error(kInvalidInput).
+/// Sets the process-wide log format from --log-format. Call it directly after parsing, before other
+/// threads start. Throws Error(kInvalidInput) for an unknown format.
 void apply_log_options(const Arguments& arguments);
 
 }  // namespace gradmill::program

@@ -15,7 +15,7 @@ std::string read_input_line(const std::atomic<bool>& interrupted) {
   constexpr std::size_t kLongest = 4096;
   std::string line;
   for (char byte = 0; line.size() < kLongest; line += byte) {
-    // Another thread takes the signals, so that none would end a read.
+    // Another thread handles signals, so Ctrl-C would not interrupt a blocking read.
     for (pollfd input = {STDIN_FILENO, POLLIN, 0}; ::poll(&input, 1, 100) == 0;) {
       if (interrupted) {
         throw Error(ErrorCode::kCancelled, "no password was given");
@@ -42,9 +42,9 @@ std::string read_new_password(std::ostream& prompts, const std::atomic<bool>& in
   set(&hidden);
   prompts << "password: " << std::flush;
   std::string password = read_input_line(interrupted);
-  prompts << "once more: " << std::flush;
+  prompts << "confirm password: " << std::flush;
   if (read_input_line(interrupted) != password) {
-    throw invalid_input("the two passwords differ; nothing was changed");
+    throw invalid_input("the passwords do not match; nothing was changed");
   }
   return password;
 }

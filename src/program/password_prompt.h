@@ -1,4 +1,4 @@
-// Passwords, which have no place among arguments: all users of a machine can read those.
+// Password input. Passwords are never arguments, which every user of the machine can read.
 #pragma once
 
 #include <atomic>
@@ -7,8 +7,9 @@
 
 namespace gradmill::program {
 
-/// At a terminal asks twice, without showing what is typed; else takes the first line of stdin.
-/// Throws Error: kInvalidInput if the two differ, kCancelled once `interrupted`.
+/// Reads a new password. On a terminal, prompts twice with echo disabled; otherwise reads the first
+/// line of stdin. Throws Error(kInvalidInput) if the two entries differ, and Error(kCancelled) if
+/// `interrupted` becomes true.
 [[nodiscard]] std::string read_new_password(std::ostream& prompts,
                                             const std::atomic<bool>& interrupted);
 

@@ -24,17 +24,17 @@ int PlainOutput::overflow(int c) {
 std::streamsize PlainOutput::xsputn(const char* text, std::streamsize bytes) {
   const std::string_view all(text, static_cast<std::size_t>(bytes));
   if (is_plain_ascii(all)) {
-    return behind_->sputn(text, bytes);
+    return target_->sputn(text, bytes);
   }
   const std::string plain = plain_lines(all);
   const auto length = static_cast<std::streamsize>(plain.size());
-  return behind_->sputn(plain.data(), length) == length ? bytes : 0;
+  return target_->sputn(plain.data(), length) == length ? bytes : 0;
 }
 
 std::ostream& operator<<(std::ostream& to, const RedrawnLine& line) {
   const std::string text = '\r' + plain_line(line.text) + "\x1b[K";
-  auto* const door = dynamic_cast<PlainOutput*>(to.rdbuf());
-  std::streambuf& terminal = door == nullptr ? *to.rdbuf() : *door->behind_;
+  auto* const filter = dynamic_cast<PlainOutput*>(to.rdbuf());
+  std::streambuf& terminal = filter == nullptr ? *to.rdbuf() : *filter->target_;
   if (terminal.sputn(text.data(), static_cast<std::streamsize>(text.size())) !=
       static_cast<std::streamsize>(text.size())) {
     to.setstate(std::ios::badbit);

@@ -1,4 +1,4 @@
-// The door through which everything leaves on stdout and stderr.
+// Protects the terminal from escape sequence injection on stdout and stderr.
 #pragma once
 
 #include <ostream>
@@ -11,30 +11,31 @@ namespace gradmill::program {
 
 struct RedrawnLine;
 
-/// While it lives, what is written to `stream` goes out as plain_lines() has it: names, labels and
-/// messages of others cannot command the terminal. Each write holds whole characters. As
-/// thread-safe as the stream.
+/// Escapes control characters in everything written to a stream while this object exists, so that
+/// untrusted names, labels and messages cannot control the terminal (see plain_lines()).
+///
+/// Each write must contain complete UTF-8 characters. As thread-safe as the underlying stream.
 class PlainOutput final : public std::streambuf {
  public:
-  /// `stream` must outlive it.
-  explicit PlainOutput(std::ostream& stream) : stream_(stream), behind_(stream.rdbuf(this)) {}
+  /// Installs the filter on `stream`, which must outlive this object.
+  explicit PlainOutput(std::ostream& stream) : stream_(stream), target_(stream.rdbuf(this)) {}
   PlainOutput(const PlainOutput&) = delete;
   PlainOutput& operator=(const PlainOutput&) = delete;
-  ~PlainOutput() override { stream_.rdbuf(behind_); }
+  ~PlainOutput() override { stream_.rdbuf(target_); }
 
  private:
   friend std::ostream& operator<<(std::ostream& to, const RedrawnLine& line);
 
   int overflow(int c) override;
   std::streamsize xsputn(const char* text, std::streamsize bytes) override;
-  int sync() override { return behind_->pubsync(); }
+  int sync() override { return target_->pubsync(); }
 
   std::ostream& stream_;
-  std::streambuf* const behind_;
+  std::streambuf* const target_;
 };
 
-/// Takes the place of the terminal's last line, as long as nothing ends that. The one way to
-/// command a terminal.
+/// Overwrites the terminal's current line with `text` when written to a stream, for progress
+/// display. This is the only way to send a control sequence through PlainOutput.
 struct RedrawnLine {
   std::string text;
 };

@@ -36,7 +36,8 @@ int wait_for_signal(const sigset_t& set) {
   return signal;
 }
 
-/// Whether the program's body runs. A signal may come when the log is being taken down after it.
+// A signal may arrive after the program body has returned, while the log is being destroyed.
+// `is_running` prevents logging at that point.
 std::mutex running_mutex;
 bool is_running = false;  // guarded by running_mutex
 
@@ -50,7 +51,7 @@ void log_stopping(const std::string& signal) {
   if (is_running) {
     log_event({.event = "stopping",
                .fields = {{"signal", signal}},
-               .message = signal + ": stopping; once more to leave at once",
+               .message = signal + ": stopping; send the signal again to exit immediately",
                .plain = true});
   }
 }
@@ -66,7 +67,7 @@ int run_program(const std::string& name, const std::function<int()>& body) {
   sigset_t blocked = stop_signals();
   sigaddset(&blocked, SIGPIPE);
   pthread_sigmask(SIG_BLOCK, &blocked, nullptr);
-  // A file that may not grow further is then an error of its writer, as on a full disk.
+  // Exceeding the file size limit then fails the write, like a full disk, instead of killing us.
   ::signal(SIGXFSZ, SIG_IGN);
   start_log(name);
   PlainOutput out(std::cout);
@@ -78,11 +79,11 @@ int run_program(const std::string& name, const std::function<int()>& body) {
     std::cout.flush();
     if (code == kSucceeded && !std::cout) {
       throw Error(ErrorCode::kFailed,
-                  "the output could not be written: nobody reads it, or its disk is full");
+                  "the output could not be written: the pipe is closed or the disk is full");
     }
     return code;
-  } catch (const Completion& asked) {
-    std::cout << shell_answer(asked) << std::flush;
+  } catch (const Completion& request) {
+    std::cout << completion_response(request) << std::flush;
     return kSucceeded;
   } catch (const Error& error) {
     log_failure(error.what());
@@ -91,9 +92,9 @@ int run_program(const std::string& name, const std::function<int()>& body) {
     log_failure("out of memory");
     return kJobFailed;
   } catch (const std::system_error& error) {
-    // As std::thread does.
+    // std::thread reports the thread limit as EAGAIN.
     log_failure(error.code() == std::errc::resource_unavailable_try_again
-                    ? "cannot start its threads: the limit of threads or processes is reached"
+                    ? "cannot start threads: the thread or process limit is reached; see ulimit -u"
                     : std::string("internal error: ") + error.what());
     return kJobFailed;
   } catch (const std::exception& error) {
@@ -103,7 +104,7 @@ int run_program(const std::string& name, const std::function<int()>& body) {
 }
 
 void keep_freed_memory() {
-  // Buffers above the first bound still go back at once. It is the most that glibc takes.
+  // This is the largest mmap threshold that glibc accepts. Larger buffers are unmapped when freed.
   constexpr int kLargest = 32 << 20;
   // Called before any other thread is started.
   ::mallopt(M_MMAP_THRESHOLD, kLargest);      // NOLINT(concurrency-mt-unsafe)
@@ -112,16 +113,16 @@ void keep_freed_memory() {
 
 void ignore_hangup() {
   log_event({.event = "hangup_ignored",
-             .message = "SIGHUP: there are no certificates to read again without TLS",
+             .message = "SIGHUP: TLS is disabled, so there are no certificates to reload",
              .plain = true});
 }
 
-void keep_threads_small() {
-  // The deepest of our threads uses 24 KiB.
+void limit_thread_memory() {
+  // The largest measured stack usage of a server thread is 24 KiB.
   constexpr std::size_t kStackBytes = std::size_t{1} << 20U;
   pthread_attr_t attributes;
   if (::pthread_attr_init(&attributes) == 0) {
-    // What fails leaves threads as large as the system has them.
+    // On failure, threads keep the system's default stack size.
     if (::pthread_attr_setstacksize(&attributes, kStackBytes) == 0) {
       ::pthread_setattr_default_np(&attributes);
     }
@@ -129,12 +130,12 @@ void keep_threads_small() {
   }
   rlimit space{};
   if (::getrlimit(RLIMIT_AS, &space) == 0 && space.rlim_cur != RLIM_INFINITY) {
-    // Each arena reserves 64 MiB, and there may be eight for each processor.
+    // Each malloc arena reserves 64 MiB, and glibc creates up to eight arenas per core.
     ::mallopt(M_ARENA_MAX, 2);  // NOLINT(concurrency-mt-unsafe)
   }
 }
 
-void hold_hangups() {
+void block_sighup() {
   sigset_t hangup;
   sigemptyset(&hangup);
   sigaddset(&hangup, SIGHUP);
@@ -162,9 +163,9 @@ void wait_for_stop_signal(const std::function<void()>& on_hangup) {
   try {
     std::thread([] {
       const int second = wait_for_signal(stop_signals());
-      leave_at_once(128 + second);
+      exit_immediately(128 + second);
     }).detach();
-  } catch (const std::system_error&) {  // No thread left: the system ends the process instead.
+  } catch (const std::system_error&) {  // At the thread limit, use the default signal action.
     const sigset_t second = stop_signals();
     pthread_sigmask(SIG_UNBLOCK, &second, nullptr);
   }
@@ -177,16 +178,16 @@ void announce_listening(const Address& address) {
              .plain = true});
 }
 
-void leave_at_once(int exit_code) { std::_Exit(exit_code); }
+void exit_immediately(int exit_code) { std::_Exit(exit_code); }
 
-void leave_within(std::chrono::milliseconds time, int exit_code) {
+void exit_after(std::chrono::milliseconds time, int exit_code) {
   try {
     std::thread([=] {
       std::this_thread::sleep_for(time);
-      leave_at_once(exit_code);
+      exit_immediately(exit_code);
     }).detach();
-  } catch (const std::system_error&) {  // No thread left that could keep the time.
-    leave_at_once(exit_code);
+  } catch (const std::system_error&) {  // The timer thread cannot be started.
+    exit_immediately(exit_code);
   }
 }
 

@@ -1,4 +1,4 @@
-// What every program does around its work: errors, logging, signals.
+// Process-wide setup shared by all programs: error reporting, logging, signals and resource limits.
 #pragma once
 
 #include <chrono>
@@ -9,43 +9,47 @@
 
 namespace gradmill::program {
 
-/// Runs `body` as the whole program called `name`: sets the log up (stderr, each line `name: ...`),
-/// lets nothing but plain text out (see plain_output.h),
-/// blocks SIGINT, SIGTERM and SIGPIPE in this thread and those it starts, ignores SIGXFSZ, answers
-/// Completion on stdout, turns Error into one line and the exit code it stands for, and anything
-/// else, such as a success whose output could not be written, into one line and 1.
+/// Runs `body` as the main function of the program `name` and returns the exit code.
+///
+/// First it starts the log on stderr, installs PlainOutput on stdout and stderr, ignores SIGXFSZ,
+/// and blocks SIGINT, SIGTERM and SIGPIPE in this thread and in the threads started from it.
+///
+/// If `body` throws Error, the message is logged and the error code determines the exit code. If it
+/// throws Completion, the candidates are printed. Any other exception, or a failure to write
+/// stdout, is logged and gives exit code 1.
 [[nodiscard]] int run_program(const std::string& name, const std::function<int()>& body);
 
-/// Lets the allocator keep what a task frees for the next one instead of giving it back to the
-/// system page by page: for servers whose tasks are short.
+/// Configures malloc to retain freed memory instead of returning it to the operating system, which
+/// avoids page faults in servers that run short tasks. Call it before other threads start.
 void keep_freed_memory();
 
-/// Bounds the address space that threads reserve, so that a limit of it (ulimit -v) serves many:
-/// for servers, whose threads run nothing deep. Before other threads start.
-void keep_threads_small();
+/// Sets the default thread stack size to 1 MiB and, under `ulimit -v`, limits the malloc arenas, so
+/// that many threads fit in the address space. Call it before other threads start.
+void limit_thread_memory();
 
-/// Lets the process open as many files and sockets as its hard limit allows.
+/// Raises the soft limit on open file descriptors to the hard limit.
 void raise_descriptor_limit();
 
-/// Keeps SIGHUP for wait_for_stop_signal(); else it ends the process. Before other threads start.
-void hold_hangups();
+/// Blocks SIGHUP so that wait_for_stop_signal() can handle it; by default it terminates the
+/// process. Call it before other threads start.
+void block_sighup();
 
-/// What a server does on SIGHUP that has nothing to read again: says so in the log.
+/// Logs that SIGHUP was ignored. This is the SIGHUP handler of a server that runs without TLS.
 void ignore_hangup();
 
-/// Waits until SIGINT or SIGTERM comes. From then on a second one ends the process at once. Until
-/// then each SIGHUP runs `on_hangup`, in this thread, if hold_hangups() was called.
+/// Blocks until SIGINT or SIGTERM arrives. After that, a second signal exits the process
+/// immediately. While waiting, calls `on_hangup` for each SIGHUP, which requires block_sighup().
 void wait_for_stop_signal(const std::function<void()>& on_hangup = {});
 
-/// Logs `name: listening on HOST:PORT`, or an event called listening in JSON, for a server that can
-/// be used now.
+/// Logs `NAME: listening on HOST:PORT` (in JSON, the event `listening`). Scripts wait for this
+/// line, so call it only when the server is ready for requests.
 void announce_listening(const Address& address);
 
-/// Ends the process now: for servers whose threads did not end in time.
-[[noreturn]] void leave_at_once(int exit_code);
+/// Exits the process immediately, without running destructors or waiting for threads.
+[[noreturn]] void exit_immediately(int exit_code);
 
-/// Ends the process with this exit code if it is still there after `time`; at once if there is no
-/// thread left to wait for that.
-void leave_within(std::chrono::milliseconds time, int exit_code);
+/// Starts a watchdog thread that exits the process with `exit_code` after `time`. Exits immediately
+/// if the thread cannot be started.
+void exit_after(std::chrono::milliseconds time, int exit_code);
 
 }  // namespace gradmill::program

@@ -17,14 +17,14 @@ constexpr std::array<std::pair<const char*, std::string TlsFiles::*>, 3> kOption
 }  // namespace
 
 void add_tls_options(CommandLine& line, const TlsFiles& defaults) {
-  line.option("--tls-cert", "FILE", defaults.cert, "our certificate (PEM); turns TLS on")
-      .option("--tls-key", "FILE", defaults.key, "its private key, that nobody else can read")
-      .option("--tls-ca", "FILE", defaults.ca, "the CA that signed all certificates");
+  line.option("--tls-cert", "FILE", defaults.cert, "certificate in PEM format; enables TLS")
+      .option("--tls-key", "FILE", defaults.key, "private key; must be readable only by its owner")
+      .option("--tls-ca", "FILE", defaults.ca, "CA certificate used to verify peers");
 }
 
 void add_coordinators_option(CommandLine& line) {
   line.option(
-      kCoordinatorsOption, "LIST", "coordinator", "names in the coordinators' certificates");
+      kCoordinatorsOption, "LIST", "coordinator", "certificate names accepted as coordinators");
 }
 
 std::optional<TlsFiles> read_tls_options(const Arguments& arguments) {
@@ -48,7 +48,8 @@ std::optional<TlsFiles> read_tls_options(const Arguments& arguments) {
 
 void add_server_tls_options(CommandLine& line) {
   add_tls_options(line, {});
-  line.flag("--insecure", "serve other machines without TLS: whoever reaches the port may do all");
+  line.flag("--insecure",
+            "allow remote access without TLS; anyone who can connect has full control");
 }
 
 std::optional<TlsFiles> read_server_tls_options(const Arguments& arguments,
@@ -57,16 +58,16 @@ std::optional<TlsFiles> read_server_tls_options(const Arguments& arguments,
   std::optional<TlsFiles> files = read_tls_options(arguments);
   const bool insecure = arguments.flag("--insecure");
   if (files && insecure) {
-    throw invalid_input("--insecure does not go with --tls-cert");
+    throw invalid_input("--insecure cannot be used with --tls-cert");
   }
   for (const char* const option : dependent) {
     if (!files && arguments.given(option)) {
-      throw invalid_input(std::string(option) + " does not go without --tls-cert");
+      throw invalid_input(std::string(option) + " requires --tls-cert");
     }
   }
   if (!files && !insecure && !is_loopback(host)) {
     throw invalid_input("--host: other machines can reach " + in_quotes(host) +
-                        ", and without TLS any of them may do anything; give --tls-cert, "
+                        ", and without TLS they would have full control; use --tls-cert, "
                         "--tls-key and --tls-ca, or --insecure on a network that you trust");
   }
   return files;

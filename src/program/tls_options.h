@@ -1,4 +1,4 @@
-// The options that protect connections.
+// TLS options shared by the client and the servers.
 #pragma once
 
 #include <initializer_list>
@@ -10,20 +10,22 @@
 
 namespace gradmill::program {
 
-/// Adds --tls-cert, --tls-key and --tls-ca, with these paths for defaults.
+/// Adds --tls-cert, --tls-key and --tls-ca with the given default paths.
 void add_tls_options(CommandLine& line, const TlsFiles& defaults);
-/// Nothing if none of them is there. Throws Error(kInvalidInput) if only some are.
+/// Returns the certificate, key and CA paths, or std::nullopt if none is set. Throws
+/// Error(kInvalidInput) if only some of the three are set.
 [[nodiscard]] std::optional<TlsFiles> read_tls_options(const Arguments& arguments);
 
-/// Adds --tls-coordinators, for those who call one.
+/// Adds --tls-coordinators, the certificate names that a client or node accepts as coordinators.
 void add_coordinators_option(CommandLine& line);
 
-/// Adds the same without defaults, and --insecure.
+/// Adds a server's TLS options: --tls-cert, --tls-key, --tls-ca and --insecure.
 void add_server_tls_options(CommandLine& line);
 
-/// As read_tls_options(); also throws Error(kInvalidInput) if a server on `host` would serve other
-/// machines without TLS, unless --insecure says so, or if one of `dependent` options is given that
-/// mean nothing without TLS.
+/// Reads the TLS paths of a server that listens on `host`, like read_tls_options().
+///
+/// Also throws Error(kInvalidInput) if `host` is not a loopback address and neither TLS nor
+/// --insecure is set, if both are set, or if one of the `dependent` options is used without TLS.
 [[nodiscard]] std::optional<TlsFiles> read_server_tls_options(
     const Arguments& arguments,
     const std::string& host,

@@ -8,7 +8,7 @@ namespace {
 void check_share(double share, const char* what) {
   // Written so that NaN fails, too.
   if (!(share >= 0 && share <= 1)) {
-    throw invalid_input(std::string("the share of ") + what + " must be from 0 to 1");
+    throw invalid_input(std::string("the fraction of ") + what + " must be from 0 to 1");
   }
 }
 
@@ -19,11 +19,11 @@ void check_faults(const FaultSettings& faults) {
   check_share(faults.drop_replies, "dropped replies");
   check_share(faults.corrupt, "corrupted results");
   if (faults.delay.count() < 0 || faults.delay > kFaultDelayMax) {
-    throw invalid_input("the delay of calls must be from 0 to " +
+    throw invalid_input("the request delay must be from 0 to " +
                         std::to_string(kFaultDelayMax.count()) + " ms");
   }
   if (!(faults.slow >= 1 && faults.slow <= kFaultSlowMax)) {
-    throw invalid_input("the factor of slow tasks must be from 1 to 1000");
+    throw invalid_input("the slowdown factor must be from 1 to 1000");
   }
   if (faults.crash_after > kCrashAfterMax) {
     throw invalid_input("the number of tasks before a crash must be at most " +
@@ -34,7 +34,7 @@ void check_faults(const FaultSettings& faults) {
 void check_coordinator_faults(const FaultSettings& faults) {
   check_faults(faults);
   if (faults.corrupt > 0 || faults.slow > 1) {
-    throw invalid_input("corrupt and slow go with nodes only, not with the coordinator");
+    throw invalid_input("the faults corrupt and slow apply only to nodes, not to the coordinator");
   }
 }
 
@@ -45,7 +45,7 @@ FaultSettings fault_preset(std::string_view name) {
       return {.drop_requests = kDrops[n], .drop_replies = kDrops[n]};
     }
   }
-  throw invalid_input("the presets of faults are low, mid and high");
+  throw invalid_input("the fault preset must be low, mid or high");
 }
 
 }  // namespace gradmill

@@ -22,8 +22,8 @@ using Hyperparameters = std::vector<std::pair<std::string, std::string>>;
 void add_optimizer(Hyperparameters& all, const ml::TrainingRule& rule) {
   all.emplace_back("optimizer", name_of(rule.optimizer));
   for (const ml::Hyperparameter& one : ml::hyperparameters()) {
-    const bool is_none = one.none_at_zero && one.in(rule) == 0;
-    if (one.is_of(rule.optimizer) && !is_none) {
+    const bool is_none = one.zero_disables && one.get(rule) == 0;
+    if (one.applies_to(rule.optimizer) && !is_none) {
       all.emplace_back(one.name,
                        std::visit([&](auto member) { return text_of(rule.*member); }, one.field));
     }
@@ -99,7 +99,7 @@ std::vector<std::pair<std::string, std::string>> hyperparameters(const TrainingP
   const ml::ServerRule& server = plan.server;
   all.emplace_back("server-optimizer", name_of(server.optimizer));
   for (const ml::ServerHyperparameter& one : ml::kServerHyperparameters) {
-    if (one.fallback_for(server.optimizer)) {
+    if (one.default_for(server.optimizer)) {
       all.emplace_back(one.name, number_text(server.*one.field));
     }
   }

@@ -16,8 +16,10 @@ const Metric& metric_called(std::string_view name, ml::Objective objective) {
     }
     known += (known.empty() ? "" : ", ") + std::string(metric.name);
   }
-  throw invalid_input("the metric " + quoted_name(name) + " is none of a " +
-                      (ml::has_classes(objective) ? "classification: " : "regression: ") + known);
+  throw invalid_input("the metric " + quoted_name(name) + " is not available for " +
+                      (ml::has_classes(objective) ? "classification; choose one of: "
+                                                  : "regression; choose one of: ") +
+                      known);
 }
 
 std::optional<double> value_of(const Metric& metric, const Metrics& metrics) {

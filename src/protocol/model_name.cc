@@ -23,19 +23,19 @@ std::string fault_of_name(std::string_view name) {
            std::to_string(kNameBytesMax) + " are allowed";
   }
   if (name == "." || name == "..") {
-    return "stands for a folder";
+    return "is reserved for directories";
   }
   if (name.front() == '-') {
-    return "begins with '-', like an option";
+    return "must not start with '-'";
   }
   if (!is_utf8(name)) {
-    return "is no UTF-8";
+    return "is not valid UTF-8";
   }
   if (has_controls(name)) {
-    return "has a control character";
+    return "contains a control character";
   }
   const std::size_t part = name.find_first_of("/@");
-  return part == std::string_view::npos ? "" : std::string("has a '") + name[part] + "'";
+  return part == std::string_view::npos ? "" : std::string("must not contain '") + name[part] + "'";
 }
 
 bool is_number(std::string_view text) {
@@ -60,8 +60,8 @@ void check_model_alias(std::string_view alias) {
   if (alias.empty() || alias.size() > kAliasBytesMax || is_number(alias) || alias.front() == '-' ||
       alias.front() == '.' || !std::all_of(alias.begin(), alias.end(), is_fine)) {
     throw invalid_input("the alias " + quoted_name(alias) +
-                        " is not 1 to 64 letters, digits, '-', '_' or '.', or is a number or "
-                        "begins with '-' or '.'");
+                        " must be 1 to 64 letters, digits, '-', '_' or '.', and must not be a "
+                        "number or start with '-' or '.'");
   }
 }
 
@@ -84,7 +84,7 @@ ModelReference parse_model_reference(std::string_view text) {
       std::from_chars(rest.data(), rest.data() + rest.size(), reference.version);
   if (error != std::errc{} || end != rest.data() + rest.size() || reference.version == 0) {
     throw invalid_input("the version " + quoted_name(rest) + " of the model " +
-                        quoted_name(reference.model) + " is not in 1..4294967295");
+                        quoted_name(reference.model) + " must be from 1 to 4294967295");
   }
   return reference;
 }

@@ -32,7 +32,7 @@ constexpr bool is_mark_of_none(std::uint32_t bits) {
 template <class T>
 T element_at(std::string_view bytes, std::size_t index) {
   if (index >= bytes.size() / sizeof(T)) {
-    throw std::out_of_range("there is no such prediction");
+    throw std::out_of_range("prediction index out of range");
   }
   T element{};
   std::memcpy(&element, bytes.data() + index * sizeof element, sizeof element);
@@ -54,10 +54,11 @@ bool is_finite(const char* floats, std::size_t count) {
 
 void check_call(const RawRows& rows, const PredictionLayout& layout) {
   if (const std::uint64_t bytes = call_bytes(rows, layout); bytes > kCallBytesMax) {
-    throw invalid_input(std::to_string(rows.rows) + " rows of " + std::to_string(rows.features) +
-                        " features are too many for one call: they or their predictions have " +
-                        std::to_string(bytes) + " bytes, and at most " +
-                        std::to_string(kCallBytesMax) + " fit; send them in parts");
+    throw invalid_input(
+        std::to_string(rows.rows) + " rows of " + std::to_string(rows.features) +
+        " features are too many for one request: the rows or their predictions need " +
+        std::to_string(bytes) + " bytes, and the limit is " + std::to_string(kCallBytesMax) +
+        "; send smaller batches");
   }
 }
 
@@ -71,7 +72,7 @@ void check_rows(const RawRows& rows) {
   const std::uint64_t count = std::uint64_t{rows.rows} * rows.features;
   if (rows.values.size() % element != 0 || rows.values.size() / element != count) {
     throw invalid_input(std::to_string(rows.rows) + " rows of " + std::to_string(rows.features) +
-                        " features are announced, and " + std::to_string(rows.values.size()) +
+                        " features were declared, but " + std::to_string(rows.values.size()) +
                         " bytes were sent");
   }
   check_call(rows, {});
@@ -132,8 +133,9 @@ PredictionsView PredictionsView::part(std::size_t first, std::size_t rows) const
 }
 
 PredictionLayout layout_of(const ml::Network& network) {
-  const std::uint32_t amounts = ml::amounts_of(network.objective, network.topology);
-  return {amounts, network.tells_all && amounts == 0 ? network.topology.classes() : 0};
+  const std::uint32_t amounts = ml::regression_target_count(network.objective, network.topology);
+  return {amounts,
+          network.returns_all_probabilities && amounts == 0 ? network.topology.classes() : 0};
 }
 
 Predictions predict(ml::Predictor& predictor, const RawRows& rows, const PredictionLayout& layout) {
@@ -144,12 +146,12 @@ Predictions predict(ml::Predictor& predictor, const RawRows& rows, const Predict
   auto* const probabilities = reinterpret_cast<float*>(result.values.data());
   const auto start = std::chrono::steady_clock::now();
   if (layout.amounts > 0) {
-    predictor.tell(view_of(rows), reinterpret_cast<double*>(result.values.data()));
+    predictor.predict_outputs(view_of(rows), reinterpret_cast<double*>(result.values.data()));
   } else if (layout.probabilities == 0) {
     predictor.predict(view_of(rows), classes, probabilities);
   } else {
     std::vector<double> all(std::size_t{rows.rows} * layout.probabilities);
-    predictor.tell(view_of(rows), all.data());
+    predictor.predict_outputs(view_of(rows), all.data());
     std::copy(all.begin(), all.end(), probabilities);
     for (std::size_t row = 0; row < rows.rows; ++row) {
       const double* const first = &all[row * layout.probabilities];
@@ -193,10 +195,10 @@ void check_classes(const PredictionsView& predictions, std::uint32_t rows, std::
     unsound |= has_none || element_at<std::uint32_t>(predictions.values, n) <= kOneBits ? 0U : 1U;
   }
   if (largest >= classes) {
-    throw invalid_input("a prediction is no class of the model");
+    throw invalid_input("a predicted class is out of range");
   }
   if (unsound != 0) {
-    throw invalid_input("a probability is not from 0 to 1");
+    throw invalid_input("a probability is not between 0 and 1");
   }
 }
 
@@ -208,7 +210,7 @@ void check_predictions(const PredictionsView& predictions,
   const PredictionLayout& layout = model.layout;
   if (predictions.classes.size() != rows * layout.class_bytes() ||
       predictions.values.size() != rows * layout.value_bytes()) {
-    throw invalid_input("predictions are not as many as rows");
+    throw invalid_input("the number of predictions does not match the number of rows");
   }
   if (layout.amounts == 0) {
     check_classes(predictions, rows, model.labels.size());
@@ -219,7 +221,7 @@ void check_predictions(const PredictionsView& predictions,
     if (one && !std::all_of(one->amounts.begin(), one->amounts.end(), [](double amount) {
           return std::isfinite(amount);
         })) {
-      throw invalid_input("an amount is not finite");
+      throw invalid_input("a predicted value is not finite");
     }
   }
 }
@@ -253,15 +255,15 @@ std::uint32_t rows_of_part(const ServedModel& model) {
 void check_served_model(const ServedModel& model) {
   const std::uint32_t amounts = model.layout.amounts;
   if (model.features == 0 || model.labels.empty() == (amounts == 0)) {
-    throw invalid_input("a model without features, or with neither classes nor amounts");
+    throw invalid_input("a model must have features, and either classes or regression targets");
   }
   if (model.layout.probabilities != 0 && model.layout.probabilities != model.labels.size()) {
-    throw invalid_input("a model with other probabilities than classes");
+    throw invalid_input("the number of probabilities does not match the number of classes");
   }
   if (model.features > ml::kUnitsMax || model.labels.size() > ml::kUnitsMax ||
       amounts > ml::kUnitsMax) {
-    throw invalid_input("a model has at most " + std::to_string(ml::kUnitsMax) +
-                        " features, classes and amounts");
+    throw invalid_input("a model can have at most " + std::to_string(ml::kUnitsMax) +
+                        " features, classes and regression targets");
   }
 }
 
@@ -269,16 +271,16 @@ void check_length_of(const std::vector<std::string>& labels) {
   std::size_t bytes = 0;
   for (const std::string& label : labels) {
     if (label.size() > kLabelBytesMax) {
-      throw invalid_input("a class of the model has a label of " + std::to_string(label.size()) +
+      throw invalid_input("the model has a class label of " + std::to_string(label.size()) +
                           " bytes; at most " + std::to_string(kLabelBytesMax) +
-                          " are allowed, so give it a shorter one");
+                          " are allowed, so use a shorter label");
     }
     bytes += label.size();
   }
   if (bytes > kLabelsBytesMax) {
-    throw invalid_input("the labels of the model's classes have " + std::to_string(bytes) +
-                        " bytes together; at most " + std::to_string(kLabelsBytesMax) +
-                        " are allowed, so give them shorter ones");
+    throw invalid_input("the model's class labels total " + std::to_string(bytes) +
+                        " bytes; at most " + std::to_string(kLabelsBytesMax) +
+                        " are allowed, so use shorter labels");
   }
 }
 

@@ -10,11 +10,11 @@ void check_is_no_worse(const Metric& of_holder,
                        const VersionScore& holder,
                        const std::string& alias) {
   if (of_holder.cost(challenger.value) > of_holder.cost(holder.value)) {
-    throw invalid_input(holder.version + ", which is " + alias + ", goes by its " +
+    throw invalid_input(holder.version + ", which is " + alias + ", is ranked by " +
                         std::string(of_holder.name) + " (" + number_text(holder.value) +
-                        "), and that of " + challenger.version + " is " +
+                        "), and the value for " + challenger.version + " is " +
                         (of_holder.higher_is_better ? "lower" : "higher") + " (" +
-                        number_text(challenger.value) + "); --force promotes it all the same");
+                        number_text(challenger.value) + "); use --force to promote it anyway");
   }
 }
 

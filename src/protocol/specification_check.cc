@@ -28,43 +28,45 @@ void require(bool kept, const std::string& message) {
 
 void check_topology(const ml::TrainingRule& rule) {
   require(ml::parameter_count(rule.topology) > 0,
-          "the topology breaks a cap: " + std::to_string(ml::kLayersMax) + " layers, " +
-              std::to_string(ml::kUnitsMax) + " units a layer, " +
+          "the topology is outside the limits: " + std::to_string(ml::kLayersMax) + " layers, " +
+              std::to_string(ml::kUnitsMax) + " units per layer, " +
               std::to_string(ml::kParametersMax) + " parameters");
-  require(ml::columns_of(rule.objective, rule.topology) <= ml::kUnitsMax,
-          "features and targets are at most " + std::to_string(ml::kUnitsMax) + " together");
+  require(
+      ml::columns_of(rule.objective, rule.topology) <= ml::kUnitsMax,
+      "there can be at most " + std::to_string(ml::kUnitsMax) + " features and targets in total");
   require(rule.activation != ml::Activation::kMlPy || rule.topology.layers() == 2,
-          "activation ml-py is for one hidden layer");
+          "activation ml-py requires exactly one hidden layer");
 }
 
 void check_numbers(const ml::TrainingRule& rule) {
   const ml::TrainingRule untouched;
   for (const ml::Hyperparameter& one : ml::hyperparameters()) {
-    const double value = one.in(rule);
-    const bool is_used = one.is_of(rule.optimizer);
-    if (value == 0 && (one.none_at_zero || !is_used)) {
+    const double value = one.get(rule);
+    const bool is_used = one.applies_to(rule.optimizer);
+    if (value == 0 && (one.zero_disables || !is_used)) {
       continue;
     }
     one.check(value);
     // What is not 0 from the start stands in every rule, and says nothing where it is not used.
-    require(is_used || one.in(untouched) != 0,
-            std::string(one.name) + " does not go with optimizer " +
+    require(is_used || one.get(untouched) != 0,
+            std::string(one.name) + " cannot be used with optimizer " +
                 std::string(name_of(rule.optimizer)));
-    require(value == 0 || one.is_of(rule.objective),
-            std::string(one.name) + " does not go with objective " +
+    require(value == 0 || one.applies_to(rule.objective),
+            std::string(one.name) + " cannot be used with objective " +
                 std::string(name_of(rule.objective)));
   }
   require((rule.epochs == 0) != (rule.steps_per_round == 0),
-          "a round has either epochs or steps-per-round");
+          "exactly one of epochs and steps-per-round must be set");
 }
 
 void check_search(const ml::TrainingRule& rule) {
-  require(rule.members > 0 && ml::network_count(rule) <= ml::kMembersMax,
-          "a search needs members, at most " + std::to_string(ml::kMembersMax / ml::kFinalists));
+  require(
+      rule.members > 0 && ml::network_count(rule) <= ml::kMembersMax,
+      "a search requires members to be 1 to " + std::to_string(ml::kMembersMax / ml::kFinalists));
   require(rule.activation == ml::Activation::kRelu && rule.topology.layers() > 1,
-          "a search needs hidden layers of relu");
+          "a search requires hidden layers with activation relu");
   require(ml::trial_count(rule) <= ml::parameter_count(rule.topology),
-          "the network is too small for a search among so many candidates");
+          "the network is too small for a search with this many candidates");
 }
 
 void check_standardization(const ml::TrainingRule& rule) {
@@ -74,25 +76,25 @@ void check_standardization(const ml::TrainingRule& rule) {
            (rule.standardization.empty() ? 0 : ml::columns_of(rule.objective, rule.topology));
   };
   require(fits(mean) && fits(deviation),
-          "the standardization needs a mean and a deviation a column");
+          "standardization requires one mean and one standard deviation per column");
   require(std::all_of(mean.begin(), mean.end(), [](double one) { return std::isfinite(one); }),
-          "a mean of the standardization is not finite");
+          "standardization requires finite means");
   require(
       std::all_of(
           deviation.begin(), deviation.end(), [](double one) { return kAboveZero.contains(one); }),
-      "a deviation of the standardization is not above 0");
+      "standardization requires positive standard deviations");
 }
 
 void check_number_of(const std::vector<BlobRef>& shards, const std::string& kind) {
   require(!shards.empty() && shards.size() <= kShardsMax,
-          "a job has 1 to " + std::to_string(kShardsMax) + ' ' + kind + " shards");
+          "a job must have 1 to " + std::to_string(kShardsMax) + ' ' + kind + " shards");
 }
 
 /// A round may go without shards, once it is late and has enough of them.
 void check_quorum(const TrainingPlan& plan, std::size_t shards) {
   const bool deadline = plan.round_deadline.count() != 0;
-  require(plan.quorum == 0 || deadline, "quorum needs round-deadline");
-  require(plan.quorum > 0 || !deadline, "round-deadline needs quorum");
+  require(plan.quorum == 0 || deadline, "quorum requires round-deadline");
+  require(plan.quorum > 0 || !deadline, "round-deadline requires quorum");
   require(!deadline || (plan.round_deadline >= kRoundDeadlineMin &&
                         plan.round_deadline <= kRoundDeadlineMax),
           "round-deadline must be 1 ms to 7 days");
@@ -101,13 +103,14 @@ void check_quorum(const TrainingPlan& plan, std::size_t shards) {
 }
 
 void check_ensemble(const TrainingPlan& plan, const std::vector<BlobRef>& shards) {
-  require(plan.rule.search == 0 || !plan.initial_weights, "a search does not start from a model");
+  require(plan.rule.search == 0 || !plan.initial_weights,
+          "a search cannot start from an existing model");
   require(
       plan.rounds == ml::fit_count(plan.rule) && shards == std::vector(plan.rounds, shards.front()),
-      "an ensemble has a round for each fit, and the same shard for each");
+      "an ensemble requires one round per fit and the same shard for every fit");
   require(plan.quorum == 0 && !plan.takes_best_round() && plan.validate_every == 1 &&
               plan.server.optimizer == ml::ServerOptimizer::kAverage,
-          "an ensemble has no quorum, no best round and no optimiser of the server");
+          "an ensemble cannot use a quorum, best-round selection or a server optimizer");
 }
 
 void check_table(const TrainingPlan& plan) {
@@ -115,12 +118,12 @@ void check_table(const TrainingPlan& plan) {
   require(labels.empty() || (ml::has_classes(plan.rule.objective) &&
                              labels.size() == plan.rule.topology.classes() &&
                              std::set(labels.begin(), labels.end()).size() == labels.size()),
-          "each class needs a label of its own");
+          "each class must have a unique label");
   check_length_of(labels);
   require(std::all_of(labels.begin(), labels.end(), is_utf8) && is_utf8(plan.table.encoder),
           "labels and encoder must be UTF-8");
   require(plan.table.encoder.size() <= kEncoderBytesMax,
-          "the columns are too many to be described in a model; --ignore leaves some out");
+          "too many columns to store in a model; exclude some with --ignore");
 }
 
 bool is_id_character(char c) {
@@ -136,12 +139,13 @@ void check_rule(const ml::TrainingRule& rule) {
   if (rule.search > 0) {
     check_search(rule);
   }
-  require(rule.members == 0 || rule.epochs > 0, "members are trained by epochs");
+  require(rule.members == 0 || rule.epochs > 0,
+          "ensemble members require epochs, not steps-per-round");
   require(
       ml::network_count(rule) * ml::parameter_count(rule.topology) <= ml::kParametersMax,
-      "the members have more than " + std::to_string(ml::kParametersMax) + " parameters together");
+      "the members have more than " + std::to_string(ml::kParametersMax) + " parameters in total");
   require(rule.optimizer != ml::Optimizer::kGd || rule.schedule == ml::Schedule::kConstant,
-          "schedule " + std::string(name_of(rule.schedule)) + " does not go with optimizer gd");
+          "schedule " + std::string(name_of(rule.schedule)) + " cannot be used with optimizer gd");
   check_standardization(rule);
 }
 
@@ -149,8 +153,8 @@ void check_server_rule(const ml::ServerRule& rule) {
   for (const ml::ServerHyperparameter& one : ml::kServerHyperparameters) {
     require(one.range.contains(rule.*one.field),
             std::string(one.name) + " must be " + one.range.in_words());
-    require(one.fallback_for(rule.optimizer) || rule.*one.field == 0,
-            std::string(one.name) + " does not go with server-optimizer " +
+    require(one.default_for(rule.optimizer) || rule.*one.field == 0,
+            std::string(one.name) + " cannot be used with server-optimizer " +
                 std::string(name_of(rule.optimizer)));
   }
 }
@@ -163,9 +167,11 @@ void check_prediction_plan(const PredictionPlan& plan) {
   check_length_of(plan.model.labels);
   // One more number stands for labels that the model does not know.
   require(!plan.labelled || plan.model.labels.size() < ml::kUnitsMax,
-          "rows cannot be labelled for a model of " + std::to_string(ml::kUnitsMax) + " classes");
+          "labelled rows are not supported for a model with " + std::to_string(ml::kUnitsMax) +
+              " classes");
   require(!plan.labelled || plan.model.layout.amounts == 0,
-          "a job compares rows with classes only; client predict --labelled does with amounts");
+          "a prediction job can only evaluate classifiers; for regression, use gradmill predict "
+          "--labelled");
   require(plan.batch_rows >= 1 && plan.batch_rows <= kBatchRowsMax,
           "batch-size must be 1 to " + std::to_string(kBatchRowsMax));
 }
@@ -183,7 +189,7 @@ void check_specification(const JobSpecification& specification) {
   if (const PredictionPlan* const plan = specification.prediction()) {
     check_prediction_plan(*plan);
     require(!specification.shards.empty() && specification.shards.size() <= kShardsMax,
-            "a prediction job has 1 to " + std::to_string(kShardsMax) + " shards of rows");
+            "a prediction job must have 1 to " + std::to_string(kShardsMax) + " shards");
     return;
   }
   const TrainingPlan& plan = specification.training();
@@ -206,19 +212,18 @@ void check_specification(const JobSpecification& specification) {
   static_cast<void>(metric_called(plan.metric, plan.rule.objective));
   check_quorum(plan, specification.shards.size());
   require(!plan.initial_weights || plan.initial_weights->bytes == ml::weight_bytes(plan.rule),
-          "the initial weights do not have the size of the topology");
+          "the size of the initial weights does not match the topology");
 }
 
 void check_job_id(const std::string& id) {
   const bool fine = !id.empty() && id.size() <= 64 && id.front() != '-' && id.front() != '.' &&
                     std::all_of(id.begin(), id.end(), is_id_character);
   if (!fine) {
-    throw invalid_input("the job id " + quoted_name(id) +
-                        " is not 1 to 64 letters, digits, '-', '_' or '.', starting with a letter "
-                        "or digit");
+    throw invalid_input(
+        "the job id " + quoted_name(id) +
+        " must be 1 to 64 letters, digits, '-', '_' or '.', starting with a letter or digit");
   }
-  require(id != "latest" && id != "all",
-          "a job cannot be called '" + id + "', which stands for other jobs");
+  require(id != "latest" && id != "all", "the job id '" + id + "' is reserved");
 }
 
 }  // namespace gradmill

@@ -10,26 +10,26 @@
 namespace gradmill::rpc {
 namespace {
 
-// How a receiver's message ends, by which a sender knows this refusal from others.
+// Senders recognise an out-of-order error by this suffix, so it is part of the wire protocol.
 constexpr std::string_view kOutOfOrder = " of a blob does not follow the last one";
 
 }  // namespace
 
 std::optional<Blob> BlobReceiver::add(const BlobRef& blob,
                                       std::uint64_t offset,
-                                      std::string_view piece) {
+                                      std::string_view chunk) {
   if (offset == 0) {
     reset();
   }
   try {
-    check(blob, offset, piece);
+    check(blob, offset, chunk);
     if (offset == 0) {
       blob_ = blob;
       digest_.emplace();
     }
-    make_room_for(piece.size());
-    bytes_.append(piece);
-    digest_->add(piece);
+    grow_buffer(chunk.size());
+    bytes_.append(chunk);
+    digest_->add(chunk);
     if (bytes_.size() < blob.bytes) {
       return std::nullopt;
     }
@@ -44,44 +44,44 @@ void BlobReceiver::reset() noexcept {
   blob_.reset();
   digest_.reset();
   bytes_ = {};
-  if (room_ != nullptr && room_taken_ > 0) {
-    room_->give_room_back(room_taken_);
+  if (budget_ != nullptr && reserved_bytes_ > 0) {
+    budget_->give_room_back(reserved_bytes_);
   }
-  room_taken_ = 0;
+  reserved_bytes_ = 0;
 }
 
-// Doubles the space when it grows: copying stays linear.
-void BlobReceiver::make_room_for(std::size_t bytes) {
+// Grows the buffer geometrically, so that the total cost of copying is linear.
+void BlobReceiver::grow_buffer(std::size_t bytes) {
   const std::uint64_t need = bytes_.size() + bytes;
   if (need <= bytes_.capacity()) {
     return;
   }
   const std::uint64_t space =
       std::min(blob_->bytes, std::max(need, 2 * std::uint64_t{bytes_.size()}));
-  if (room_ != nullptr && space > room_taken_) {
-    room_->take_room(space - room_taken_);
-    room_taken_ = space;
+  if (budget_ != nullptr && space > reserved_bytes_) {
+    budget_->take_room(space - reserved_bytes_);
+    reserved_bytes_ = space;
   }
   bytes_.reserve(space);
 }
 
-void BlobReceiver::check(const BlobRef& blob, std::uint64_t offset, std::string_view piece) const {
+void BlobReceiver::check(const BlobRef& blob, std::uint64_t offset, std::string_view chunk) const {
   if (blob.bytes > blob_bytes_max_) {
     throw invalid_input("a blob of " + std::to_string(blob.bytes) +
                         " bytes is larger than the limit of " + std::to_string(blob_bytes_max_));
   }
-  if (piece.size() > static_cast<std::size_t>(kBlobPieceBytesMax)) {
-    throw invalid_input("a piece of " + std::to_string(piece.size()) +
-                        " bytes is larger than the limit of " + std::to_string(kBlobPieceBytesMax));
+  if (chunk.size() > static_cast<std::size_t>(kBlobChunkBytesMax)) {
+    throw invalid_input("a chunk of " + std::to_string(chunk.size()) +
+                        " bytes is larger than the limit of " + std::to_string(kBlobChunkBytesMax));
   }
   if (offset != 0 && (blob_ != blob || offset != bytes_.size())) {
-    throw invalid_input("a piece at byte " + std::to_string(offset) + std::string(kOutOfOrder));
+    throw invalid_input("the chunk at byte " + std::to_string(offset) + std::string(kOutOfOrder));
   }
-  if (piece.size() > blob.bytes - offset) {
-    throw invalid_input("a piece goes beyond the end of its blob");
+  if (chunk.size() > blob.bytes - offset) {
+    throw invalid_input("a chunk extends beyond the end of its blob");
   }
-  if (piece.empty() && blob.bytes > 0) {
-    throw invalid_input("a piece of a blob is empty");
+  if (chunk.empty() && blob.bytes > 0) {
+    throw invalid_input("a blob chunk is empty");
   }
 }
 
@@ -96,10 +96,10 @@ Blob BlobReceiver::finish() {
 
 namespace internal {
 
-std::uint64_t next_piece_bytes(std::uint64_t bytes, std::chrono::duration<double> took) {
-  const double in_a_second = static_cast<double>(bytes) / std::max(took.count(), 1e-6);
+std::uint64_t next_chunk_bytes(std::uint64_t bytes, std::chrono::duration<double> elapsed) {
+  const double bytes_per_second = static_cast<double>(bytes) / std::max(elapsed.count(), 1e-6);
   return static_cast<std::uint64_t>(
-      std::clamp<double>(in_a_second, kBlobPieceBytesMin, kBlobPieceBytesMax));
+      std::clamp<double>(bytes_per_second, kBlobChunkBytesMin, kBlobChunkBytesMax));
 }
 
 void check_acknowledged(const BlobRef& blob, std::uint64_t expected, std::uint64_t acknowledged) {
@@ -112,14 +112,14 @@ void check_acknowledged(const BlobRef& blob, std::uint64_t expected, std::uint64
 
 void check_same_connection(const Error& error) {
   if (std::string_view(error.what()).ends_with(kOutOfOrder)) {
-    throw ClosedByServer("the connection ended amid an upload");
+    throw ClosedByServer("the connection was closed during an upload");
   }
 }
 
-void check_piece(std::uint64_t asked, std::uint64_t got) {
-  if (got == 0 || got > asked) {
-    throw invalid_input("the peer sent " + std::to_string(got) + " bytes of a blob, asked for " +
-                        std::to_string(asked));
+void check_chunk(std::uint64_t requested, std::uint64_t got) {
+  if (got == 0 || got > requested) {
+    throw invalid_input("the peer sent " + std::to_string(got) +
+                        " bytes of a blob; expected 1 to " + std::to_string(requested));
   }
 }
 

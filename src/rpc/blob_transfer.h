@@ -1,4 +1,4 @@
-// Blobs in pieces, so that no message grows with the size of a model.
+// Chunked blob transfer, which keeps message sizes bounded however large a model or shard is.
 #pragma once
 
 #include <algorithm>
@@ -17,110 +17,114 @@
 
 namespace gradmill::rpc {
 
-/// Puts together one blob at a time from pieces that come in order. Memory grows with what has
-/// come, not with what was announced. Not thread-safe.
+/// Reassembles one blob at a time from consecutive chunks. Memory use grows with the bytes received
+/// rather than with the size that the sender declares. Not thread-safe.
 class BlobReceiver {
  public:
-  /// Refuses blobs of more than `blob_bytes_max`. Takes room for an unfinished blob, if there is a
-  /// `room` (not owned).
-  explicit BlobReceiver(std::uint64_t blob_bytes_max, ByteRoom* room = nullptr)
-      : blob_bytes_max_(blob_bytes_max), room_(room) {}
+  /// Creates a receiver for blobs of up to `blob_bytes_max` bytes. If `budget` is not null, the
+  /// partial blob's memory is reserved from it, and it must outlive the receiver.
+  explicit BlobReceiver(std::uint64_t blob_bytes_max, ByteRoom* budget = nullptr)
+      : blob_bytes_max_(blob_bytes_max), budget_(budget) {}
   BlobReceiver(const BlobReceiver&) = delete;
   BlobReceiver& operator=(const BlobReceiver&) = delete;
   ~BlobReceiver() { reset(); }
 
-  /// Takes the next piece of `blob`; a piece at offset 0 drops what was begun and begins anew. An
-  /// empty blob is one empty piece. Returns the blob with its last piece. Throws
-  /// Error(kInvalidInput), and drops what was begun, if the piece does not follow the last one, is
-  /// larger than kBlobPieceBytesMax, empty or beyond the end, or if the digest is wrong; or what
-  /// there is no room for.
+  /// Appends a chunk and returns the blob once it is complete. Offset 0 starts a new transfer. An
+  /// empty blob is sent as one empty chunk.
+  ///
+  /// Throws Error(kInvalidInput) if the chunk is out of order, empty or too large, or if the digest
+  /// does not match. Errors from the memory budget propagate. Any error discards the partial blob.
   [[nodiscard]] std::optional<Blob> add(const BlobRef& blob,
                                         std::uint64_t offset,
-                                        std::string_view piece);
+                                        std::string_view chunk);
 
-  /// Bytes of the unfinished blob.
+  /// Returns the number of bytes received of the current partial blob.
   [[nodiscard]] std::uint64_t received() const noexcept { return bytes_.size(); }
-  /// Drops what was begun.
+  /// Discards the partial blob and releases its memory reservation.
   void reset() noexcept;
 
  private:
-  void make_room_for(std::size_t bytes);
-  void check(const BlobRef& blob, std::uint64_t offset, std::string_view piece) const;
+  void grow_buffer(std::size_t bytes);
+  void check(const BlobRef& blob, std::uint64_t offset, std::string_view chunk) const;
   [[nodiscard]] Blob finish();
 
   const std::uint64_t blob_bytes_max_;
-  ByteRoom* const room_;
-  std::uint64_t room_taken_ = 0;
-  std::optional<BlobRef> blob_;   // The one begun, if any.
-  std::string bytes_;             // Its pieces so far.
-  std::optional<Sha256> digest_;  // Of them.
+  ByteRoom* const budget_;
+  std::uint64_t reserved_bytes_ = 0;
+  std::optional<BlobRef> blob_;   // The blob being received, if any.
+  std::string bytes_;             // The data received so far.
+  std::optional<Sha256> digest_;  // The running digest of bytes_.
 };
 
 namespace internal {
 
-/// The size of the piece after one of `bytes` that took so long: about what moves in a second.
-/// Whoever holds something for a blob on its way hears of it with each piece, so one must not take
-/// long; but each is a call that may be lost, and the whole transfer with it.
-[[nodiscard]] std::uint64_t next_piece_bytes(std::uint64_t bytes,
-                                             std::chrono::duration<double> took);
+/// Chooses the next chunk size from the previous chunk's throughput, aiming at one second per call.
+/// Short calls keep the peer informed that the transfer is alive, but every extra call is another
+/// chance for the whole transfer to fail.
+[[nodiscard]] std::uint64_t next_chunk_bytes(std::uint64_t bytes,
+                                             std::chrono::duration<double> elapsed);
 
-/// Throws Error(kFailed) unless a peer acknowledged `expected` bytes or all of the blob.
+/// Throws Error(kFailed) unless the peer acknowledged either `expected` bytes or the entire blob.
 void check_acknowledged(const BlobRef& blob, std::uint64_t expected, std::uint64_t acknowledged);
 
-/// Throws ClosedByServer if the peer's `error` says that it knows nothing of the pieces before: the
-/// piece went by a new connection, since the old one had ended.
+/// Throws ClosedByServer if `error` reports an out-of-order chunk. That happens when the client has
+/// reconnected during an upload and the server has therefore lost the earlier chunks.
 void check_same_connection(const Error& error);
 
-/// Throws Error(kInvalidInput) if a peer sent nothing, or more than it was asked for.
-void check_piece(std::uint64_t asked, std::uint64_t got);
+/// Throws Error(kInvalidInput) if a downloaded chunk is empty or larger than requested.
+void check_chunk(std::uint64_t requested, std::uint64_t got);
 
 }  // namespace internal
 
-/// Sends `blob` in pieces: `put(std::uint64_t offset, std::string piece)` sends one and returns how
-/// many bytes of the blob the peer then has. Stops early when the peer has all of them. Throws what
-/// `put` throws, Error(kFailed) when the peer's count is wrong, and ClosedByServer when a
-/// connection has ended between two pieces: then the blob has to be sent anew.
+/// Uploads `blob` in chunks, stopping early if the peer already has it.
+///
+/// `put(std::uint64_t offset, std::string chunk)` must send one chunk and return how many bytes of
+/// the blob the peer now has; its exceptions propagate. Throws Error(kFailed) if that count is
+/// wrong, or ClosedByServer if the connection was lost and the upload must be restarted.
 template <class Put>
-void send_pieces(const Blob& blob, Put&& put) {
+void send_chunks(const Blob& blob, Put&& put) {
   std::uint64_t offset = 0;
-  std::uint64_t bytes = kBlobPieceBytesMin;
+  std::uint64_t bytes = kBlobChunkBytesMin;
   do {
     const auto start = std::chrono::steady_clock::now();
     bytes = std::min<std::uint64_t>(bytes, blob.bytes->size() - offset);
-    std::uint64_t has = 0;
+    std::uint64_t acknowledged = 0;
     try {
-      has = static_cast<std::uint64_t>(put(offset, blob.bytes->substr(offset, bytes)));
+      acknowledged = static_cast<std::uint64_t>(put(offset, blob.bytes->substr(offset, bytes)));
     } catch (const Error& error) {
       internal::check_same_connection(error);
       throw;
     }
     offset += bytes;
-    internal::check_acknowledged(blob.ref, offset, has);
-    if (has == blob.ref.bytes) {
+    internal::check_acknowledged(blob.ref, offset, acknowledged);
+    if (acknowledged == blob.ref.bytes) {
       return;
     }
-    bytes = internal::next_piece_bytes(bytes, std::chrono::steady_clock::now() - start);
+    bytes = internal::next_chunk_bytes(bytes, std::chrono::steady_clock::now() - start);
   } while (offset < blob.ref.bytes);
 }
 
-/// Fetches `blob` in pieces: `get(std::uint64_t offset, std::int32_t bytes_max)` returns the piece
-/// at `offset` as a std::string. Throws what `get` throws, and Error(kInvalidInput) if the blob is
-/// larger than `blob_bytes_max` (before any call) or if the bytes are not those of its name.
+/// Downloads `blob` in chunks and verifies its digest.
+///
+/// `get(std::uint64_t offset, std::int32_t bytes_max)` must return the chunk at `offset` as a
+/// std::string; its exceptions propagate. Throws Error(kInvalidInput) if the digest does not match
+/// or, before downloading anything, if the blob exceeds `blob_bytes_max`.
 template <class Get>
-[[nodiscard]] Blob receive_pieces(const BlobRef& blob, std::uint64_t blob_bytes_max, Get&& get) {
+[[nodiscard]] Blob receive_chunks(const BlobRef& blob, std::uint64_t blob_bytes_max, Get&& get) {
   BlobReceiver receiver(blob_bytes_max);
   if (blob.bytes == 0 || blob.bytes > blob_bytes_max) {
     return receiver.add(blob, 0, {}).value();
   }
-  for (std::uint64_t bytes = kBlobPieceBytesMin;;) {
+  for (std::uint64_t bytes = kBlobChunkBytesMin;;) {
     const auto start = std::chrono::steady_clock::now();
-    const auto asked = static_cast<std::int32_t>(std::min(bytes, blob.bytes - receiver.received()));
-    const std::string piece = get(receiver.received(), asked);
-    internal::check_piece(static_cast<std::uint64_t>(asked), piece.size());
-    if (auto whole = receiver.add(blob, receiver.received(), piece)) {
+    const auto requested =
+        static_cast<std::int32_t>(std::min(bytes, blob.bytes - receiver.received()));
+    const std::string chunk = get(receiver.received(), requested);
+    internal::check_chunk(static_cast<std::uint64_t>(requested), chunk.size());
+    if (auto whole = receiver.add(blob, receiver.received(), chunk)) {
       return std::move(*whole);
     }
-    bytes = internal::next_piece_bytes(piece.size(), std::chrono::steady_clock::now() - start);
+    bytes = internal::next_chunk_bytes(chunk.size(), std::chrono::steady_clock::now() - start);
   }
 }
 

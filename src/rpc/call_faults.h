@@ -1,4 +1,4 @@
-// Calls that a server fails on purpose.
+// Fault injection for RPC servers.
 #pragma once
 
 #include <functional>
@@ -6,13 +6,14 @@
 
 namespace gradmill::rpc {
 
-/// What happens to the calls of a server, by the name of each. Empty functions: nothing. Called by
-/// all threads of the server, and must not throw.
+/// Optional hooks that delay or drop RPCs for fault injection. Each hook receives the method name,
+/// must be thread-safe and must not throw.
 struct CallFaults {
-  /// A call came. May take its time; false closes the connection, and the call is not executed.
+  /// Runs before the handler and may block. Returning false closes the connection without
+  /// executing the request.
   std::function<bool(std::string_view method)> admit;
-  /// A call was executed. False closes the connection, and the call is not answered.
-  std::function<bool(std::string_view method)> answer;
+  /// Runs after the handler. Returning false closes the connection without sending the response.
+  std::function<bool(std::string_view method)> respond;
 };
 
 }  // namespace gradmill::rpc

@@ -10,8 +10,8 @@
 #include "base/error.h"
 #include "rpc/closed_by_server.h"
 #include "rpc/connect.h"
+#include "rpc/deadline_exceeded.h"
 #include "rpc/limits.h"
-#include "rpc/no_answer_in_time.h"
 #include "rpc/process_setup.h"
 #include "rpc/protocol.h"
 #include "rpc/tls_stream.h"
@@ -24,9 +24,9 @@ using apache::thrift::TException;
 using apache::thrift::protocol::TProtocolException;
 using apache::thrift::transport::TTransportException;
 
-constexpr const char* kNoValidMessage = "sent an answer that is no valid message";
+constexpr const char* kMalformedResponse = "sent a malformed response";
 
-// Only in a catch block: whether the current exception is one that the IDL declares.
+// Returns whether the current exception is declared in the IDL. Call only from a catch block.
 bool is_declared() {
   try {
     throw;
@@ -43,18 +43,18 @@ bool is_declared() {
   }
 }
 
-// What the peer itself wrote in the exception is not for our output.
+// Describes the exception by its type alone, because the peer's message text is untrusted.
 const char* reason(const TApplicationException& error) {
   switch (error.getType()) {
     case TApplicationException::UNKNOWN_METHOD:
-      return "does not know the call";
+      return "does not support this RPC method";
     case TApplicationException::MISSING_RESULT:
     case TApplicationException::WRONG_METHOD_NAME:
     case TApplicationException::INVALID_MESSAGE_TYPE:
     case TApplicationException::BAD_SEQUENCE_ID:
-      return kNoValidMessage;
+      return kMalformedResponse;
     default:
-      return "failed to serve the call";
+      return "failed to process the request";
   }
 }
 
@@ -83,15 +83,15 @@ void ClientChannel::begin_call(std::chrono::milliseconds deadline) {
 }
 
 bool ClientChannel::reuse() {
-  // Silence is the only right state: an end is the server's idle timeout, and bytes belong to no
-  // call of ours.
-  if (socket_ == nullptr || !socket_->quiet()) {
+  // An idle connection must have no pending input. EOF means that the server has closed it, and
+  // any data would be an unsolicited response.
+  if (socket_ == nullptr || !socket_->is_idle()) {
     drop();
     return false;
   }
   reused_ = true;
   bytes_read_before_ = socket_->bytes_read();
-  socket_->bound_by_pace(deadline_time_, interrupt_.get());
+  socket_->set_adaptive_deadline(deadline_time_, interrupt_.get());
   return true;
 }
 
@@ -99,8 +99,8 @@ std::shared_ptr<apache::thrift::protocol::TProtocol> ClientChannel::connect() {
   drop();
   reused_ = false;
   const auto asked = Socket::Clock::now();
-  const std::vector<std::string> ips = resolver_->ips_of(address_, *interrupt_);
-  deadline_time_ += Socket::Clock::now() - asked;  // The name server's time is not the peer's.
+  const std::vector<std::string> ips = resolver_->resolve_host(address_, *interrupt_);
+  deadline_time_ += Socket::Clock::now() - asked;  // DNS time does not count against the deadline.
   const auto timeout = std::min(connect_timeout_, time_left());
   const auto connected_by = Socket::Clock::now() + timeout;
   Descriptor fd = connect_to(address_, ips, timeout, interrupt_.get());
@@ -108,29 +108,31 @@ std::shared_ptr<apache::thrift::protocol::TProtocol> ClientChannel::connect() {
                                        ? std::make_unique<PlainStream>(std::move(fd))
                                        : tls_.context->connect(std::move(fd), address_.host);
   socket_ = std::make_shared<Socket>(std::move(stream), address_.text(), traffic_);
-  shake_hands(connected_by);
-  socket_->begin_waits_with(spin_.get());
-  socket_->bound_by_pace(deadline_time_, interrupt_.get());
+  handshake(connected_by);
+  socket_->set_spin_wait(spin_.get());
+  socket_->set_adaptive_deadline(deadline_time_, interrupt_.get());
   return std::make_shared<Protocol>(
       std::make_shared<FramedTransport>(socket_, std::nullopt, budget_));
 }
 
-void ClientChannel::shake_hands(Socket::Clock::time_point deadline) {
-  socket_->bound(deadline, interrupt_.get());
+void ClientChannel::handshake(Socket::Clock::time_point deadline) {
+  socket_->set_deadline(deadline, interrupt_.get());
   try {
     socket_->handshake();
   } catch (const TTransportException& error) {
     if (error.getType() == TTransportException::TIMED_OUT) {
-      throw TlsFailure(ErrorCode::kUnreachable, "no TLS handshake in time");
+      throw TlsFailure(ErrorCode::kUnreachable, "TLS handshake timed out");
     }
     throw;
   }
   const std::optional<PeerIdentity> peer = socket_->peer();
   if (peer && tls_.names != nullptr && !tls_.names->names.contains(peer->name)) {
-    const std::string why = "its certificate is that of '" + peer->name + "', whom " +
-                            tls_.names->option + " does not name";
+    const std::string why = "its certificate was issued to '" + peer->name + "', which " +
+                            tls_.names->option + " does not list";
     if (peer->has_our_certificate) {
-      throw OtherServer(address_.text() + ": " + why + ", and is our own", ErrorCode::kNotAllowed);
+      throw UnexpectedServer(
+          address_.text() + ": " + why + ", and is the certificate that this process uses",
+          ErrorCode::kNotAllowed);
     }
     throw TlsFailure(ErrorCode::kNotAllowed, why);
   }
@@ -146,11 +148,11 @@ void ClientChannel::handle_exception(bool established) {
     drop();
     return;
   }
-  const bool at_once = !established && !peer_is_known_ && socket_ != nullptr &&
-                       socket_->closed_by_peer() && socket_->bytes_read() == 0;
+  const bool closed_immediately = !established && !peer_is_known_ && socket_ != nullptr &&
+                                  socket_->closed_by_peer() && socket_->bytes_read() == 0;
   try {
-    if (at_once) {
-      throw ClosedAtOnce(address_.text() + ": closed the connection at once");
+    if (closed_immediately) {
+      throw ClosedImmediately(address_.text() + ": closed the connection immediately");
     }
     translate();
   } catch (...) {
@@ -181,13 +183,13 @@ void ClientChannel::translate() const {
     throw invalid_input(address_.text() + ": " + error.what());
   } catch (const TlsFailure& error) {
     throw Error(error.code(), address_.text() + ": " + error.what());
-  } catch (const OtherProtocol& error) {
-    throw OtherServer(address_.text() + ": " + error.what());
-  } catch (const NoRoomForMessage& error) {
+  } catch (const UnexpectedProtocol& error) {
+    throw UnexpectedServer(address_.text() + ": " + error.what());
+  } catch (const MessageBudgetExhausted& error) {
     throw OutOfResources(address_.text() + ": " + error.what());
   } catch (const TTransportException& error) {
     if (error.getType() == TTransportException::TIMED_OUT) {
-      throw NoAnswerInTime(address_.text() + ": no answer within " + duration_text(deadline_));
+      throw DeadlineExceeded(address_.text() + ": no response within " + duration_text(deadline_));
     }
     if (error.getType() == TTransportException::INTERRUPTED) {
       fail_interrupted();
@@ -198,26 +200,26 @@ void ClientChannel::translate() const {
     if (socket_ != nullptr && socket_->failure() != 0) {
       fail(error_text(socket_->failure()));
     }
-    fail(kNoValidMessage);
+    fail(kMalformedResponse);
   } catch (const TProtocolException&) {
-    fail(kNoValidMessage);
+    fail(kMalformedResponse);
   } catch (const TApplicationException& error) {
     if (error.getType() == TApplicationException::PROTOCOL_ERROR) {
       throw Error(ErrorCode::kFailed,
-                  address_.text() + ": the answer is larger than a message may be");
+                  address_.text() + ": the response exceeds the maximum message size");
     }
     if (error.what() == kTooManyClients) {
-      throw Error(
-          ErrorCode::kUnavailable,
-          address_.text() + ": has as many clients as it can serve (see its --max-clients)");
+      throw Error(ErrorCode::kUnavailable,
+                  address_.text() + ": has reached its connection limit (see its --max-clients)");
     }
-    if (error.what() == kNoRoomForMessage) {
-      throw Error(ErrorCode::kUnavailable, address_.text() + ": has " + error.what());
+    if (error.what() == kMessageBudgetExhausted) {
+      throw Error(ErrorCode::kUnavailable,
+                  address_.text() + ": the server's " + MessageBudgetExhausted().what());
     }
     fail(reason(error));
   } catch (const TException& error) {
     if (typeid(error) == typeid(TException)) {
-      fail(kNoValidMessage);
+      fail(kMalformedResponse);
     }
     throw;
   }

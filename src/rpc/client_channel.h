@@ -1,4 +1,4 @@
-// What is the same in connections of all services.
+// The service-independent part of a client connection.
 #pragma once
 
 #include <chrono>
@@ -16,71 +16,73 @@
 #include "rpc/limits.h"
 #include "rpc/resolver.h"
 #include "rpc/socket.h"
-#include "rpc/spin.h"
+#include "rpc/spin_wait.h"
 #include "rpc/tls.h"
 #include "rpc/traffic.h"
 
 namespace gradmill::rpc {
 
-/// How a Connection connects.
+/// Options for a client Connection.
 struct ConnectionOptions {
-  /// For all addresses of the host and the TLS handshake together. Looking up a name comes
-  /// before, and counts neither here nor for the deadline of the call.
+  /// The total time allowed for trying the host's addresses and for the TLS handshake. DNS
+  /// resolution counts against neither this timeout nor the call's deadline.
   std::chrono::milliseconds connect_timeout = kConnectTimeout;
-  /// Ends calls of all connections that share it; null: the connection has one of its own. Each is
-  /// a file descriptor.
+  /// Cancels calls on all connections that share it. If null, the connection creates its own
+  /// Interrupt, which costs a file descriptor.
   std::shared_ptr<Interrupt> interrupt = nullptr;
   ClientTls tls{};
-  /// For large messages of all connections that share it (see kMessageBytesMax); null: no bound.
+  /// A memory budget for large messages, shared between connections. Null means unlimited.
   std::shared_ptr<ByteBudget> budget = nullptr;
-  /// For peers that answer within microseconds: how waits for their answers begin, of all
-  /// connections that share it; null: by sleeping.
-  std::shared_ptr<Spin> spin = nullptr;
-  /// Looks up the name of the host; not null.
-  std::shared_ptr<Resolver> resolver = Resolver::of_system();
+  /// If set, calls busy-wait briefly for the response before blocking. This lowers the latency to
+  /// servers that respond within microseconds.
+  std::shared_ptr<SpinWait> spin = nullptr;
+  /// Resolves the server's host name. Must not be null.
+  std::shared_ptr<Resolver> resolver = Resolver::system_resolver();
 };
 
-/// The server is of another kind than was meant; the message says of which. A kUnreachable if it
-/// speaks another protocol, a kNotAllowed if it has our own certificate, whose name is not allowed.
-class OtherServer final : public Error {
+/// Thrown when an address belongs to the wrong kind of server. The code is kUnreachable if the
+/// server uses another protocol, or kNotAllowed if it presents this process's own certificate and
+/// that certificate's name is not on the allowlist.
+class UnexpectedServer final : public Error {
  public:
-  explicit OtherServer(const std::string& message, ErrorCode code = ErrorCode::kUnreachable)
+  explicit UnexpectedServer(const std::string& message, ErrorCode code = ErrorCode::kUnreachable)
       : Error(code, message) {}
 };
 
 namespace internal {
 
-/// Connects, bounds and drops the transport below a Connection, and turns failures into errors. One
-/// thread at a time, except interrupt().
+/// Manages the socket and deadlines of a Connection and translates Thrift exceptions to Error.
+/// Not thread-safe, except for interrupt() and traffic().
 class ClientChannel {
  public:
   ClientChannel(Address address, ConnectionOptions options);
 
-  /// Starts the clock of a call. Throws Error(kUnavailable) once interrupted.
+  /// Starts the deadline of a new call. Throws Error(kUnavailable) if interrupt() has been called.
   void begin_call(std::chrono::milliseconds deadline);
-  /// Whether the open connection, if any, can serve the call that began; drops it if not.
+  /// Prepares the existing connection for the current call. Returns false, after closing the
+  /// connection, if it is missing or no longer usable.
   [[nodiscard]] bool reuse();
-  /// Connects anew, within the time of the call.
+  /// Opens a new connection within the current call's deadline.
   [[nodiscard]] std::shared_ptr<apache::thrift::protocol::TProtocol> connect();
-  /// The connection is fit for calls.
-  void hello_is_over() noexcept { peer_is_known_ = true; }
-  /// Only in a catch block. Returns if the call should be made once more; else throws what the
-  /// caller of the call is to see. `established`: the hello was over.
+  /// Records that the initial hello exchange with the server has succeeded.
+  void mark_established() noexcept { peer_is_known_ = true; }
+  /// Handles a failed call from within a catch block. Returns if the call should be retried, and
+  /// otherwise throws the error for the caller. `established` is true if hello had completed.
   void handle_exception(bool established);
   void drop() noexcept;
   void interrupt() noexcept { interrupt_->trigger(); }
 
   [[nodiscard]] const Address& address() const noexcept { return address_; }
   [[nodiscard]] bool is_open() const noexcept { return socket_ != nullptr; }
-  /// Of all connections made so far. Safe from any thread.
+  /// Returns the byte counters, accumulated across reconnections. Thread-safe.
   [[nodiscard]] const Traffic& traffic() const noexcept { return *traffic_; }
 
  private:
-  // The stream's handshake and what is asked of the peer beyond it.
-  void shake_hands(Socket::Clock::time_point deadline);
+  // Performs the TLS handshake, if any, and checks the server's name against the allowlist.
+  void handshake(Socket::Clock::time_point deadline);
   [[noreturn]] void fail(const std::string& why) const;
   [[noreturn]] void fail_interrupted() const;
-  // Rethrows the current exception as people should see it. Nothing is dropped yet.
+  // Rethrows the current exception as a user-facing Error. Call it before closing the socket.
   [[noreturn]] void translate() const;
   [[nodiscard]] std::chrono::milliseconds time_left() const;
 
@@ -89,15 +91,15 @@ class ClientChannel {
   const ClientTls tls_;
   const std::shared_ptr<Interrupt> interrupt_;
   const std::shared_ptr<ByteBudget> budget_;
-  const std::shared_ptr<Spin> spin_;
+  const std::shared_ptr<SpinWait> spin_;
   const std::shared_ptr<Resolver> resolver_;
   const std::shared_ptr<Traffic> traffic_ = std::make_shared<Traffic>();
   std::shared_ptr<Socket> socket_;
-  std::chrono::milliseconds deadline_{};     // Of the current call.
-  Socket::Clock::time_point deadline_time_;  // When the current call is out of time.
-  bool peer_is_known_ = false;               // A hello was over once, so it speaks as we do.
-  bool reused_ = false;                      // The call runs on an older connection.
-  std::uint64_t bytes_read_before_ = 0;      // By the socket, before the call.
+  std::chrono::milliseconds deadline_{};     // The time allowed for the current call.
+  Socket::Clock::time_point deadline_time_;  // When the current call times out.
+  bool peer_is_known_ = false;               // Whether a hello exchange has ever succeeded.
+  bool reused_ = false;                      // Whether the current call reuses a connection.
+  std::uint64_t bytes_read_before_ = 0;      // The socket's read counter when the call began.
 };
 
 }  // namespace internal

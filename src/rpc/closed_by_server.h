@@ -1,4 +1,4 @@
-// The errors of a client whose server hangs up on it.
+// Client-side errors for connections that the server closed.
 #pragma once
 
 #include <string>
@@ -7,15 +7,15 @@
 
 namespace gradmill::rpc {
 
-/// A kUnreachable since the server closed the connection, as a full one does in favour of another.
+/// An Error(kUnreachable) thrown when the server closes the connection, for example to evict it.
 class ClosedByServer : public Error {
  public:
   explicit ClosedByServer(const std::string& message) : Error(ErrorCode::kUnreachable, message) {}
 };
 
-/// A kUnreachable since the server closed a new connection without a word, as one does that stops.
-/// Nothing was done, and the next call may succeed.
-class ClosedAtOnce final : public ClosedByServer {
+/// Thrown when the server closes a new connection without sending any data, as happens during
+/// shutdown. The request was not executed, so it is safe to retry.
+class ClosedImmediately final : public ClosedByServer {
  public:
   using ClosedByServer::ClosedByServer;
 };

@@ -23,8 +23,8 @@ std::string lower_first(std::string text) {
   return text;
 }
 
-// The kernel may give the very port that is being called as the caller's own; then the socket
-// talks to itself and keeps the real server from coming back.
+// Detects a TCP self-connection. The kernel may choose the destination port as the ephemeral source
+// port, and the resulting socket would prevent the real server from binding when it restarts.
 bool is_connected_to_itself(int fd) {
   sockaddr_storage own{};
   sockaddr_storage peer{};
@@ -35,8 +35,8 @@ bool is_connected_to_itself(int fd) {
          own_bytes == peer_bytes && std::memcmp(&own, &peer, own_bytes) == 0;
 }
 
-// Waits for a connection that is being made; returns its errno, ETIMEDOUT when time is up, EINTR
-// when interrupted.
+// Waits for a non-blocking connect. Returns 0 on success, ETIMEDOUT at the deadline, EINTR if
+// interrupted, or the socket's error number.
 int finish_connecting(int fd, Clock::time_point deadline, const Interrupt* interrupt) {
   for (;;) {
     std::array<pollfd, 2> waits = {pollfd{fd, POLLOUT, 0},
@@ -59,7 +59,7 @@ int finish_connecting(int fd, Clock::time_point deadline, const Interrupt* inter
   }
 }
 
-// Connects `fd`; returns 0 or as finish_connecting().
+// Connects `fd` and returns 0 or an error number, like finish_connecting().
 int try_connecting(int fd,
                    const addrinfo& candidate,
                    Clock::time_point deadline,
@@ -73,8 +73,8 @@ int try_connecting(int fd,
   return is_connected_to_itself(fd) ? ECONNREFUSED : 0;
 }
 
-// Whether this machine has no way to call such an address at all, as ::1 where IPv6 is off.
-bool is_beyond_us(int error) { return error == EAFNOSUPPORT || error == EADDRNOTAVAIL; }
+// Returns whether this machine cannot use the address at all, such as ::1 with IPv6 disabled.
+bool is_unsupported_address(int error) { return error == EAFNOSUPPORT || error == EADDRNOTAVAIL; }
 
 }  // namespace
 
@@ -99,7 +99,7 @@ std::string lookup_error_text(int error) {
   return error == EAI_SYSTEM ? error_text(errno) : lower_first(::gai_strerror(error));
 }
 
-bool is_want_of_sockets(int error) {
+bool is_resource_shortage(int error) {
   return error == EMFILE || error == ENFILE || error == ENOBUFS || error == ENOMEM;
 }
 
@@ -146,12 +146,12 @@ Descriptor connect_to(const Address& address,
     if (error == EINTR) {
       throw fail(ErrorCode::kUnavailable, "the call was interrupted");
     }
-    if (is_want_of_sockets(error)) {
+    if (is_resource_shortage(error)) {
       throw OutOfResources(address.text() + ": " + error_text(error));
     }
     if (error == ECONNREFUSED) {
       refused = true;
-    } else if (!is_beyond_us(error)) {
+    } else if (!is_unsupported_address(error)) {
       silent = true;
     }
     if (Clock::now() >= deadline) {

@@ -1,4 +1,4 @@
-// Names and addresses, and bounded connecting.
+// Address resolution and formatting, and TCP connection with a timeout.
 #pragma once
 
 #include <netdb.h>
@@ -16,39 +16,40 @@
 
 namespace gradmill::rpc {
 
-/// A list of socket addresses as getaddrinfo() gives it.
+/// An owning pointer to the result of getaddrinfo().
 using AddressList = std::unique_ptr<addrinfo, decltype(&::freeaddrinfo)>;
 
-/// The TCP addresses of `address`, at least one. Throws Error(kUnreachable) with a bare reason. A
-/// name (not a number) is looked up for as long as the system likes, so calls ask a Resolver.
+/// Resolves `address` to one or more TCP socket addresses, or throws Error(kUnreachable). A DNS
+/// lookup blocks and cannot be interrupted, so clients should resolve host names with a Resolver.
 [[nodiscard]] AddressList resolve(const Address& address);
 
-/// The text of an errno in the middle of a sentence.
+/// Returns the description of an errno value, starting with a lower-case letter.
 [[nodiscard]] std::string error_text(int error);
 
-/// The same of what getaddrinfo() has just returned.
+/// Returns the description of a getaddrinfo() error. Call it immediately, as it may read errno.
 [[nodiscard]] std::string lookup_error_text(int error);
 
-/// Whether an errno tells that this machine or process has no more sockets, which says nothing of
-/// the peer.
-[[nodiscard]] bool is_want_of_sockets(int error);
+/// Returns whether an errno value indicates a local shortage of file descriptors or memory rather
+/// than a problem with the peer.
+[[nodiscard]] bool is_resource_shortage(int error);
 
-/// The IP address of a socket address, with its zone if it has one.
+/// Formats the IP address of a socket address, including the IPv6 zone if there is one.
 [[nodiscard]] std::string ip_text(const sockaddr* address, socklen_t bytes);
 
-/// "IP:port" of a socket address, "[IP]:port" of IPv6.
+/// Formats a socket address as "IP:port", or as "[IP]:port" for IPv6.
 [[nodiscard]] std::string address_text(const sockaddr* address, socklen_t bytes);
 
-/// A non-blocking socket, connected to `address`. Tries each of `ips`, which are its host's, until
-/// one accepts or `timeout` is over. Throws Error naming `address`: kUnavailable if `interrupt`
-/// (may be null) was triggered, else kUnreachable, as ConnectionRefused if all of the addresses
-/// that this machine can call refused. Thread-safe.
+/// Tries the host's resolved `ips` in order and returns a connected, non-blocking socket. `timeout`
+/// covers all attempts, and `interrupt` may be null. Thread-safe.
+///
+/// Throws ConnectionRefused if every usable address refused, Error(kUnavailable) if interrupted,
+/// OutOfResources if no socket can be created, and Error(kUnreachable) otherwise.
 [[nodiscard]] Descriptor connect_to(const Address& address,
                                     const std::vector<std::string>& ips,
                                     std::chrono::milliseconds timeout,
                                     const Interrupt* interrupt);
 
-/// "3 s" or "250 ms".
+/// Formats a duration for messages, for example "3 s" or "250 ms".
 [[nodiscard]] std::string duration_text(std::chrono::milliseconds duration);
 
 }  // namespace gradmill::rpc

@@ -16,30 +16,32 @@
 
 namespace gradmill::rpc {
 
-/// Calls a service through the client that Thrift generated for it. Connects when it is called, and
-/// keeps the connection until something fails. For one thread at a time, except interrupt().
+/// Wraps a Thrift-generated client with deadlines and reconnection. It connects on the first call
+/// and reuses the connection until an error occurs. Not thread-safe unless noted.
 template <class Client>
 class Connection {
  public:
-  /// Runs after each connect, before the call: says hello. May throw as calls do.
+  /// A callback that runs first on every new connection, typically to call hello. It may throw.
   using Hook = std::function<void(Client&)>;
 
   explicit Connection(Address address, ConnectionOptions options = {}, Hook on_connect = {})
       : channel_(std::move(address), std::move(options)), on_connect_(std::move(on_connect)) {}
 
-  /// Returns what `f(client)` returns. Connecting, the hook and all that `f` calls have until
-  /// `deadline` from now, together.
+  /// Invokes `f(client)` and returns its result. `deadline` is the total time allowed for
+  /// connecting, the connect hook and all RPCs that `f` makes.
   ///
-  /// Exceptions that the IDL declares pass through. All else drops the connection, for a late
-  /// answer must never meet the next call. Failures of the connection become
-  /// Error(kUnreachable, "HOST:PORT: ..."), a ConnectionRefused where nobody listens and an
-  /// OtherServer where somebody else does, Error(kNotAllowed) where one side does not accept the
-  /// other's certificate; a message too large to send Error(kInvalidInput), an answer too large for
-  /// the peer to send Error(kFailed), interrupt() Error(kUnavailable), want of room or descriptors
-  /// here OutOfResources; other exceptions of `f` and of the hook pass unchanged.
+  /// `f` must be idempotent: if the server closes a reused connection without responding, `f` is
+  /// retried once on a new connection.
   ///
-  /// When the connection is an old one and its end is all that comes back, the peer had given it up
-  /// before the call: `f` is run once more on a new one. So `f` must be fit to run twice.
+  /// Exceptions declared in the IDL propagate and leave the connection open. Any other exception
+  /// closes it, so that a late response cannot be mistaken for the next call's. Thrift's own
+  /// exceptions are translated to the following errors, prefixed with "HOST:PORT: ":
+  ///   - kUnreachable for network failures, including ConnectionRefused, DeadlineExceeded,
+  ///     ClosedByServer and UnexpectedServer;
+  ///   - kNotAllowed if either side rejects the other's certificate;
+  ///   - kInvalidInput if the request is too large, or kFailed if the response is;
+  ///   - kUnavailable if the call is interrupted or the server is at capacity;
+  ///   - OutOfResources if this process has exhausted its message budget or file descriptors.
   template <class F>
   std::invoke_result_t<F&, Client&> call(std::chrono::milliseconds deadline, F&& f) {
     channel_.begin_call(deadline);
@@ -52,7 +54,7 @@ class Connection {
           if (on_connect_) {
             on_connect_(*client_);
           }
-          channel_.hello_is_over();
+          channel_.mark_established();
         }
         established = true;
         return f(*client_);
@@ -62,16 +64,16 @@ class Connection {
     }
   }
 
-  /// Closes the connection; the next call makes a new one.
+  /// Closes the connection. The next call reconnects.
   void drop() noexcept { channel_.drop(); }
-  /// Makes the call in progress and all later ones fail with Error(kUnavailable), at once. Safe
-  /// from any thread. Applies to all connections with the same Interrupt.
+  /// Makes the current call and all later calls fail immediately with Error(kUnavailable). This
+  /// affects every connection that shares the same Interrupt. Thread-safe.
   void interrupt() noexcept { channel_.interrupt(); }
 
   [[nodiscard]] const Address& address() const noexcept { return channel_.address(); }
-  /// Whether a connection is open; the peer may have closed it since.
+  /// Returns whether the socket is open locally. The server may already have closed its end.
   [[nodiscard]] bool is_open() const noexcept { return channel_.is_open(); }
-  /// Bytes to and from the peer since construction, over all connections. Safe from any thread.
+  /// Returns the bytes sent and received, accumulated across reconnections. Thread-safe.
   [[nodiscard]] const Traffic& traffic() const noexcept { return channel_.traffic(); }
 
  private:

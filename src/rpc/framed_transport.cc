@@ -18,62 +18,65 @@ using apache::thrift::transport::TTransportException;
 
 constexpr std::uint32_t kHeaderBytes = 4;
 
-[[noreturn]] void refuse(const char* why) {
+[[noreturn]] void throw_corrupt_frame(const char* why) {
   throw TTransportException(TTransportException::CORRUPTED_DATA, why);
 }
 
-/// Throws OtherProtocol if a server is known by the first bytes that it sent, which are no length.
-void name_server(std::string_view first_bytes) {
-  // Also without a head, as to a request that names no version.
+/// Throws UnexpectedProtocol if an invalid frame header is recognisable as HTTP, SSH or TLS.
+void detect_other_protocol(std::string_view first_bytes) {
+  // HTTP servers may respond to a request without a version with bare HTML, as in HTTP/0.9.
   if (first_bytes == "HTTP" || first_bytes.front() == '<') {
-    throw OtherProtocol("is an HTTP server");
+    throw UnexpectedProtocol("is an HTTP server");
   }
   if (first_bytes == "SSH-") {
-    throw OtherProtocol("is an SSH server");
+    throw UnexpectedProtocol("is an SSH server");
   }
-  // An alert.
+  // This is the start of a TLS alert record.
   if (first_bytes.starts_with("\x15\x03")) {
-    throw OtherProtocol("wants TLS; give --tls-cert, --tls-key and --tls-ca");
+    throw UnexpectedProtocol("requires TLS; pass --tls-cert, --tls-key and --tls-ca");
   }
 }
 
-/// Tells a client what is wrong that greets a server without TLS by a ClientHello.
-void answer_greeting(std::string_view first_bytes, Socket& socket) {
+/// Responds to a TLS ClientHello on a plaintext port with an alert, so that the client can report
+/// the mismatch.
+void reject_tls_client_hello(std::string_view first_bytes, Socket& socket) {
   if (first_bytes.starts_with("\x16\x03")) {
-    const auto record = record_of(TlsAlert::kNoTls);
+    const auto record = encode_alert(TlsAlert::kNoTls);
     socket.write(record.data(), record.size());
   }
 }
 
-/// While others wait for the room that a large message holds, its peer has to keep the pace at
-/// which it would be moved without earning time: what was announced and does not come gives way to
-/// what is there. For its own caller it gives way only if its mean pace is below the least: his
-/// next message would come by the same network, and be cut in turn.
-std::function<bool()> falls_behind(const Socket& socket,
-                                   const ByteShare& room,
-                                   std::uint64_t bytes) {
+/// Returns a predicate that detects a large transfer that is too slow while its memory is needed.
+///
+/// If other callers are waiting, the transfer must be on course to meet its unextended deadline.
+/// If only the same caller is waiting, it need only average kBytesPerSecondMin, because that
+/// caller's next message would use the same slow network and be aborted too.
+std::function<bool()> slow_transfer_condition(const Socket& socket,
+                                              const ByteShare& reservation,
+                                              std::uint64_t bytes) {
   return [&socket,
-          &room,
+          &reservation,
           bytes,
-          moved_before = socket.bytes_moved(),
-          earned_before = socket.time_earned(),
-          start = Socket::Clock::now() + kRoomPatience] {
+          moved_before = socket.bytes_transferred(),
+          extension_before = socket.deadline_extension(),
+          start = Socket::Clock::now() + kSlowTransferGracePeriod] {
     const std::chrono::duration<double> late = Socket::Clock::now() - start;
-    if (late.count() <= 0 || !room.is_wanted()) {
+    if (late.count() <= 0 || !reservation.is_wanted()) {
       return false;
     }
-    const auto moved = static_cast<double>(socket.bytes_moved() - moved_before);
-    if (!room.is_wanted_by_others()) {
+    const auto moved = static_cast<double>(socket.bytes_transferred() - moved_before);
+    if (!reservation.is_wanted_by_others()) {
       return moved < static_cast<double>(kBytesPerSecondMin) * late.count();
     }
     const std::chrono::duration<double> time =
-        socket.deadline() - (socket.time_earned() - earned_before) - start;
+        socket.deadline() - (socket.deadline_extension() - extension_before) - start;
     return moved * time.count() < static_cast<double>(bytes) * late.count();
   };
 }
 
-/// The peer's name, or else its host, and the method that the first bytes of a message name: behind
-/// the version of the protocol they have its length and its letters.
+/// Returns the key "peer/method" by which the memory budget is shared fairly. The peer is the
+/// certificate name, or the IP address without TLS. In a Thrift message, the method name follows a
+/// 4-byte version and a 4-byte length.
 std::string caller_of(const Socket& socket, std::string_view message) {
   constexpr std::size_t kMethodAt = 8;
   const std::string origin = socket.getOrigin();
@@ -86,22 +89,22 @@ std::string caller_of(const Socket& socket, std::string_view message) {
 }  // namespace
 
 FramedTransport::FramedTransport(std::shared_ptr<Socket> socket,
-                                 std::optional<FrameBounds> bounds,
+                                 std::optional<ConnectionLimits> limits,
                                  std::shared_ptr<ByteBudget> budget)
-    : TFramedTransport(socket, DEFAULT_BUFFER_SIZE, kKeptBufferBytesMax, make_configuration()),
+    : TFramedTransport(socket, DEFAULT_BUFFER_SIZE, kRetainedBufferBytesMax, make_configuration()),
       socket_(std::move(socket)),
-      bounds_(std::move(bounds)),
-      room_(std::move(budget)),
-      frame_due_(bounds_.has_value()) {
-  read_nothing();
+      limits_(std::move(limits)),
+      reservation_(std::move(budget)),
+      frame_expected_(limits_.has_value()) {
+  clear_read_buffer();
 }
 
 bool FramedTransport::readFrame() {
-  if (!std::exchange(frame_due_, false)) {
-    refuse("a message runs past its frame");
+  if (!std::exchange(frame_expected_, false)) {
+    throw_corrupt_frame("a message runs past its frame");
   }
-  room_.give_back();  // The last call is done with.
-  if (bounds_) {
+  reservation_.give_back();  // The previous message is no longer needed.
+  if (limits_) {
     await_frame();
   }
   std::uint32_t length_on_wire = 0;
@@ -109,29 +112,30 @@ bool FramedTransport::readFrame() {
   if (!read_all(header, 1)) {
     return false;
   }
-  if (bounds_) {
+  if (limits_) {
     const auto now = Socket::Clock::now();
-    socket_->bound_by_pace(now + bounds_->frame, bounds_->abort.get());
+    socket_->set_adaptive_deadline(now + limits_->frame, limits_->abort.get());
     if (!first_frame_) {
-      bounds_->idleness->begin(now + kMessagePatience);
+      limits_->idle_tracker->mark_idle(now + kEvictionGracePeriod);
     }
   }
   if (!read_all(header + 1, kHeaderBytes - 1)) {
-    refuse("the stream ends inside a frame");
+    throw_corrupt_frame("the stream ends inside a frame");
   }
   const std::uint32_t length = ntohl(length_on_wire);
   if (length == 0 || length > static_cast<std::uint32_t>(kFrameBytesMax)) {
     const std::string_view first_bytes(reinterpret_cast<const char*>(header), kHeaderBytes);
-    if (bounds_) {
-      answer_greeting(first_bytes, *socket_);
+    if (limits_) {
+      reject_tls_client_hello(first_bytes, *socket_);
     } else {
-      name_server(first_bytes);
+      detect_other_protocol(first_bytes);
     }
-    refuse("a frame has no acceptable length");
+    throw_corrupt_frame("invalid frame length");
   }
   read_body(length);
-  if (bounds_ && !bounds_->idleness->end()) {
-    throw TTransportException(TTransportException::INTERRUPTED, "gave way to another connection");
+  if (limits_ && !limits_->idle_tracker->mark_busy()) {
+    throw TTransportException(TTransportException::INTERRUPTED,
+                              "evicted to admit a new connection");
   }
   first_frame_ = false;
   setReadBuffer(rBuf_.get(), length);
@@ -140,35 +144,38 @@ bool FramedTransport::readFrame() {
 }
 
 void FramedTransport::await_frame() {
-  if (bounds_->drain->triggered()) {
-    throw TTransportException(TTransportException::INTERRUPTED, "the server stops");
+  if (limits_->drain->triggered()) {
+    throw TTransportException(TTransportException::INTERRUPTED, "the server is shutting down");
   }
-  // Who connects has something to say: only connections that did may be idle for long.
+  // The first request must arrive promptly. The longer idle timeout applies only after that.
   const auto now = Socket::Clock::now();
-  socket_->bound(now + (first_frame_ ? bounds_->frame : bounds_->idle), bounds_->drain.get());
+  socket_->set_deadline(now + (first_frame_ ? limits_->frame : limits_->idle),
+                        limits_->drain.get());
   if (!first_frame_) {
-    bounds_->idleness->begin(now);
+    limits_->idle_tracker->mark_idle(now);
   }
 }
 
-// What is announced costs memory only once a first part of it has come.
+// A large frame is allocated only after its first 64 KiB have arrived, so that a peer cannot
+// consume memory merely by declaring a length.
 void FramedTransport::read_body(std::uint32_t length) {
-  const std::uint32_t first = std::min(length, kKeptBufferBytesMax);
+  const std::uint32_t first = std::min(length, kRetainedBufferBytesMax);
   if (first > rBufSize_) {
     rBufSize_ = 0;
     rBuf_.reset(new std::uint8_t[first]);
     rBufSize_ = first;
   }
-  bool is_whole = read_all(rBuf_.get(), first);
-  // Kept for the answer, which may be large where the call is not.
-  std::memcpy(
-      start_.data(), rBuf_.get(), is_whole ? std::min<std::size_t>(first, start_.size()) : 0);
-  if (is_whole && length > first) {
+  bool is_complete = read_all(rBuf_.get(), first);
+  // Save the method name: even a small request may need a reservation for a large response.
+  std::memcpy(message_prefix_.data(),
+              rBuf_.get(),
+              is_complete ? std::min<std::size_t>(first, message_prefix_.size()) : 0);
+  if (is_complete && length > first) {
     try {
-      take_room(length);
-    } catch (const NoRoomForMessage&) {
-      if (bounds_) {
-        skip_call(length - first);
+      reserve_memory(length);
+    } catch (const MessageBudgetExhausted&) {
+      if (limits_) {
+        discard_request(length - first);
       }
       throw;
     }
@@ -176,33 +183,35 @@ void FramedTransport::read_body(std::uint32_t length) {
     std::memcpy(larger.get(), rBuf_.get(), first);
     rBuf_.swap(larger);
     rBufSize_ = length;
-    const GivingWay pace(*socket_, falls_behind(*socket_, room_, length - first));
-    is_whole = read_all(rBuf_.get() + first, length - first);
+    const ScopedAbortCondition abort_condition(
+        *socket_, slow_transfer_condition(*socket_, reservation_, length - first));
+    is_complete = read_all(rBuf_.get() + first, length - first);
   }
-  if (!is_whole) {
-    refuse("the stream ends inside a frame");
-  }
-}
-
-void FramedTransport::take_room(std::uint32_t bytes) {
-  // A client shares his room by the servers that he calls.
-  room_.set_caller(bounds_ ? caller_of(*socket_, {start_.data(), start_.size()})
-                           : socket_->getOrigin());
-  if (!room_.take(2 * std::uint64_t{bytes}, socket_->deadline())) {
-    throw NoRoomForMessage();
+  if (!is_complete) {
+    throw_corrupt_frame("the stream ends inside a frame");
   }
 }
 
-void FramedTransport::skip_call(std::uint32_t bytes) {
-  socket_->bound_by_pace(Socket::Clock::now() + bounds_->frame, bounds_->drain.get());
+void FramedTransport::reserve_memory(std::uint32_t bytes) {
+  // On the client side, the budget is shared fairly between servers.
+  reservation_.set_caller(
+      limits_ ? caller_of(*socket_, {message_prefix_.data(), message_prefix_.size()})
+              : socket_->getOrigin());
+  if (!reservation_.take(2 * std::uint64_t{bytes}, socket_->deadline())) {
+    throw MessageBudgetExhausted();
+  }
+}
+
+void FramedTransport::discard_request(std::uint32_t bytes) {
+  socket_->set_adaptive_deadline(Socket::Clock::now() + limits_->frame, limits_->drain.get());
   while (bytes > 0) {
-    const std::uint32_t piece = std::min(bytes, rBufSize_);
-    if (!read_all(rBuf_.get(), piece)) {
-      throw NoRoomForMessage();
+    const std::uint32_t chunk = std::min(bytes, rBufSize_);
+    if (!read_all(rBuf_.get(), chunk)) {
+      throw MessageBudgetExhausted();
     }
-    bytes -= piece;
+    bytes -= chunk;
   }
-  throw CallSkipped();
+  throw RequestDiscarded();
 }
 
 bool FramedTransport::read_all(std::uint8_t* buffer, std::uint32_t bytes) {
@@ -219,15 +228,15 @@ bool FramedTransport::read_all(std::uint8_t* buffer, std::uint32_t bytes) {
 
 std::uint32_t FramedTransport::readEnd() {
   if (rBase_ != rBound_) {
-    refuse("a frame is longer than its message");
+    throw_corrupt_frame("a frame is longer than its message");
   }
-  frame_due_ = bounds_.has_value();
+  frame_expected_ = limits_.has_value();
   const std::uint32_t bytes = TFramedTransport::readEnd();
-  read_nothing();
-  // Thrift would count the bytes of all messages up to the next flush against the limit of one.
+  clear_read_buffer();
+  // Otherwise Thrift would apply the per-message limit to the sum of all messages between flushes.
   resetConsumedMessageSize();
-  if (!bounds_) {
-    room_.give_back();  // What became of the message is the caller's.
+  if (!limits_) {
+    reservation_.give_back();  // The decoded response now belongs to the caller.
   }
   return bytes;
 }
@@ -239,13 +248,13 @@ void FramedTransport::writeSlow(const std::uint8_t* buffer, std::uint32_t bytes)
     drop_unsent();
     throw MessageTooLarge();
   }
-  // Growing is what brings us here, so a buffer never holds more than one frame may.
+  // The buffer grows only here, so capping its capacity also enforces the frame size limit.
   const std::uint32_t capacity = std::min(std::max(2 * wBufSize_, have + bytes), kCapacityMax);
-  if (capacity > kKeptBufferBytesMax) {
-    if (bounds_) {
-      socket_->bound(Socket::Clock::now() + bounds_->frame, bounds_->abort.get());
+  if (capacity > kRetainedBufferBytesMax) {
+    if (limits_) {
+      socket_->set_deadline(Socket::Clock::now() + limits_->frame, limits_->abort.get());
     }
-    take_room(capacity - (wBufSize_ > kKeptBufferBytesMax ? wBufSize_ : 0));
+    reserve_memory(capacity - (wBufSize_ > kRetainedBufferBytesMax ? wBufSize_ : 0));
   }
   boost::scoped_array<std::uint8_t> larger(new std::uint8_t[capacity]);
   std::memcpy(larger.get(), wBuf_.get(), have);
@@ -257,19 +266,22 @@ void FramedTransport::writeSlow(const std::uint8_t* buffer, std::uint32_t bytes)
 }
 
 void FramedTransport::flush() {
-  if (bounds_) {
+  if (limits_) {
     const auto now = Socket::Clock::now();
-    socket_->bound_by_pace(now + bounds_->frame, bounds_->abort.get());
-    // From the moment that the peer has the answer, and not when this thread gets to run again.
-    const bool is_small = wBase_ - wBuf_.get() <= std::ptrdiff_t{kKeptBufferBytesMax};
-    bounds_->idleness->begin(is_small ? now : now + kMessagePatience);
+    socket_->set_adaptive_deadline(now + limits_->frame, limits_->abort.get());
+    // Mark the connection idle before sending, because the peer may receive the response well
+    // before this thread is scheduled again.
+    const bool is_small = wBase_ - wBuf_.get() <= std::ptrdiff_t{kRetainedBufferBytesMax};
+    limits_->idle_tracker->mark_idle(is_small ? now : now + kEvictionGracePeriod);
   } else {
-    frame_due_ = true;
+    frame_expected_ = true;
   }
   const std::ptrdiff_t bytes = wBase_ - wBuf_.get();
-  std::optional<GivingWay> pace;
-  if (bytes > std::ptrdiff_t{kKeptBufferBytesMax}) {
-    pace.emplace(*socket_, falls_behind(*socket_, room_, static_cast<std::uint64_t>(bytes)));
+  std::optional<ScopedAbortCondition> abort_condition;
+  if (bytes > std::ptrdiff_t{kRetainedBufferBytesMax}) {
+    abort_condition.emplace(
+        *socket_,
+        slow_transfer_condition(*socket_, reservation_, static_cast<std::uint64_t>(bytes)));
   }
   TFramedTransport::flush();
 }

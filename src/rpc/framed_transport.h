@@ -1,4 +1,4 @@
-// Thrift's framed transport with the limits that it lacks.
+// Thrift's framed transport, extended with deadlines and memory limits.
 #pragma once
 
 #include <array>
@@ -10,14 +10,14 @@
 #include <thrift/transport/TBufferTransports.h>
 
 #include "base/byte_budget.h"
-#include "rpc/idleness.h"
+#include "rpc/idle_tracker.h"
 #include "rpc/interrupt.h"
 #include "rpc/limits.h"
 #include "rpc/socket.h"
 
 namespace gradmill::rpc {
 
-/// A message that is too large to send; nothing of it was sent.
+/// Thrown when an outgoing message exceeds kFrameBytesMax. No part of the message has been sent.
 class MessageTooLarge : public apache::thrift::transport::TTransportException {
  public:
   MessageTooLarge()
@@ -26,48 +26,58 @@ class MessageTooLarge : public apache::thrift::transport::TTransportException {
                                 " bytes and was not sent") {}
 };
 
-/// There was no room for a message in time; see ByteBudget.
-class NoRoomForMessage : public apache::thrift::transport::TTransportException {
+/// Thrown when memory for a large message cannot be reserved before the deadline.
+class MessageBudgetExhausted : public apache::thrift::transport::TTransportException {
  public:
-  NoRoomForMessage() : TTransportException(TIMED_OUT, std::string(kNoRoomForMessage)) {}
+  MessageBudgetExhausted()
+      : TTransportException(TIMED_OUT,
+                            "memory budget for large messages is exhausted; try again later") {}
 };
 
-/// A server had no room for a call, and has read past it, so that its peer listens for an answer.
-class CallSkipped final : public NoRoomForMessage {};
+/// Thrown when a server has read and discarded a request for lack of memory. The client is now
+/// waiting for a response, so the server can still report the error.
+class RequestDiscarded final : public MessageBudgetExhausted {};
 
-/// The answer begins as those of another protocol; what() says whose it is, for people.
-class OtherProtocol : public apache::thrift::transport::TTransportException {
+/// Thrown when the server responds in another protocol, such as HTTP. what() names the protocol.
+class UnexpectedProtocol : public apache::thrift::transport::TTransportException {
  public:
-  explicit OtherProtocol(const std::string& whose) : TTransportException(CORRUPTED_DATA, whose) {}
+  explicit UnexpectedProtocol(const std::string& description)
+      : TTransportException(CORRUPTED_DATA, description) {}
 };
 
-/// What bounds the frames of a server's connections.
-struct FrameBounds {
-  std::chrono::milliseconds idle = kIdleTimeout;     ///< Wait for the next frame's first byte.
-  std::chrono::milliseconds frame = kFrameDeadline;  ///< From there to its last; also to send one.
-  std::shared_ptr<Interrupt> drain;                  ///< Ends waits for a frame's first byte.
-  std::shared_ptr<Interrupt> abort;                  ///< Ends all other waits.
-  std::shared_ptr<Idleness> idleness = std::make_shared<Idleness>();  ///< Of this connection.
+/// The timeouts, shutdown signals and idle state of one server-side connection.
+struct ConnectionLimits {
+  /// The maximum wait for the first byte of the next request.
+  std::chrono::milliseconds idle = kIdleTimeout;
+  /// The time allowed for receiving a frame once it has started, or for sending a frame.
+  std::chrono::milliseconds frame = kFrameDeadline;
+  /// Triggered when graceful shutdown begins. Interrupts the wait for a new request.
+  std::shared_ptr<Interrupt> drain;
+  /// Triggered when the shutdown grace period expires. Interrupts transfers in progress.
+  std::shared_ptr<Interrupt> abort;
+  /// Tracks how long the connection has been idle, so that the server can choose one to evict.
+  std::shared_ptr<IdleTracker> idle_tracker = std::make_shared<IdleTracker>();
 };
 
-/// One message a frame, each of at most kFrameBytesMax, in both directions. A message that does not
-/// fit its frame exactly, or a second answer to one call, is an error (CORRUPTED_DATA) and not a
-/// wait for more. Large buffers are freed after each message, and take room of a budget: twice
-/// their size, for what is made of them. One thread at a time.
+/// A transport that carries exactly one message per frame of at most kFrameBytesMax bytes.
+///
+/// A message that does not fill its frame exactly, or an unsolicited response, raises
+/// TTransportException(CORRUPTED_DATA). A large message reserves twice its size from the memory
+/// budget, to cover its decoded form, or raises MessageBudgetExhausted. Not thread-safe.
 class FramedTransport final : public apache::thrift::transport::TFramedTransport {
  public:
-  /// With `bounds`: the server's end of a connection. Without: the client's, whose user bounds the
-  /// socket himself and who may read one frame for each that it flushes. No `budget`: no bound on
-  /// the sum of messages. On a server the calls of one method by one peer are a caller of it:
-  /// so his predictions, which may wait for long, hold up neither others nor his own uploads.
-  /// Throws NoRoomForMessage besides what Socket throws.
+  /// Creates a server-side transport if `limits` is set, and a client-side transport otherwise. A
+  /// client sets the socket's deadline itself and may read one frame per frame that it flushes.
+  ///
+  /// A null `budget` means unlimited memory. Servers share the budget per peer and method, so that
+  /// a client's queued predictions block neither other clients nor its own uploads.
   FramedTransport(std::shared_ptr<Socket> socket,
-                  std::optional<FrameBounds> bounds,
+                  std::optional<ConnectionLimits> limits,
                   std::shared_ptr<ByteBudget> budget = nullptr);
 
   void flush() override;
   std::uint32_t readEnd() override;
-  /// Drops what was written and not flushed; Thrift's own would send half a message.
+  /// Closes the socket and discards unflushed data. The base class would send a partial message.
   void close() override;
 
  protected:
@@ -75,24 +85,25 @@ class FramedTransport final : public apache::thrift::transport::TFramedTransport
   void writeSlow(const std::uint8_t* buffer, std::uint32_t bytes) override;
 
  private:
-  // False at the end of the stream; `buffer` is not optional after its first byte.
+  // Reads exactly `bytes` bytes. Returns false if the stream ends first.
   bool read_all(std::uint8_t* buffer, std::uint32_t bytes);
   void await_frame();
   void read_body(std::uint32_t length);
-  void take_room(std::uint32_t bytes);
-  [[noreturn]] void skip_call(std::uint32_t bytes);
+  void reserve_memory(std::uint32_t bytes);
+  [[noreturn]] void discard_request(std::uint32_t bytes);
   void drop_unsent();
-  // Thrift adds to the start of what is there to read before it looks whether there is anything, so
-  // that start may not be null.
-  void read_nothing() { setReadBuffer(&nothing_, 0); }
+  // Empties the read buffer. The pointer must not be null, because Thrift does arithmetic on it
+  // before checking the size.
+  void clear_read_buffer() { setReadBuffer(&empty_buffer_, 0); }
 
   std::shared_ptr<Socket> socket_;
-  std::optional<FrameBounds> bounds_;
-  ByteShare room_;                // For the messages of one call.
-  std::array<char, 48> start_{};  // Of the last message that came.
-  bool frame_due_;                // A new message may begin.
-  std::uint8_t nothing_ = 0;      // What there is to read between frames.
-  bool first_frame_ = true;       // Nothing came on this connection yet.
+  std::optional<ConnectionLimits> limits_;
+  ByteShare reservation_;  // Memory reserved for the current request and response.
+  std::array<char, 48>
+      message_prefix_{};           // The first bytes of the last message, with its method name.
+  bool frame_expected_;            // Whether a new frame may be read.
+  std::uint8_t empty_buffer_ = 0;  // Provides a non-null address for the empty read buffer.
+  bool first_frame_ = true;        // True until a complete frame has been received.
 };
 
 }  // namespace gradmill::rpc

@@ -1,4 +1,4 @@
-// A switch that wakes threads which wait for sockets.
+// A cancellation signal for threads that are blocked in poll().
 #pragma once
 
 #include <atomic>
@@ -7,17 +7,17 @@
 
 namespace gradmill::rpc {
 
-/// A one-way switch: once triggered, every wait on fd() returns, now and for ever. Thread-safe;
-/// whoever waits shares ownership. It costs one file descriptor.
+/// A one-shot cancellation signal backed by an eventfd. Once triggered, it wakes all current and
+/// future waiters and cannot be reset. Thread-safe; it must outlive its waiters.
 class Interrupt {
  public:
   /// Throws Error(kUnavailable) when the process has no file descriptor left.
   Interrupt();
 
-  /// Safe from any thread, any number of times, and from a signal handler.
+  /// Wakes all waiters. Idempotent, thread-safe and async-signal-safe.
   void trigger() noexcept;
   [[nodiscard]] bool triggered() const noexcept { return triggered_.load(); }
-  /// Readable as soon as the switch is triggered; nobody reads from it.
+  /// Returns a descriptor for poll() that becomes readable after trigger(). Do not read from it.
   [[nodiscard]] int fd() const noexcept { return fd_.get(); }
 
  private:

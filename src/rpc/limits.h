@@ -1,4 +1,4 @@
-// What a peer may cost us: sizes and times that every server and every connection keep.
+// Size limits and timeouts that bound the resources a peer can consume.
 #pragma once
 
 #include <chrono>
@@ -7,61 +7,63 @@
 
 namespace gradmill::rpc {
 
-/// Largest frame, and with it the largest message, sent or accepted.
+/// The maximum size of a frame, and therefore of a message, in either direction.
 inline constexpr std::int32_t kFrameBytesMax = 8 << 20;
-/// Largest string or binary field accepted.
+/// The maximum size of a received string or binary field.
 inline constexpr std::int32_t kStringBytesMax = 8 << 20;
-/// Most elements of a list, set or map accepted.
+/// The maximum number of elements in a received list, set or map.
 inline constexpr std::int32_t kContainerElementsMax = 65'536;
-/// Deepest nesting of structs accepted.
+/// The maximum nesting depth of received structs.
 inline constexpr std::int32_t kRecursionMax = 32;
-/// Largest piece of a blob in one call.
-inline constexpr std::int32_t kBlobPieceBytesMax = 4 << 20;
-/// What we send, or ask for, in the first call of a blob, and in all on a slow network.
-inline constexpr std::int32_t kBlobPieceBytesMin = 1 << 20;
-/// Largest blob that travels inside another call.
+/// The maximum size of the blob chunk transferred by one call.
+inline constexpr std::int32_t kBlobChunkBytesMax = 4 << 20;
+/// The initial chunk size of a blob transfer, which is also the minimum on a slow network.
+inline constexpr std::int32_t kBlobChunkBytesMin = 1 << 20;
+/// The maximum size of a blob embedded in another message instead of being transferred in chunks.
 inline constexpr std::int32_t kInlineBlobBytesMax = 1 << 20;
-/// Buffers that grew beyond this are freed when their message is done.
-inline constexpr std::uint32_t kKeptBufferBytesMax = 64 << 10;
-/// Most bytes of messages beyond that size that the connections of a server, or those of a client
-/// to all its peers, hold together: a message waits, within its deadline, until there is room.
+/// The largest buffer that a connection retains between messages. Larger buffers are charged to the
+/// memory budget and freed after use.
+inline constexpr std::uint32_t kRetainedBufferBytesMax = 64 << 10;
+/// The memory budget for large messages, shared by all connections of a server or client. When it
+/// is exhausted, a message waits for memory until its deadline (backpressure).
 inline constexpr std::uint64_t kMessageBytesMax = std::uint64_t{256} << 20;
-/// How long such a message may take its time while others wait for that room.
-inline constexpr std::chrono::milliseconds kRoomPatience{200};
+/// The grace period before a slow transfer may be aborted to free its memory for other messages.
+inline constexpr std::chrono::milliseconds kSlowTransferGracePeriod{200};
 
-/// From the first byte of a frame to its last, beside what its bytes earn; the same for sending
-/// one.
+/// The base time allowed for sending or receiving one frame. Steady progress extends it.
 inline constexpr std::chrono::milliseconds kFrameDeadline{5'000};
-/// A message or a call that moves so many bytes a second is not out of time, however large it is,
-/// unless other callers want its room: a slow network, or one that many share, is no broken one.
+/// The minimum throughput at which a transfer's deadline keeps being extended. Large messages thus
+/// succeed on slow networks, unless other callers are waiting for their memory.
 inline constexpr std::uint64_t kBytesPerSecondMin = 25'000;
-/// How long a server keeps a connection on which nothing comes.
+/// How long a server keeps an idle connection open.
 inline constexpr std::chrono::milliseconds kIdleTimeout{30'000};
-/// How long a client waits for a connection.
+/// How long a client waits for a connection to be established.
 inline constexpr std::chrono::milliseconds kConnectTimeout{2'000};
-/// Unacknowledged bytes or probes for so long end a connection (TCP_USER_TIMEOUT).
+/// How long sent data may stay unacknowledged before the connection fails (TCP_USER_TIMEOUT).
 inline constexpr std::chrono::milliseconds kTcpUserTimeout{10'000};
-/// Pause of a server before it tries again what failed for want of resources.
+/// The delay before a server retries accepting connections after running out of resources.
 inline constexpr std::chrono::milliseconds kAcceptRetryPause{50};
-/// A message that takes longer to come, or to go, may be given up in favour of a new connection.
-inline constexpr std::chrono::milliseconds kMessagePatience{1'000};
-/// How long a server waits for a connection that it has given up to end.
-inline constexpr std::chrono::milliseconds kRoomTimeout{500};
-/// So many that have not ended by then, as on a busy machine, keep no new connection out.
-inline constexpr int kLeavingClientsMax = 4;
+/// How long a new connection, or a message in transit, is protected from eviction.
+inline constexpr std::chrono::milliseconds kEvictionGracePeriod{1'000};
+/// How long a server waits for the thread of an evicted connection to finish.
+inline constexpr std::chrono::milliseconds kEvictionTimeout{500};
+/// How far a server may exceed its connection limit while evicted connections are still closing.
+inline constexpr int kClosingClientsMax = 4;
 /// How long Server::stop lets calls in progress finish.
 inline constexpr std::chrono::milliseconds kDrainTimeout{3'000};
 
-/// Connections that the kernel completes ahead of accept.
+/// The listen() backlog: the number of connections that the kernel queues until they are accepted.
 inline constexpr int kListenBacklog = 1'024;
-/// Connections a server serves at a time, unless told otherwise.
+/// The default limit on a server's concurrent connections.
 inline constexpr int kClientsMax = 256;
-/// What a server answers to a client that is one too many.
+/// The error text sent to a client that exceeds the connection limit. Clients match it exactly.
 inline constexpr std::string_view kTooManyClients = "too many clients at a time";
-/// What a server answers a call for which its budget had no room in time.
-inline constexpr std::string_view kNoRoomForMessage =
+/// The error text sent when the message memory budget is exhausted. Clients match it exactly, so it
+/// is part of the wire protocol.
+inline constexpr std::string_view kMessageBudgetExhausted =
     "no room for a message: too many large ones at a time";
-/// File descriptors that a server leaves to the rest of its process, or half if there are few.
-inline constexpr int kDescriptorsKept = 64;
+/// The number of file descriptors that a server leaves for the rest of the process, capped at half
+/// of the process's limit.
+inline constexpr int kReservedDescriptors = 64;
 
 }  // namespace gradmill::rpc

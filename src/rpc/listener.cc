@@ -20,13 +20,13 @@
 namespace gradmill::rpc {
 namespace {
 
-// A bound and listening descriptor, or none and errno.
+// Returns a listening socket. On failure, returns an invalid descriptor and sets errno.
 Descriptor listen_on(const addrinfo& candidate) {
   Descriptor fd(::socket(candidate.ai_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
   if (fd.get() < 0) {
     return fd;
   }
-  // Lets a server restart while connections of its predecessor fade away.
+  // Allows a restart while the previous server's connections are in TIME_WAIT.
   const int one = 1;
   ::setsockopt(fd.get(), SOL_SOCKET, SO_REUSEADDR, &one, sizeof one);
   if (::bind(fd.get(), candidate.ai_addr, candidate.ai_addrlen) != 0 ||
@@ -38,7 +38,7 @@ Descriptor listen_on(const addrinfo& candidate) {
   return fd;
 }
 
-// Prefers IPv4, which is what nodes are listed by.
+// Prefers IPv4, because node lists normally contain IPv4 addresses.
 const addrinfo* preferred(const addrinfo* list) {
   for (const addrinfo* candidate = list; candidate != nullptr; candidate = candidate->ai_next) {
     if (candidate->ai_family == AF_INET) {
@@ -76,10 +76,10 @@ Listener::Listener(const Address& address) {
 }
 
 std::optional<Accepted> Listener::accept(const Interrupt& stop,
-                                         const std::function<void()>& make_room) {
-  int pause_ms = -1;  // Without end, unless the last accept failed.
+                                         const std::function<void()>& evict_connection) {
+  int pause_ms = -1;  // Wait indefinitely unless the last accept failed.
   for (;;) {
-    // After a failure the listening socket stays readable, so only the switch is waited for.
+    // After a failure the listening socket stays readable, so poll only `stop` to avoid spinning.
     std::array<pollfd, 2> waits = {pollfd{stop.fd(), POLLIN, 0},
                                    pollfd{pause_ms < 0 ? fd_.get() : -1, POLLIN, 0}};
     ::poll(waits.data(), waits.size(), pause_ms);
@@ -97,8 +97,8 @@ std::optional<Accepted> Listener::accept(const Interrupt& stop,
     const bool no_fault = error == EAGAIN || error == EINTR || error == ECONNABORTED;
     pause_ms = no_fault ? -1 : static_cast<int>(kAcceptRetryPause.count());
     if (!no_fault) {
-      warn_at_a_limited_rate("cannot accept a connection, trying again: " + error_text(error));
-      make_room();
+      warn_rate_limited("cannot accept a connection, trying again: " + error_text(error));
+      evict_connection();
     }
   }
 }
@@ -108,11 +108,11 @@ std::uint64_t descriptors_for_connections() noexcept {
   if (::getrlimit(RLIMIT_NOFILE, &limit) != 0) {
     return UINT64_MAX;
   }
-  return limit.rlim_cur - std::min<rlim_t>(kDescriptorsKept, limit.rlim_cur / 2);
+  return limit.rlim_cur - std::min<rlim_t>(kReservedDescriptors, limit.rlim_cur / 2);
 }
 
-// The kernel gives out the lowest number that is free, so that all below it are taken.
-bool is_among_the_last(const Descriptor& fd) noexcept {
+// The kernel allocates the lowest free descriptor, so all lower numbers are in use.
+bool is_reserved_descriptor(const Descriptor& fd) noexcept {
   return static_cast<std::uint64_t>(fd.get()) >= descriptors_for_connections();
 }
 

@@ -1,4 +1,4 @@
-// A listening TCP socket that no single failure ends.
+// A listening TCP socket that recovers from accept() failures.
 #pragma once
 
 #include <cstdint>
@@ -12,27 +12,25 @@
 
 namespace gradmill::rpc {
 
-/// A connection that was accepted.
+/// A newly accepted TCP connection.
 struct Accepted {
-  Descriptor fd;       ///< Non-blocking.
-  std::string origin;  ///< "IP:port" of the peer.
+  Descriptor fd;       ///< The connected socket, in non-blocking mode.
+  std::string origin;  ///< The peer's address as "IP:port".
 };
 
-/// Accepts connections. Stands in for Thrift's TServerSocket, after whose first EMFILE a server is
-/// deaf for ever, and which would rather bind an IPv6 address than the IPv4 one of the same name.
-/// For one thread.
+/// Accepts TCP connections. Replaces Thrift's TServerSocket, which stops accepting after its first
+/// EMFILE error and prefers a host's IPv6 address to its IPv4 address. Not thread-safe.
 class Listener {
  public:
-  /// Binds exactly `address` (port 0: any free one) and listens. Throws Error(kInvalidInput,
-  /// "cannot listen on HOST:PORT: ...").
+  /// Listens on `address`; port 0 selects any free port. Throws Error(kInvalidInput) on failure.
   explicit Listener(const Address& address);
 
   [[nodiscard]] std::uint16_t port() const noexcept { return port_; }
 
-  /// The next connection; nothing once `stop` is triggered. Logs failures (no descriptors left),
-  /// calls `make_room` after them and tries again.
+  /// Waits for the next connection, or returns nullopt once `stop` is triggered. After a failure
+  /// such as EMFILE, it logs a warning, calls `evict_connection` to free resources, and retries.
   [[nodiscard]] std::optional<Accepted> accept(const Interrupt& stop,
-                                               const std::function<void()>& make_room);
+                                               const std::function<void()>& evict_connection);
 
   void close() noexcept { fd_.close(); }
 
@@ -41,10 +39,10 @@ class Listener {
   std::uint16_t port_ = 0;
 };
 
-/// The most descriptors that connections may have, were they the process' only ones: others need
-/// the last of them more.
+/// Returns how many file descriptors connections may use: RLIMIT_NOFILE minus a reserve for the
+/// rest of the process.
 [[nodiscard]] std::uint64_t descriptors_for_connections() noexcept;
-/// Whether the descriptor is not one of those.
-[[nodiscard]] bool is_among_the_last(const Descriptor& fd) noexcept;
+/// Returns whether `fd` is in the reserved range, meaning that descriptors are nearly exhausted.
+[[nodiscard]] bool is_reserved_descriptor(const Descriptor& fd) noexcept;
 
 }  // namespace gradmill::rpc

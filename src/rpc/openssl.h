@@ -1,4 +1,4 @@
-// Owners of OpenSSL's objects. For src/rpc/tls*.cc alone.
+// Smart pointers for OpenSSL objects, internal to the TLS implementation.
 #pragma once
 
 #include <memory>
@@ -10,7 +10,7 @@
 
 namespace gradmill::rpc::openssl {
 
-/// Frees with the function that is its argument.
+/// A smart pointer deleter that calls the OpenSSL function `kFree`.
 template <auto kFree>
 struct Free {
   template <class T>

@@ -1,13 +1,15 @@
-// Who is at the other end of a connection.
+// The authenticated identity of a TLS peer.
 #pragma once
 
 #include <string>
 
 namespace gradmill::rpc {
 
-/// What a peer has proved by a certificate of our CA.
+/// A peer's identity, taken from a certificate that was verified against the configured CA.
 struct PeerIdentity {
-  std::string name;  ///< The common name of its subject, or else its first DNS name; may be empty.
+  /// The subject's common name or, failing that, the first DNS name. May be empty.
+  std::string name;
+  /// True if the peer presented the same certificate that this process uses.
   bool has_our_certificate = false;
 };
 

@@ -15,7 +15,7 @@ namespace {
 constexpr int kLinesPerSecond = 5;
 constexpr std::size_t kLineBytesMax = 240;
 
-// Counts lines in windows of a second.
+// A fixed-window rate limiter that allows kLinesPerSecond log lines per second.
 class RateLimit {
  public:
   bool allows() {
@@ -42,11 +42,11 @@ void log_limited(RateLimit& limit,
       return;
     }
     spdlog::log(level, "{}", text.substr(0, kLineBytesMax));
-  } catch (...) {  // A line that cannot be logged is not worth a failure.
+  } catch (...) {  // A logging failure must not affect the caller.
   }
 }
 
-void log_thrift_output(const char* text) { debug_at_a_limited_rate(text); }
+void log_thrift_output(const char* text) { debug_rate_limited(text); }
 
 }  // namespace
 
@@ -58,19 +58,18 @@ void ignore_sigpipe() {
 void redirect_thrift_output() {
   static std::once_flag once;
   std::call_once(once, [] {
-    // Makes the log now, in a thread that starts the others, and not in the first of them that
-    // logs.
+    // Create the default logger before any connection threads can race to do so.
     static_cast<void>(spdlog::default_logger_raw());
     apache::thrift::GlobalOutput.setOutputFunction(log_thrift_output);
   });
 }
 
-void warn_at_a_limited_rate(std::string_view text) noexcept {
+void warn_rate_limited(std::string_view text) noexcept {
   static RateLimit limit;
   log_limited(limit, spdlog::level::warn, text);
 }
 
-void debug_at_a_limited_rate(std::string_view text) noexcept {
+void debug_rate_limited(std::string_view text) noexcept {
   static RateLimit limit;
   log_limited(limit, spdlog::level::debug, text);
 }

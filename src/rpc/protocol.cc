@@ -9,7 +9,7 @@ using apache::thrift::protocol::TMessageType;
 using apache::thrift::protocol::TProtocolException;
 using apache::thrift::protocol::TType;
 
-// Whether a value of this type may stand in a field or a container.
+// Returns whether `type` is a valid Thrift type code for a field or container element.
 bool is_type(std::int8_t type) {
   switch (type) {
     case apache::thrift::protocol::T_BOOL:
@@ -31,7 +31,7 @@ bool is_type(std::int8_t type) {
 
 TType to_type(std::int8_t type) {
   if (!is_type(type)) {
-    throw TProtocolException(TProtocolException::INVALID_DATA, "no such type");
+    throw TProtocolException(TProtocolException::INVALID_DATA, "invalid type code");
   }
   return static_cast<TType>(type);
 }
@@ -43,8 +43,8 @@ std::shared_ptr<apache::thrift::TConfiguration> make_configuration() {
       kFrameBytesMax, kFrameBytesMax, kRecursionMax);
 }
 
-void answer_with(apache::thrift::protocol::TProtocol& out,
-                 const apache::thrift::TApplicationException& exception) {
+void send_exception(apache::thrift::protocol::TProtocol& out,
+                    const apache::thrift::TApplicationException& exception) {
   out.writeMessageBegin("", apache::thrift::protocol::T_EXCEPTION, 0);
   exception.write(&out);
   out.writeMessageEnd();
@@ -68,17 +68,19 @@ std::uint32_t Protocol::readMessageBegin(std::string& name,
   const std::uint32_t kind = word & 0xff;
   if ((word & 0xffff'ff00) != 0x8001'0000 || kind < apache::thrift::protocol::T_CALL ||
       kind > apache::thrift::protocol::T_ONEWAY) {
-    throw TProtocolException(TProtocolException::BAD_VERSION, "no message of strict binary");
+    throw TProtocolException(TProtocolException::BAD_VERSION,
+                             "not a strict binary protocol message");
   }
   type = static_cast<TMessageType>(kind);
   bytes += readString(name);
   bytes += readI32(sequence);
-  // Generated clients number all their calls so, and leave the check of answers to others.
+  // Generated clients always send sequence number 0 and do not check it in responses.
   constexpr std::int32_t kSequence = 0;
-  const bool is_answer =
+  const bool is_response =
       type == apache::thrift::protocol::T_REPLY || type == apache::thrift::protocol::T_EXCEPTION;
-  if (is_answer && sequence != kSequence) {
-    throw TProtocolException(TProtocolException::INVALID_DATA, "an answer to another call");
+  if (is_response && sequence != kSequence) {
+    throw TProtocolException(TProtocolException::INVALID_DATA,
+                             "unexpected sequence number in response");
   }
   return bytes;
 }

@@ -1,4 +1,4 @@
-// The one protocol we speak: strict Thrift binary with limits.
+// Thrift's strict binary protocol, hardened against malformed input.
 #pragma once
 
 #include <cstdint>
@@ -11,26 +11,26 @@
 
 namespace gradmill::rpc {
 
-/// Limits of messages, frames and nesting for transports and protocols.
+/// Returns a Thrift configuration with gradmill's limits on message size, frame size and nesting.
 [[nodiscard]] std::shared_ptr<apache::thrift::TConfiguration> make_configuration();
 
-/// Sends an exception that any Thrift client understands, as the answer to any call.
-void answer_with(apache::thrift::protocol::TProtocol& out,
-                 const apache::thrift::TApplicationException& exception);
+/// Sends `exception` as the response to the current call. Any Thrift client can decode it.
+void send_exception(apache::thrift::protocol::TProtocol& out,
+                    const apache::thrift::TApplicationException& exception);
 
-/// TBinaryProtocol, strict and limited, that refuses what Thrift's own lets through: types that do
-/// not exist (which are undefined behaviour once they are enumerators), and strings and containers
-/// that claim more than their frame can hold (which are allocated first and missed
-/// later), and answers to other calls than the one in progress. Both ends use it, for an answer can
-/// be as hostile as a question. Throws TProtocolException, or TTransportException(END_OF_FILE) for
-/// what exceeds the frame. For one thread.
+/// A strict TBinaryProtocol with additional validation, used by both servers and clients.
+///
+/// It rejects invalid type codes (converting them to an enum is undefined behaviour), responses
+/// with the wrong sequence number, and strings or containers larger than their frame (which Thrift
+/// would allocate before noticing). Throws TProtocolException, or TTransportException(END_OF_FILE)
+/// for a size that exceeds the frame. Not thread-safe.
 class Protocol final
     : public apache::thrift::protocol::TVirtualProtocol<Protocol,
                                                         apache::thrift::protocol::TBinaryProtocol> {
  public:
   explicit Protocol(const std::shared_ptr<apache::thrift::transport::TTransport>& transport);
 
-  // These hide, not override: Thrift finds them by the type of this class.
+  // These methods hide the base class's non-virtual ones; Thrift dispatches to them through CRTP.
   std::uint32_t readMessageBegin(std::string& name,
                                  apache::thrift::protocol::TMessageType& type,
                                  std::int32_t& sequence);
@@ -47,7 +47,7 @@ class Protocol final
 
  private:
   std::uint32_t read_type(apache::thrift::protocol::TType& type);
-  // A number of elements or bytes, each of which takes one byte of the frame at least.
+  // Reads an element count and checks that the frame has at least one byte for each element.
   std::uint32_t read_size(std::uint32_t& size, std::int32_t size_max);
 };
 

@@ -17,39 +17,39 @@ namespace gradmill::rpc {
 struct Resolver::Lookup {
   Socket::Clock::time_point start = Socket::Clock::now();
   Interrupt done;
-  Answer answer;  // Written under the name's mutex, before `done`.
+  Result result;  // Written under the cache entry's mutex before `done` is triggered.
 };
 
-struct Resolver::Name {
+struct Resolver::CacheEntry {
   std::mutex mutex;
-  std::shared_ptr<const Lookup> under_way;
-  std::vector<std::string> ips;  // Of the last answer that said anything about the name.
+  std::shared_ptr<const Lookup> pending;
+  std::vector<std::string> ips;  // The result of the last conclusive lookup.
 };
 
 namespace {
 
-Resolver::Answer ask_the_system(const std::string& name) {
+Resolver::Result system_lookup(const std::string& name) {
   addrinfo hints{};
   hints.ai_socktype = SOCK_STREAM;
   addrinfo* found = nullptr;
   errno = 0;
   const int error = ::getaddrinfo(name.c_str(), nullptr, &hints, &found);
   const AddressList list(found, &::freeaddrinfo);
-  // Without a descriptor for /etc/hosts, glibc calls every name unknown.
-  if (error != 0 && is_want_of_sockets(errno)) {
-    return {{}, error_text(errno), Resolver::Lack::kResources};
+  // If glibc has no descriptor to open /etc/hosts with, it reports every name as unknown.
+  if (error != 0 && is_resource_shortage(errno)) {
+    return {{}, error_text(errno), Resolver::FailureKind::kOutOfResources};
   }
   if (error != 0) {
     const bool is_unknown = error == EAI_NONAME || error == EAI_NODATA;
     return {{},
             lookup_error_text(error),
-            is_unknown ? Resolver::Lack::kSuchAName : Resolver::Lack::kWordOfTheServer};
+            is_unknown ? Resolver::FailureKind::kUnknownHost : Resolver::FailureKind::kTemporary};
   }
-  Resolver::Answer answer;
+  Resolver::Result result;
   for (const addrinfo* entry = found; entry != nullptr; entry = entry->ai_next) {
-    answer.ips.push_back(ip_text(entry->ai_addr, entry->ai_addrlen));
+    result.ips.push_back(ip_text(entry->ai_addr, entry->ai_addrlen));
   }
-  return answer;
+  return result;
 }
 
 void await_either(const Interrupt& one, const Interrupt& other, Socket::Clock::time_point until) {
@@ -61,75 +61,77 @@ void await_either(const Interrupt& one, const Interrupt& other, Socket::Clock::t
 
 }  // namespace
 
-std::shared_ptr<Resolver> Resolver::of_system() {
-  // Never destroyed: threads may still connect while the process ends.
+std::shared_ptr<Resolver> Resolver::system_resolver() {
+  // Leaked deliberately, because threads may still be connecting while the process exits.
   static const auto* const resolver =
-      new std::shared_ptr<Resolver>(std::make_shared<Resolver>(ask_the_system));
+      new std::shared_ptr<Resolver>(std::make_shared<Resolver>(system_lookup));
   return *resolver;
 }
 
-std::vector<std::string> Resolver::ips_of(const Address& address, const Interrupt& interrupt) {
+std::vector<std::string> Resolver::resolve_host(const Address& address,
+                                                const Interrupt& interrupt) {
   if (is_ip_address(address.host)) {
     return {address.host};
   }
-  const std::shared_ptr<Name> name = name_of(address.host);
+  const std::shared_ptr<CacheEntry> name = cache_entry(address.host);
   std::unique_lock lock(name->mutex);
   std::shared_ptr<const Lookup> lookup;
   try {
-    lookup = lookup_of(address.host, name);
-  } catch (const std::exception&) {  // No thread or no descriptor is to be had.
+    lookup = start_or_join_lookup(address.host, name);
+  } catch (const std::exception&) {  // Out of threads or file descriptors.
     if (name->ips.empty()) {
-      throw OutOfResources(address.text() + ": no thread or file descriptor is left to look it up");
+      throw OutOfResources(address.text() +
+                           ": cannot resolve the host name: out of threads or file descriptors");
     }
     return name->ips;
   }
   const auto until =
-      name->ips.empty() ? Socket::Clock::time_point::max() : lookup->start + kPatience;
+      name->ips.empty() ? Socket::Clock::time_point::max() : lookup->start + kStaleResultTimeout;
   lock.unlock();
   await_either(lookup->done, interrupt, until);
   lock.lock();
   if (interrupt.triggered()) {
     throw Error(ErrorCode::kUnavailable, address.text() + ": the call was interrupted");
   }
-  const Answer& answer = lookup->answer;
-  if (!answer.ips.empty() || !name->ips.empty()) {
-    return answer.ips.empty() ? name->ips : answer.ips;
+  const Result& result = lookup->result;
+  if (!result.ips.empty() || !name->ips.empty()) {
+    return result.ips.empty() ? name->ips : result.ips;
   }
-  if (answer.lack == Lack::kResources) {
-    throw OutOfResources(address.text() + ": " + answer.failure);
+  if (result.failure_kind == FailureKind::kOutOfResources) {
+    throw OutOfResources(address.text() + ": " + result.failure);
   }
-  throw Error(ErrorCode::kUnreachable, address.text() + ": " + answer.failure);
+  throw Error(ErrorCode::kUnreachable, address.text() + ": " + result.failure);
 }
 
-std::shared_ptr<const Resolver::Lookup> Resolver::lookup_of(
-    const std::string& host, const std::shared_ptr<Name>& name) const {
-  if (name->under_way == nullptr) {
+std::shared_ptr<const Resolver::Lookup> Resolver::start_or_join_lookup(
+    const std::string& host, const std::shared_ptr<CacheEntry>& name) const {
+  if (name->pending == nullptr) {
     auto lookup = std::make_shared<Lookup>();
     std::thread([look_up = look_up_, host, name, lookup] {
-      Answer answer;
+      Result result;
       try {
-        answer = look_up(host);
-      } catch (const std::exception&) {  // Memory ran out, which says nothing about the name.
-        answer = {{}, "out of memory", Lack::kResources};
+        result = look_up(host);
+      } catch (const std::exception&) {  // Out of memory, so keep the cached addresses.
+        result = {{}, "out of memory", FailureKind::kOutOfResources};
       }
       const std::scoped_lock lock(name->mutex);
-      if (!answer.ips.empty() || answer.lack == Lack::kSuchAName) {
-        name->ips = answer.ips;
+      if (!result.ips.empty() || result.failure_kind == FailureKind::kUnknownHost) {
+        name->ips = result.ips;
       }
-      lookup->answer = std::move(answer);
-      name->under_way = nullptr;
+      lookup->result = std::move(result);
+      name->pending = nullptr;
       lookup->done.trigger();
     }).detach();
-    name->under_way = std::move(lookup);
+    name->pending = std::move(lookup);
   }
-  return name->under_way;
+  return name->pending;
 }
 
-std::shared_ptr<Resolver::Name> Resolver::name_of(const std::string& host) {
+std::shared_ptr<Resolver::CacheEntry> Resolver::cache_entry(const std::string& host) {
   const std::scoped_lock lock(mutex_);
-  std::shared_ptr<Name>& name = names_[host];
+  std::shared_ptr<CacheEntry>& name = names_[host];
   if (name == nullptr) {
-    name = std::make_shared<Name>();
+    name = std::make_shared<CacheEntry>();
   }
   return name;
 }

@@ -1,4 +1,4 @@
-// The addresses of hosts, without hanging on a name server.
+// Interruptible DNS resolution that tolerates name server outages.
 #pragma once
 
 #include <chrono>
@@ -15,52 +15,55 @@
 
 namespace gradmill::rpc {
 
-/// Turns names into IP addresses. The system's lookup can be neither bounded nor interrupted, so it
-/// runs on a thread of its own, at most one a name, which may outlive the resolver. Every question
-/// asks the system anew; while that is slow or without an answer, the last answer serves (as in RFC
-/// 8767), so a name server that fails takes no known peer with it. A name that the system calls
-/// unknown is forgotten; glibc says that of a failing server too if nsswitch.conf has a source
-/// after `dns`. Thread-safe.
+/// Resolves host names to IP addresses. Thread-safe.
+///
+/// getaddrinfo() cannot be interrupted, so it runs on a detached thread, at most one per name.
+/// Every request starts or joins a fresh lookup. If that lookup is slow or fails temporarily, the
+/// previous result is used ("serve-stale", RFC 8767). A name reported as unknown is removed from
+/// the cache. Note that glibc also reports a server failure that way if nsswitch.conf lists
+/// another source after `dns`.
 class Resolver {
  public:
-  /// Why a lookup gave no address.
-  enum class Lack : std::uint8_t { kWordOfTheServer, kSuchAName, kResources };
-  /// What a lookup gave.
-  struct Answer {
-    std::vector<std::string> ips;  ///< In the order in which to try them.
-    std::string failure{};         ///< If there are none, for people.
-    Lack lack = Lack::kWordOfTheServer;
+  /// The reason why a DNS lookup returned no addresses.
+  enum class FailureKind : std::uint8_t { kTemporary, kUnknownHost, kOutOfResources };
+  /// The result of one DNS lookup.
+  struct Result {
+    std::vector<std::string> ips;  ///< The IP addresses, in order of preference.
+    std::string failure{};         ///< A user-facing error message if `ips` is empty.
+    FailureKind failure_kind = FailureKind::kTemporary;
   };
-  /// Looks a name up, for as long as it likes. Must be thread-safe.
-  using LookUp = std::function<Answer(const std::string& name)>;
+  /// A function that resolves a host name. It may block indefinitely and must be thread-safe.
+  using LookupFunction = std::function<Result(const std::string& name)>;
 
-  /// How long a lookup is waited for if the name has had an answer before. A name server that
-  /// works answers in less, so that a host which has moved is followed at once.
-  static constexpr std::chrono::milliseconds kPatience{500};
+  /// How long to wait for a lookup before falling back to cached addresses. A healthy name server
+  /// responds sooner, so address changes take effect immediately.
+  static constexpr std::chrono::milliseconds kStaleResultTimeout{500};
 
-  explicit Resolver(LookUp look_up) : look_up_(std::move(look_up)) {}
+  explicit Resolver(LookupFunction look_up) : look_up_(std::move(look_up)) {}
 
-  /// The one that asks getaddrinfo(). A process has one, as it has one resolv.conf.
-  [[nodiscard]] static std::shared_ptr<Resolver> of_system();
+  /// Returns the process-wide resolver, which uses getaddrinfo().
+  [[nodiscard]] static std::shared_ptr<Resolver> system_resolver();
 
-  /// The IP addresses of the host of `address`, at least one; a number stands for itself. A name
-  /// without an earlier answer takes as long as resolv.conf allows: the second name server is asked
-  /// only after 5 s. Throws Error naming `address`: kUnavailable as soon as `interrupt` is
-  /// triggered, OutOfResources, else kUnreachable.
-  [[nodiscard]] std::vector<std::string> ips_of(const Address& address, const Interrupt& interrupt);
+  /// Returns at least one IP address for `address.host`. An IP literal is returned unchanged.
+  ///
+  /// The first lookup of a name may take as long as resolv.conf allows, because failing over to a
+  /// second name server alone takes 5 s. Throws Error(kUnavailable) if interrupted, OutOfResources
+  /// if threads or descriptors are exhausted, and Error(kUnreachable) if the lookup fails.
+  [[nodiscard]] std::vector<std::string> resolve_host(const Address& address,
+                                                      const Interrupt& interrupt);
 
  private:
   struct Lookup;
-  struct Name;
+  struct CacheEntry;
 
-  // The lookup of `host` that is under way, or else a new one. Call with the name's mutex held.
-  [[nodiscard]] std::shared_ptr<const Lookup> lookup_of(const std::string& host,
-                                                        const std::shared_ptr<Name>& name) const;
-  [[nodiscard]] std::shared_ptr<Name> name_of(const std::string& host);
+  // Returns the pending lookup of `host`, starting one if necessary. Requires `name->mutex`.
+  [[nodiscard]] std::shared_ptr<const Lookup> start_or_join_lookup(
+      const std::string& host, const std::shared_ptr<CacheEntry>& name) const;
+  [[nodiscard]] std::shared_ptr<CacheEntry> cache_entry(const std::string& host);
 
-  const LookUp look_up_;
+  const LookupFunction look_up_;
   std::mutex mutex_;
-  std::map<std::string, std::shared_ptr<Name>> names_;
+  std::map<std::string, std::shared_ptr<CacheEntry>> names_;
 };
 
 }  // namespace gradmill::rpc

@@ -20,7 +20,7 @@
 #include "base/event_log.h"
 #include "base/short_slices.h"
 #include "rpc/framed_transport.h"
-#include "rpc/guard.h"
+#include "rpc/guarded_processor.h"
 #include "rpc/interrupt.h"
 #include "rpc/listener.h"
 #include "rpc/process_setup.h"
@@ -35,77 +35,78 @@ using apache::thrift::TApplicationException;
 using apache::thrift::TException;
 using apache::thrift::transport::TTransportException;
 
-// After the drain timeout all sockets fail, so only a handler that computes can take longer.
+// After the drain timeout all socket waits fail, so only a busy handler can exceed this timeout.
 constexpr std::chrono::milliseconds kAbortTimeout{1'000};
 
-// Of HOST:PORT.
+// Returns the host part of "HOST:PORT".
 std::string host_of(const std::string& origin) { return origin.substr(0, origin.rfind(':')); }
 
-// Only in a catch block.
+// Logs why a connection could not be served. Call only from a catch block.
 void warn_of_refusal() noexcept {
   try {
     throw;
   } catch (const std::exception& error) {
     try {
-      warn_at_a_limited_rate("cannot serve a connection: " + std::string(error.what()));
+      warn_rate_limited("cannot serve a connection: " + std::string(error.what()));
     } catch (...) {
-      warn_at_a_limited_rate("cannot serve a connection: out of memory");
+      warn_rate_limited("cannot serve a connection: out of memory");
     }
   } catch (...) {
-    warn_at_a_limited_rate("cannot serve a connection");
+    warn_rate_limited("cannot serve a connection");
   }
 }
 
 }  // namespace
 
-Conversation thrift_calls(std::shared_ptr<apache::thrift::TProcessorFactory> handlers,
-                          const CallFaults& faults) {
+ApplicationProtocol make_thrift_protocol(
+    std::shared_ptr<apache::thrift::TProcessorFactory> handlers, const CallFaults& faults) {
   const auto serve = [handlers = std::move(handlers), faults](
-                         const auto& socket, const FrameBounds& bounds, const auto& budget) {
+                         const auto& socket, const ConnectionLimits& limits, const auto& budget) {
     const auto protocol =
-        std::make_shared<Protocol>(std::make_shared<FramedTransport>(socket, bounds, budget));
-    Guard processor(handlers->getProcessor({protocol, protocol, socket}), faults);
+        std::make_shared<Protocol>(std::make_shared<FramedTransport>(socket, limits, budget));
+    GuardedProcessor processor(handlers->getProcessor({protocol, protocol, socket}), faults);
     try {
       while (processor.process(protocol, protocol, nullptr)) {
       }
-    } catch (const CallSkipped& skipped) {
-      answer_with(*protocol, {TApplicationException::INTERNAL_ERROR, skipped.what()});
+    } catch (const RequestDiscarded&) {
+      send_exception(*protocol,
+                     {TApplicationException::INTERNAL_ERROR, std::string(kMessageBudgetExhausted)});
       throw;
     }
   };
   const auto refuse = [](const auto& socket) {
     Protocol out(std::make_shared<FramedTransport>(socket, std::nullopt));
-    answer_with(out, {TApplicationException::INTERNAL_ERROR, std::string(kTooManyClients)});
+    send_exception(out, {TApplicationException::INTERNAL_ERROR, std::string(kTooManyClients)});
   };
   return {serve, refuse};
 }
 
-// One connection. Made by the accepting thread, run by one of its own, which makes the handler once
-// the peer has proved who it is.
+// One client connection. The accepting thread creates it and a dedicated thread runs it. The
+// handler is created only after the TLS handshake has authenticated the peer.
 class Session {
  public:
   Session(std::shared_ptr<Socket> socket,
-          FrameBounds bounds,
+          ConnectionLimits limits,
           std::shared_ptr<ByteBudget> budget,
-          const Conversation& conversation)
+          const ApplicationProtocol& application)
       : socket_(std::move(socket)),
         host_(host_of(socket_->getOrigin())),
-        bounds_(std::move(bounds)),
+        limits_(std::move(limits)),
         budget_(std::move(budget)),
-        conversation_(conversation) {
-    // Who has just connected is about to speak, or amid the TLS handshake.
-    bounds_.idleness->begin(Idleness::Clock::now() + kMessagePatience);
+        application_(application) {
+    // Protect a new connection from eviction until it has had time to send its first request.
+    limits_.idle_tracker->mark_idle(IdleTracker::Clock::now() + kEvictionGracePeriod);
   }
 
   // Serves calls until the connection ends.
   void run() noexcept {
     try {
-      socket_->bound(Socket::Clock::now() + bounds_.frame, bounds_.drain.get());
+      socket_->set_deadline(Socket::Clock::now() + limits_.frame, limits_.drain.get());
       socket_->handshake();
-      conversation_.serve(socket_, bounds_, budget_);
+      application_.serve(socket_, limits_, budget_);
     } catch (const TlsFailure& error) {
       log_refusal(error);
-    } catch (const NoRoomForMessage& error) {
+    } catch (const MessageBudgetExhausted& error) {
       log_refusal(error);
     } catch (const TException& error) {
       if (breaks_protocol(error)) {
@@ -113,29 +114,29 @@ class Session {
       } else {
         log_end(error);
       }
-    } catch (...) {  // Out of memory even for a TException, or the factory failed.
+    } catch (...) {  // Out of memory, or the handler factory failed.
       warn_of_refusal();
     }
     const std::lock_guard lock(closing_);
-    static_cast<void>(bounds_.idleness->end());
+    static_cast<void>(limits_.idle_tracker->mark_busy());
     socket_->close();
   }
 
   [[nodiscard]] const std::string& host() const noexcept { return host_; }
-  [[nodiscard]] const Idleness& idleness() const noexcept { return *bounds_.idleness; }
-  // Ends the connection if it still waits since `since`; whether it did. From any thread.
-  bool give_up(Idleness::Clock::time_point since) {
+  [[nodiscard]] const IdleTracker& idle_tracker() const noexcept { return *limits_.idle_tracker; }
+  // Evicts the connection if it has stayed idle since `since`; returns whether it did. Thread-safe.
+  bool try_evict(IdleTracker::Clock::time_point since) {
     const std::lock_guard lock(closing_);
-    if (!socket_->isOpen() || !bounds_.idleness->give_up(since)) {
+    if (!socket_->isOpen() || !limits_.idle_tracker->try_evict(since)) {
       return false;
     }
-    socket_->end();
+    socket_->shutdown();
     return true;
   }
 
  private:
-  // Whether the connection ends for what the peer sent, and was not just cut, out of time or not
-  // wanted any more. The guard has told of an answer that is too large.
+  // Returns whether `error` was caused by malformed input rather than a disconnect, timeout or
+  // eviction. An oversized response is excluded because GuardedProcessor has already logged it.
   [[nodiscard]] bool breaks_protocol(const TException& error) const noexcept {
     const auto* const transport = dynamic_cast<const TTransportException*>(&error);
     return transport == nullptr || (transport->getType() != TTransportException::TIMED_OUT &&
@@ -146,23 +147,23 @@ class Session {
 
   void log_refusal(const std::exception& error) const noexcept {
     try {
-      warn_at_a_limited_rate("refused " + socket_->getOrigin() + ": " + error.what());
-    } catch (const std::exception&) {  // Out of memory for the text: go on without.
+      warn_rate_limited("refused " + socket_->getOrigin() + ": " + error.what());
+    } catch (const std::exception&) {  // Skip the log message if there is no memory to build it.
     }
   }
 
   void log_end(const TException& error) const noexcept {
     try {
-      debug_at_a_limited_rate("connection of " + socket_->getOrigin() + " ends: " + error.what());
-    } catch (const std::exception&) {  // Out of memory for the text: go on without.
+      debug_rate_limited("connection from " + socket_->getOrigin() + " closed: " + error.what());
+    } catch (const std::exception&) {  // Skip the log message if there is no memory to build it.
     }
   }
 
   const std::shared_ptr<Socket> socket_;
   const std::string host_;
-  const FrameBounds bounds_;
+  const ConnectionLimits limits_;
   const std::shared_ptr<ByteBudget> budget_;
-  const Conversation& conversation_;
+  const ApplicationProtocol& application_;
   std::mutex closing_;
 };
 
@@ -172,20 +173,20 @@ struct Worker {
   std::thread thread;
 };
 
-// A session whose peer lets it wait.
-struct Waiting {
+// A candidate for eviction, with the start of its idle period.
+struct IdleSession {
   std::shared_ptr<Session> session;
-  Idleness::Clock::time_point since;
+  IdleTracker::Clock::time_point since;
 };
 
-// What has come of an attempt to end a connection in favour of another one.
-enum class Room { kNone, kComing, kMade };
+// The outcome of an eviction: there was no candidate, it is still closing, or it has closed.
+enum class Eviction { kNone, kPending, kDone };
 
 // Shared with the serving thread, which may outlive the Server.
 struct Server::State {
-  State(const ServerOptions& server_options, Conversation spoken)
+  State(const ServerOptions& server_options, ApplicationProtocol server_protocol)
       : options(server_options),
-        conversation(std::move(spoken)),
+        application(std::move(server_protocol)),
         budget(std::make_shared<ByteBudget>(options.message_bytes_max)),
         listener(options.address) {
     GRADMILL_CHECK(options.clients_max >= 1);
@@ -197,15 +198,15 @@ struct Server::State {
   [[nodiscard]] std::shared_ptr<Socket> socket_of(Accepted accepted) const;
   void admit(Accepted accepted);
   void refuse(Accepted accepted) const;
-  [[nodiscard]] std::optional<Waiting> next_to_give_up(const std::string& newcomer) const;
-  Room make_room(const std::string& newcomer);
+  [[nodiscard]] std::optional<IdleSession> eviction_candidate(const std::string& new_host) const;
+  Eviction evict_connection(const std::string& new_host);
   void start_session(std::shared_ptr<Socket> socket);
   void end_session(std::list<Worker>::iterator worker);
   void join_finished();
   bool wait_for_end(std::chrono::milliseconds timeout);
 
   const ServerOptions options;
-  const Conversation conversation;
+  const ApplicationProtocol application;
   const std::shared_ptr<Interrupt> drain = std::make_shared<Interrupt>();
   const std::shared_ptr<Interrupt> abort = std::make_shared<Interrupt>();
   const std::shared_ptr<ByteBudget> budget;
@@ -213,10 +214,10 @@ struct Server::State {
 
   std::mutex mutex;
   std::condition_variable changed;
-  bool ended = true;   // No thread of this server runs.
+  bool ended = true;   // True while none of the server's threads is running.
   std::thread thread;  // Runs serve().
   std::list<Worker> running;
-  std::list<Worker> finished;  // About to end, to be joined.
+  std::list<Worker> finished;  // Exiting threads that have not been joined yet.
 };
 
 void Server::State::warn_of_few_descriptors() const {
@@ -224,17 +225,16 @@ void Server::State::warn_of_few_descriptors() const {
   if (most < static_cast<std::uint64_t>(options.clients_max)) {
     log_event({.level = LogLevel::kWarning,
                .event = "few_descriptors",
-               .message = "fewer connections at a time than --max-clients " +
-                          std::to_string(options.clients_max) + ", at most " +
-                          std::to_string(most) +
-                          ": raise the limit of file descriptors (ulimit -n)"});
+               .message = "too few file descriptors for --max-clients " +
+                          std::to_string(options.clients_max) + "; connections are limited to " +
+                          std::to_string(most) + ": raise the file descriptor limit (ulimit -n)"});
   }
 }
 
 void Server::State::serve() {
   while (!drain->triggered()) {
     try {
-      if (auto accepted = listener.accept(*drain, [this] { make_room({}); })) {
+      if (auto accepted = listener.accept(*drain, [this] { evict_connection({}); })) {
         admit(*std::move(accepted));
       }
     } catch (...) {
@@ -260,7 +260,7 @@ std::shared_ptr<Socket> Server::State::socket_of(Accepted accepted) const {
   return std::make_shared<Socket>(std::move(stream), std::move(accepted.origin));
 }
 
-// Serves a connection, instead of another one if there are too many, or refuses it.
+// Starts serving a connection. At capacity, evicts an idle connection or rejects the new one.
 void Server::State::admit(Accepted accepted) {
   std::size_t count = 0;
   {
@@ -268,71 +268,73 @@ void Server::State::admit(Accepted accepted) {
     count = running.size();
   }
   const bool is_full = count >= static_cast<std::size_t>(options.clients_max);
-  const bool is_last = is_among_the_last(accepted.fd);
+  const bool is_last = is_reserved_descriptor(accepted.fd);
   const std::string host = host_of(accepted.origin);
-  const Room room = is_full || is_last ? make_room(host) : Room::kMade;
+  const Eviction eviction = is_full || is_last ? evict_connection(host) : Eviction::kDone;
   const bool can_go_ahead =
-      !is_last && count < static_cast<std::size_t>(options.clients_max) + kLeavingClientsMax;
-  if (room == Room::kNone || (room == Room::kComing && !can_go_ahead)) {
-    warn_at_a_limited_rate(is_full
-                               ? "refused a connection: " + std::to_string(count) +
-                                     " are in use, which is --max-clients"
-                               : "refused a connection: " + std::to_string(count) +
-                                     " are in use, and there are hardly any file descriptors left");
+      !is_last && count < static_cast<std::size_t>(options.clients_max) + kClosingClientsMax;
+  if (eviction == Eviction::kNone || (eviction == Eviction::kPending && !can_go_ahead)) {
+    warn_rate_limited(is_full ? "refused a connection: " + std::to_string(count) +
+                                    " are in use, the limit set by --max-clients"
+                              : "refused a connection: " + std::to_string(count) +
+                                    " are in use, and file descriptors are nearly exhausted");
     refuse(std::move(accepted));
     return;
   }
   if (is_last) {
-    accepted.fd.sink();  // Else the next one would get the number that is free now, at no cost.
+    // Move to the descriptor just freed. Otherwise the next connection would receive that low
+    // number and be admitted without an eviction.
+    accepted.fd.sink();
   }
   const std::shared_ptr<Socket> socket = socket_of(std::move(accepted));
   for (;;) {
     try {
       start_session(socket);
       return;
-    } catch (const std::exception&) {  // No thread or no memory left: others hold some.
+    } catch (const std::exception&) {  // Out of threads or memory; an eviction may free some.
       warn_of_refusal();
-      if (make_room(host) != Room::kMade) {
+      if (evict_connection(host) != Eviction::kDone) {
         throw;
       }
     }
   }
 }
 
-// Ends the connection at once, which tells the peer more than a silence would, and says why.
+// Sends an "at capacity" error and closes the connection, so that the client fails fast.
 void Server::State::refuse(Accepted accepted) const {
   if (options.tls != nullptr) {
-    send_alert(accepted.fd, TlsAlert::kNoRoom);
+    send_alert(accepted.fd, TlsAlert::kAtCapacity);
     return;
   }
   try {
     const std::shared_ptr<Socket> socket = socket_of(std::move(accepted));
-    socket->bound(Socket::Clock::now(), nullptr);  // A new connection has room for a few bytes.
-    conversation.refuse(socket);
+    socket->set_deadline(Socket::Clock::now(),
+                         nullptr);  // The send buffer is empty, so never wait.
+    application.refuse(socket);
   } catch (const TException&) {  // The peer is gone.
     return;
   }
 }
 
-// The one that has waited for longest. One that is still within its patience is left alone, unless
-// its host has clearly more of such than that of the newcomer: else whoever connects anew each
-// second would have all. With the lock.
-std::optional<Waiting> Server::State::next_to_give_up(const std::string& newcomer) const {
-  constexpr int kFew = 8;
-  std::vector<Waiting> all;
+// Selects the longest-idle connection. Connections in their grace period are exempt unless their
+// host has many more idle connections than the new client's host; otherwise one host could occupy
+// every slot by reconnecting each second. Requires `mutex`.
+std::optional<IdleSession> Server::State::eviction_candidate(const std::string& new_host) const {
+  constexpr int kPerHostSlack = 8;
+  std::vector<IdleSession> all;
   std::map<std::string_view, int> by_host;
   for (const Worker& worker : running) {
-    if (const auto since = worker.session->idleness().since()) {
+    if (const auto since = worker.session->idle_tracker().since()) {
       all.push_back({worker.session, *since});
       ++by_host[worker.session->host()];
     }
   }
-  const int fair = by_host[newcomer] + kFew;
-  const auto now = Idleness::Clock::now();
-  std::optional<Waiting> longest;
-  for (const Waiting& one : all) {
+  const int fair = by_host[new_host] + kPerHostSlack;
+  const auto now = IdleTracker::Clock::now();
+  std::optional<IdleSession> longest;
+  for (const IdleSession& one : all) {
     const bool is_due =
-        one.since <= now || (!newcomer.empty() && by_host[one.session->host()] > fair);
+        one.since <= now || (!new_host.empty() && by_host[one.session->host()] > fair);
     if (is_due && (!longest || one.since < longest->since)) {
       longest = one;
     }
@@ -340,26 +342,27 @@ std::optional<Waiting> Server::State::next_to_give_up(const std::string& newcome
   return longest;
 }
 
-// Ends a connection in favour of one from the host `newcomer`, which is empty if that is not known
-// yet, and waits a while for its thread.
-Room Server::State::make_room(const std::string& newcomer) {
+// Evicts one connection and waits briefly for its thread to finish. `new_host` is the host that
+// needs the slot, or empty if it is not known yet.
+Eviction Server::State::evict_connection(const std::string& new_host) {
   std::unique_lock lock(mutex);
   const std::size_t count = running.size();
-  while (const std::optional<Waiting> next = next_to_give_up(newcomer)) {
-    if (next->session->give_up(next->since)) {
+  while (const std::optional<IdleSession> next = eviction_candidate(new_host)) {
+    if (next->session->try_evict(next->since)) {
       const auto has_ended = [&] { return running.size() < count; };
-      return changed.wait_for(lock, kRoomTimeout, has_ended) ? Room::kMade : Room::kComing;
+      return changed.wait_for(lock, kEvictionTimeout, has_ended) ? Eviction::kDone
+                                                                 : Eviction::kPending;
     }
   }
-  return Room::kNone;
+  return Eviction::kNone;
 }
 
 void Server::State::start_session(std::shared_ptr<Socket> socket) {
   auto session = std::make_shared<Session>(
       std::move(socket),
-      FrameBounds{options.idle_timeout, options.frame_deadline, drain, abort},
+      ConnectionLimits{options.idle_timeout, options.frame_deadline, drain, abort},
       budget,
-      conversation);
+      application);
   const std::lock_guard lock(mutex);
   running.push_front({session, std::thread()});
   const auto worker = running.begin();
@@ -378,7 +381,7 @@ void Server::State::start_session(std::shared_ptr<Socket> socket) {
 
 void Server::State::end_session(std::list<Worker>::iterator worker) {
   join_finished();
-  std::shared_ptr<Session> session;  // Ends with the lock open: a handler may take its time.
+  std::shared_ptr<Session> session;  // Destroyed after unlocking, since that may be slow.
   const std::lock_guard lock(mutex);
   session = std::move(worker->session);
   finished.splice(finished.end(), running, worker);
@@ -391,7 +394,7 @@ void Server::State::join_finished() {
     const std::lock_guard lock(mutex);
     ending.swap(finished);
   }
-  // They are past their last use of the mutex, so none of these waits is for long.
+  // These threads no longer need the mutex, so joining them is quick.
   for (Worker& each : ending) {
     each.thread.join();
   }
@@ -407,7 +410,7 @@ std::ptrdiff_t connections_max(int clients_max) {
       std::min<std::uint64_t>(clients_max, descriptors_for_connections()));
 }
 
-std::ptrdiff_t waiting_calls_max(int clients_max) { return connections_max(clients_max) * 3 / 4; }
+std::ptrdiff_t long_polls_max(int clients_max) { return connections_max(clients_max) * 3 / 4; }
 
 std::optional<PeerIdentity> peer_of(const apache::thrift::TConnectionInfo& connection) {
   const auto socket = std::dynamic_pointer_cast<Socket>(connection.transport);
@@ -415,7 +418,7 @@ std::optional<PeerIdentity> peer_of(const apache::thrift::TConnectionInfo& conne
   return socket->peer();
 }
 
-std::function<bool()> hang_up_probe(const apache::thrift::TConnectionInfo& connection) {
+std::function<bool()> disconnect_probe(const apache::thrift::TConnectionInfo& connection) {
   // The connection owns its handler, and so outlives it.
   const auto* const socket = dynamic_cast<const Socket*>(connection.transport.get());
   GRADMILL_CHECK(socket != nullptr);
@@ -424,12 +427,12 @@ std::function<bool()> hang_up_probe(const apache::thrift::TConnectionInfo& conne
 
 Server::Server(const ServerOptions& options,
                std::shared_ptr<apache::thrift::TProcessorFactory> handlers)
-    : Server(options, thrift_calls(std::move(handlers), options.faults)) {}
+    : Server(options, make_thrift_protocol(std::move(handlers), options.faults)) {}
 
-Server::Server(const ServerOptions& options, Conversation conversation) {
+Server::Server(const ServerOptions& options, ApplicationProtocol application) {
   ignore_sigpipe();
   redirect_thrift_output();
-  state_ = std::make_shared<State>(options, std::move(conversation));
+  state_ = std::make_shared<State>(options, std::move(application));
 }
 
 Server::~Server() { stop(); }
@@ -465,7 +468,8 @@ bool Server::stop() {
     if (ended) {
       thread.join();
     } else {
-      spdlog::warn("{}: a call does not end; leaving it behind", state_->options.name);
+      spdlog::warn("{}: a call is still running at shutdown; detaching its thread",
+                   state_->options.name);
       thread.detach();
     }
   }

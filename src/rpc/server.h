@@ -1,4 +1,4 @@
-// A server that hostile bytes, failing handlers and missing resources do not end.
+// A TCP server that survives malformed input, handler failures and resource exhaustion.
 #pragma once
 
 #include <chrono>
@@ -21,84 +21,87 @@
 namespace gradmill::rpc {
 
 class Socket;
-struct FrameBounds;
+struct ConnectionLimits;
 
-/// What is spoken on the connections of a server. Called by any thread.
-struct Conversation {
-  /// Serves a connection after its handshake, to its end. It keeps `bounds`, tells them when it is
-  /// idle, and takes room for large messages from `budget`. May throw what sockets do.
+/// The callbacks that implement a server's protocol, such as Thrift or HTTP. Must be thread-safe.
+struct ApplicationProtocol {
+  /// Serves a connection from the end of the TLS handshake until it closes. It must honour the
+  /// timeouts in `limits`, report idle periods there, and reserve memory for large messages from
+  /// `budget`. Socket exceptions may propagate.
   std::function<void(const std::shared_ptr<Socket>& socket,
-                     const FrameBounds& bounds,
+                     const ConnectionLimits& limits,
                      const std::shared_ptr<ByteBudget>& budget)>
       serve;
-  /// Tells a peer without TLS, in a few bytes, that it is one too many.
+  /// Sends a short "too many clients" error on a plaintext connection that is being rejected.
   std::function<void(const std::shared_ptr<Socket>& socket)> refuse;
 };
 
-/// What a server listens on and what it allows.
+/// The listening address, TLS settings and resource limits of a Server.
 struct ServerOptions {
-  std::string name;  ///< For the log.
-  Address address;   ///< Bound exactly; port 0 is any free one.
-  /// Null: no TLS. Else a peer meets no handler before it has proved who it is.
+  std::string name;  ///< Identifies the server in log messages.
+  Address address;   ///< The address to bind. Port 0 selects any free port.
+  /// Enables TLS if not null. Handlers are created only after a successful handshake.
   std::shared_ptr<const TlsContext> tls = nullptr;
-  /// Connections served at a time, at least 1. One more takes the place of the one whose peer has
-  /// let it wait for longest; if none waits, it is closed at once. The same when file descriptors
-  /// run short.
+  /// The maximum number of concurrent connections, at least 1. At this limit, or when file
+  /// descriptors run low, a new connection evicts the longest-idle connection. If none is idle, the
+  /// new connection is rejected.
   int clients_max = kClientsMax;
-  /// For messages beyond kKeptBufferBytesMax, of all connections together.
+  /// The memory budget that all connections share for messages larger than kRetainedBufferBytesMax.
   std::uint64_t message_bytes_max = kMessageBytesMax;
   std::chrono::milliseconds idle_timeout = kIdleTimeout;
-  /// From a frame's first byte to its last, of the TLS handshake, and from there to the first
-  /// frame's first byte.
+  /// The time allowed for transferring one frame. It also limits the TLS handshake and the wait for
+  /// a connection's first request.
   std::chrono::milliseconds frame_deadline = kFrameDeadline;
-  std::chrono::milliseconds drain_timeout = kDrainTimeout;  ///< See Server::stop.
-  CallFaults faults{};                                      ///< Calls to fail on purpose.
+  /// How long Server::stop() lets calls in progress finish.
+  std::chrono::milliseconds drain_timeout = kDrainTimeout;
+  CallFaults faults{};  ///< Hooks for fault injection.
 };
 
-/// How many a server has at a time, as far as its file descriptors go.
+/// Returns the effective connection limit: `clients_max`, capped by the file descriptor limit.
 [[nodiscard]] std::ptrdiff_t connections_max(int clients_max);
 
-/// How many of a server's connections may have calls that only wait for news, so that those who
-/// watch keep nobody from acting: others take the place of a connection that is idle.
-[[nodiscard]] std::ptrdiff_t waiting_calls_max(int clients_max);
+/// Returns the limit on concurrent long-polling calls, three quarters of the connection limit. Such
+/// calls cannot be evicted, so without this limit they could lock out all other clients.
+[[nodiscard]] std::ptrdiff_t long_polls_max(int clients_max);
 
-/// Who is at the other end of the connection that a handler is made for; nothing without TLS.
+/// Returns the authenticated identity of a connection's client, or nullopt without TLS.
 [[nodiscard]] std::optional<PeerIdentity> peer_of(
     const apache::thrift::TConnectionInfo& connection);
 
-/// Tells whether the peer of that connection has ended its side. For any thread, while one of its
-/// calls is being served.
-[[nodiscard]] std::function<bool()> hang_up_probe(
+/// Returns a function that reports whether the client has disconnected. The function may be called
+/// from any thread, but only while a call on that connection is being served.
+[[nodiscard]] std::function<bool()> disconnect_probe(
     const apache::thrift::TConnectionInfo& connection);
 
-/// Serves one service on one port, with a thread for each connection. Owns its threads and
-/// sockets. Public functions are thread-safe, except that start() and destruction are the owner's.
+/// Serves one service on one port, with a thread per connection. Methods are thread-safe, except
+/// for start() and the destructor.
 class Server {
  public:
-  /// Listens: port() is known and connections queue up until start(). Throws Error(kInvalidInput,
-  /// "cannot listen on HOST:PORT: ..."). `handlers` makes a processor for each connection, so a
-  /// handler may keep what it learned from hello; it is called by any thread, its processors by
-  /// one thread each.
+  /// Creates a Thrift server and binds its port. Connections are queued until start() is called.
+  ///
+  /// `handlers` must be thread-safe. It creates one processor per connection, so a handler can keep
+  /// per-connection state without locking. Throws Error(kInvalidInput) if binding fails.
   Server(const ServerOptions& options, std::shared_ptr<apache::thrift::TProcessorFactory> handlers);
-  /// A server of another protocol than Thrift.
-  Server(const ServerOptions& options, Conversation conversation);
+  /// Creates a server for a custom protocol, such as HTTP.
+  Server(const ServerOptions& options, ApplicationProtocol application);
   Server(const Server&) = delete;
   Server& operator=(const Server&) = delete;
-  /// Stops.
+  /// Stops the server if it is still running.
   ~Server();
 
   [[nodiscard]] std::uint16_t port() const noexcept;
-  /// Connections being served.
+  /// Returns the number of open client connections.
   [[nodiscard]] std::int64_t clients() const;
 
-  /// Serves in a thread of its own until stop(); once only. After stop() it does nothing.
+  /// Starts accepting connections on a background thread. Call it at most once. It has no effect
+  /// after stop().
   void start();
 
-  /// Ends the server: no new connections, idle ones are closed at once, calls in progress may
-  /// finish within the drain timeout, then their sockets fail. Returns within that time and a
-  /// second: true if all threads have ended. False if a handler is still busy: its thread goes on,
-  /// keeps `handlers` alive and may use whatever they refer to, so end the process then.
-  /// Not for handlers to call.
+  /// Shuts down gracefully: stops accepting, closes idle connections, and gives calls in progress
+  /// the drain timeout to finish before aborting their I/O. Must not be called from a handler.
+  ///
+  /// Returns within the drain timeout plus one second. Returns false if a handler is still running;
+  /// its thread may keep using the objects that it refers to, so the process should then exit.
   bool stop();
 
  private:

@@ -22,15 +22,15 @@ namespace {
 
 using apache::thrift::transport::TTransportException;
 
-// A wait that ends later than this after its time was not slow, but held: by SIGSTOP, a debugger,
-// or a machine without time for us.
-constexpr std::chrono::milliseconds kOversleep{100};
-// How often a wait looks at what the kernel does not wake it for.
+// If a wait overruns by more than this, the process is assumed to have been suspended by SIGSTOP, a
+// debugger or CPU starvation.
+constexpr std::chrono::milliseconds kSuspensionThreshold{100};
+// The polling interval for conditions that do not wake poll(), such as acknowledged bytes.
 constexpr int kStepMs = 50;
-// Small messages earn nothing, and their waits are not broken up for it.
+// Smaller transfers do not extend the deadline, which spares them the periodic wake-ups.
 constexpr std::uint64_t kCountedBytesMin = 8 << 10;
 
-// Failure is harmless: these only hasten what deadlines find as well.
+// Errors are ignored: the options are optimisations, and deadlines detect dead peers anyway.
 void set_option(int fd, int level, int name, int value) {
   ::setsockopt(fd, level, name, &value, sizeof value);
 }
@@ -67,38 +67,41 @@ Socket::Socket(std::unique_ptr<Stream> stream, std::string origin, std::shared_p
   set_tcp_options(stream_->fd());
 }
 
-void Socket::bound(Clock::time_point deadline, const Interrupt* interrupt) noexcept {
+void Socket::set_deadline(Clock::time_point deadline, const Interrupt* interrupt) noexcept {
   deadline_ = deadline;
   interrupt_ = interrupt;
-  ran_at_ = Clock::now();
-  pace_.reset();
+  last_active_ = Clock::now();
+  adaptive_.reset();
 }
 
-void Socket::bound_by_pace(Clock::time_point deadline, const Interrupt* interrupt) noexcept {
-  bound(deadline, interrupt);
-  pace_ = {.time_max = deadline - ran_at_, .bytes_counted = bytes_moved(), .counted_at = ran_at_};
+void Socket::set_adaptive_deadline(Clock::time_point deadline,
+                                   const Interrupt* interrupt) noexcept {
+  set_deadline(deadline, interrupt);
+  adaptive_ = {.time_max = deadline - last_active_,
+               .bytes_counted = bytes_transferred(),
+               .counted_at = last_active_};
 }
 
-bool Socket::may_earn_time() const noexcept {
-  return pace_ && bytes_moved() - pace_->bytes_counted >= kCountedBytesMin;
+bool Socket::may_extend_deadline() const noexcept {
+  return adaptive_ && bytes_transferred() - adaptive_->bytes_counted >= kCountedBytesMin;
 }
 
-void Socket::earn_time(Clock::time_point now) noexcept {
-  if (!may_earn_time() || now - pace_->counted_at < std::chrono::milliseconds(kStepMs)) {
+void Socket::extend_deadline(Clock::time_point now) noexcept {
+  if (!may_extend_deadline() || now - adaptive_->counted_at < std::chrono::milliseconds(kStepMs)) {
     return;
   }
-  // What is written may lie in the kernel for long: megabytes do.
+  // Count only acknowledged bytes, because the kernel's send buffer can hold megabytes.
   int unacknowledged = 0;
   ::ioctl(stream_->fd(), SIOCOUTQ, &unacknowledged);
-  const std::uint64_t uncounted = bytes_moved() - pace_->bytes_counted;
+  const std::uint64_t uncounted = bytes_transferred() - adaptive_->bytes_counted;
   const std::uint64_t moved =
       uncounted - std::min(uncounted, static_cast<std::uint64_t>(unacknowledged));
   const Clock::duration worth = std::chrono::microseconds(moved * 1'000'000 / kBytesPerSecondMin);
-  const Clock::duration earned = std::clamp(now + pace_->time_max - deadline_, {}, worth);
-  deadline_ += earned;
-  pace_->earned += earned;
-  pace_->bytes_counted += moved;
-  pace_->counted_at = now;
+  const Clock::duration extension = std::clamp(now + adaptive_->time_max - deadline_, {}, worth);
+  deadline_ += extension;
+  adaptive_->extension += extension;
+  adaptive_->bytes_counted += moved;
+  adaptive_->counted_at = now;
 }
 
 void Socket::limit_unsent(std::uint32_t bytes) noexcept {
@@ -124,7 +127,7 @@ std::uint32_t Socket::read(std::uint8_t* buffer, std::uint32_t bytes) {
       return receive(buffer, bytes);
     }
     ahead_first_ = 0;
-    ahead_end_ = 0;  // In case nothing comes.
+    ahead_end_ = 0;  // Keeps the buffer consistent if receive() throws.
     ahead_end_ = receive(ahead_.data(), static_cast<std::uint32_t>(ahead_.size()));
   }
   const std::uint32_t got = std::min(bytes, ahead_end_ - ahead_first_);
@@ -137,7 +140,7 @@ std::uint32_t Socket::receive(std::uint8_t* buffer, std::uint32_t bytes) {
   while (bytes > 0) {
     const StreamStep step = stream_->read(buffer, bytes);
     if (step.state == StreamStep::State::kDone) {
-      ran_at_ = Clock::now();
+      last_active_ = Clock::now();
       bytes_read_ += step.bytes;
       if (traffic_ != nullptr) {
         traffic_->received.fetch_add(step.bytes, std::memory_order_relaxed);
@@ -156,7 +159,7 @@ void Socket::write(const std::uint8_t* buffer, std::uint32_t bytes) {
   while (bytes > 0) {
     const StreamStep step = stream_->write(buffer, bytes);
     if (step.state == StreamStep::State::kDone) {
-      ran_at_ = Clock::now();
+      last_active_ = Clock::now();
       bytes_written_ += step.bytes;
       buffer += step.bytes;
       bytes -= step.bytes;
@@ -172,9 +175,9 @@ void Socket::write(const std::uint8_t* buffer, std::uint32_t bytes) {
   }
 }
 
-void Socket::end() noexcept { ::shutdown(stream_->fd(), SHUT_RDWR); }
+void Socket::shutdown() noexcept { ::shutdown(stream_->fd(), SHUT_RDWR); }
 
-void Socket::end_output() noexcept { ::shutdown(stream_->fd(), SHUT_WR); }
+void Socket::shutdown_write() noexcept { ::shutdown(stream_->fd(), SHUT_WR); }
 
 void Socket::handle(const StreamStep& step) {
   switch (step.state) {
@@ -193,18 +196,19 @@ void Socket::handle(const StreamStep& step) {
 }
 
 void Socket::wait(short events) {
-  if (events == POLLIN && spin_ != nullptr && spin_->finds([&] { return !stream_->quiet(); })) {
+  if (events == POLLIN && spin_ != nullptr &&
+      spin_->spin_until([&] { return !stream_->is_idle(); })) {
     return;
   }
   std::array<pollfd, 2> waits = {pollfd{stream_->fd(), events, 0},
                                  pollfd{interrupt_ == nullptr ? -1 : interrupt_->fd(), POLLIN, 0}};
   const Clock::time_point start = Clock::now();
-  if (const Clock::duration gap = start - ran_at_;
-      gap > kOversleep && deadline_ < Clock::time_point::max() - gap) {
-    deadline_ += gap;  // As below.
+  if (const Clock::duration gap = start - last_active_;
+      gap > kSuspensionThreshold && deadline_ < Clock::time_point::max() - gap) {
+    deadline_ += gap;  // Time spent away from this socket does not count against the peer.
   }
   const int timeout = poll_timeout_ms(deadline_);
-  const int step = gives_way_ || may_earn_time() ? std::min(timeout, kStepMs) : timeout;
+  const int step = should_abort_ || may_extend_deadline() ? std::min(timeout, kStepMs) : timeout;
   const int ready = ::poll(waits.data(), waits.size(), step);
   if (ready < 0 && errno != EINTR) {
     fail(errno);
@@ -213,20 +217,20 @@ void Socket::wait(short events) {
     throw TTransportException(TTransportException::INTERRUPTED, "interrupted");
   }
   const Clock::time_point now = Clock::now();
-  ran_at_ = now;
-  if (now - start > std::chrono::milliseconds(step) + kOversleep) {
-    // The process did not run: nobody can say that the peer took too long, so it has that time
-    // anew.
+  last_active_ = now;
+  if (now - start > std::chrono::milliseconds(step) + kSuspensionThreshold) {
+    // This process was suspended, which is not the peer's fault, so restore the remaining time.
     deadline_ = now + std::chrono::milliseconds(timeout);
     return;
   }
-  earn_time(now);
-  // Time is up even while a few bytes keep coming.
+  extend_deadline(now);
+  // The deadline applies even if data is still trickling in.
   if (now >= deadline_) {
-    throw TTransportException(TTransportException::TIMED_OUT, "out of time");
+    throw TTransportException(TTransportException::TIMED_OUT, "timed out");
   }
-  if (gives_way_ && gives_way_()) {
-    throw TTransportException(TTransportException::TIMED_OUT, "too slow while others wait");
+  if (should_abort_ && should_abort_()) {
+    throw TTransportException(TTransportException::TIMED_OUT,
+                              "slow transfer aborted to free memory");
   }
 }
 

@@ -1,4 +1,4 @@
-// A connected TCP socket whose every wait is bounded and can be interrupted.
+// A connected TCP socket with deadlines and cancellation.
 #pragma once
 
 #include <array>
@@ -15,140 +15,140 @@
 #include "base/descriptor.h"
 #include "rpc/interrupt.h"
 #include "rpc/peer_identity.h"
-#include "rpc/spin.h"
+#include "rpc/spin_wait.h"
 #include "rpc/stream.h"
 #include "rpc/traffic.h"
 
 namespace gradmill::rpc {
 
-/// Thrift's transport at the bottom, in place of TSocket, whose timeouts count from each recv and
-/// so let one byte a second hold a thread for ever. Deadlines here are absolute, or put off only
-/// in proportion to the bytes that move. One thread at a time; only the Interrupt may be triggered
-/// by others.
+/// The lowest-level Thrift transport. It replaces TSocket, whose timeout restarts on every recv()
+/// and so lets a peer hold a thread indefinitely by trickling bytes. Not thread-safe unless noted.
 ///
-/// Throws TTransportException: TIMED_OUT past the deadline, INTERRUPTED, END_OF_FILE when the peer
-/// closed or reset the connection (a read returns 0 bytes then), UNKNOWN for anything else, and
-/// what the stream throws.
+/// I/O throws TTransportException: TIMED_OUT after the deadline, INTERRUPTED on cancellation,
+/// END_OF_FILE if the peer has closed the connection (read() returns 0 instead), and UNKNOWN for
+/// other system errors. Exceptions from the underlying Stream propagate.
 class Socket final : public apache::thrift::transport::TVirtualTransport<Socket> {
  public:
   using Clock = std::chrono::steady_clock;
 
-  /// Takes over `stream` and sets its TCP options. `origin` names the peer; bytes are also counted
-  /// in `traffic`, if there is one.
+  /// Takes ownership of `stream` and sets its TCP options. `origin` is the peer's "HOST:PORT". If
+  /// `traffic` is not null, transferred bytes are added to its counters.
   Socket(std::unique_ptr<Stream> stream,
          std::string origin,
          std::shared_ptr<Traffic> traffic = nullptr);
 
-  /// From now on, waits for bytes begin with `spin` (not owned, may be null).
-  void begin_waits_with(Spin* spin) noexcept { spin_ = spin; }
-  /// Bounds all reads and writes until the next call: by a time, and by an Interrupt (not owned,
-  /// may be null).
-  void bound(Clock::time_point deadline, const Interrupt* interrupt) noexcept;
-  /// As bound(), but each kBytesPerSecondMin bytes that come, or that the peer acknowledges, put
-  /// the deadline off by a second. It is never further away than at first, so that a peer who falls
-  /// silent has no credit. For what is limited in size.
-  void bound_by_pace(Clock::time_point deadline, const Interrupt* interrupt) noexcept;
+  /// Makes reads busy-wait briefly with `spin` before blocking. It is not owned and may be null.
+  void set_spin_wait(SpinWait* spin) noexcept { spin_ = spin; }
+  /// Sets an absolute deadline and a cancellation signal for all subsequent I/O. `interrupt` is not
+  /// owned and may be null.
+  void set_deadline(Clock::time_point deadline, const Interrupt* interrupt) noexcept;
+  /// Sets a deadline that is extended by one second for every kBytesPerSecondMin bytes received or
+  /// acknowledged. The remaining time never exceeds its initial value, so a stalled peer times out
+  /// promptly. Use it only for transfers of bounded size.
+  void set_adaptive_deadline(Clock::time_point deadline, const Interrupt* interrupt) noexcept;
   [[nodiscard]] Clock::time_point deadline() const noexcept { return deadline_; }
-  /// By how much bytes have put the deadline off.
-  [[nodiscard]] Clock::duration time_earned() const noexcept {
-    return pace_ ? pace_->earned : Clock::duration{};
+  /// Returns how far transfer progress has extended the current deadline.
+  [[nodiscard]] Clock::duration deadline_extension() const noexcept {
+    return adaptive_ ? adaptive_->extension : Clock::duration{};
   }
-  /// Lets no more than about so many bytes wait in the kernel. Else megabytes do, and a write goes
-  /// on only once a third of them is gone, so that a deadline measures those and not the write.
+  /// Limits unsent data in the kernel to about `bytes` (TCP_NOTSENT_LOWAT). Otherwise a small write
+  /// to a slow peer can time out while waiting for megabytes of earlier data to drain.
   void limit_unsent(std::uint32_t bytes) noexcept;
 
   [[nodiscard]] bool isOpen() const override { return stream_->fd() >= 0; }
   bool peek() override { return isOpen(); }
   void close() override { stream_->close(); }
-  /// Lets the peer and whoever reads or writes here see the end of the connection. Safe from any
-  /// thread while nobody closes it.
-  void end() noexcept;
-  /// Lets the peer see that nothing more comes; what it sends can still be read.
-  void end_output() noexcept;
+  /// Shuts down both directions and wakes any blocked reader or writer. May be called from any
+  /// thread, but not concurrently with close().
+  void shutdown() noexcept;
+  /// Half-closes the connection: the peer sees EOF, but incoming data can still be read.
+  void shutdown_write() noexcept;
   [[nodiscard]] const std::string getOrigin() const override { return origin_; }
 
-  /// What must be over before the first read or write; nothing without TLS.
+  /// Performs the TLS handshake, which must precede any read or write. Does nothing without TLS.
   void handshake();
-  /// At least one byte, unless `bytes` is 0 or the peer closed the connection.
+  /// Reads up to `bytes` bytes and returns the count, which is 0 only at EOF or if `bytes` is 0.
   std::uint32_t read(std::uint8_t* buffer, std::uint32_t bytes);
-  /// All of them.
+  /// Writes the entire buffer, blocking until it is written or the deadline expires.
   void write(const std::uint8_t* buffer, std::uint32_t bytes);
 
-  /// Whether the connection is open and silent, as one without a call in progress must be.
-  [[nodiscard]] bool quiet() const noexcept {
-    return ahead_first_ == ahead_end_ && stream_->quiet();
+  /// Returns whether the connection is open with no unread input, as it should be between calls.
+  [[nodiscard]] bool is_idle() const noexcept {
+    return ahead_first_ == ahead_end_ && stream_->is_idle();
   }
-  /// Whether the peer has ended its side, also behind bytes that are not read yet.
+  /// Returns whether the peer has closed its side of the connection, even if unread data remains.
   [[nodiscard]] bool has_hung_up() const noexcept;
-  /// Who the peer has proved to be in the handshake; nothing without TLS.
+  /// Returns the identity from the peer's certificate, or nullopt if it presented none.
   [[nodiscard]] std::optional<PeerIdentity> peer() const { return stream_->peer(); }
-  /// Whether the peer closed or reset the connection.
+  /// Returns whether an earlier operation found the connection closed or reset by the peer.
   [[nodiscard]] bool closed_by_peer() const noexcept { return closed_by_peer_; }
-  /// Bytes received since construction, read here or not yet.
+  /// Returns the total number of bytes received, including those still in the read-ahead buffer.
   [[nodiscard]] std::uint64_t bytes_read() const noexcept { return bytes_read_; }
-  /// Bytes read and written since construction.
-  [[nodiscard]] std::uint64_t bytes_moved() const noexcept { return bytes_read_ + bytes_written_; }
-  /// errno of the failure that was neither the peer's end, nor time, nor an interrupt; else 0.
+  /// Returns the total number of bytes received and sent.
+  [[nodiscard]] std::uint64_t bytes_transferred() const noexcept {
+    return bytes_read_ + bytes_written_;
+  }
+  /// Returns the errno of the last I/O failure, or 0. Disconnects, expired deadlines and interrupts
+  /// do not count as failures.
   [[nodiscard]] int failure() const noexcept { return failure_; }
 
  private:
-  friend class GivingWay;
+  friend class ScopedAbortCondition;
 
-  // At least one byte of the stream, unless the peer closed the connection.
+  // Reads from the stream, bypassing the read-ahead buffer. Returns 0 at EOF.
   std::uint32_t receive(std::uint8_t* buffer, std::uint32_t bytes);
-  // Prepares the next try after `step`, which is no success: waits, or notes the peer's end.
+  // Handles an incomplete operation: waits for readiness, records EOF, or throws on failure.
   void handle(const StreamStep& step);
-  // Returns once one of `events` may be possible.
+  // Waits for the poll() `events`. May return spuriously, so callers retry in a loop.
   void wait(short events);
-  // Whether enough bytes have moved, or wait in the kernel, to be worth counting.
-  [[nodiscard]] bool may_earn_time() const noexcept;
-  void earn_time(Clock::time_point now) noexcept;
+  // Returns whether the deadline is adaptive and enough bytes have been transferred to extend it.
+  [[nodiscard]] bool may_extend_deadline() const noexcept;
+  void extend_deadline(Clock::time_point now) noexcept;
   [[noreturn]] void fail(int error);
 
-  /// What bound_by_pace() keeps.
-  struct Pace {
+  /// The state of a deadline that is extended as the transfer progresses.
+  struct AdaptiveDeadline {
     Clock::duration time_max{};
-    Clock::duration earned{};
-    std::uint64_t bytes_counted = 0;  // of bytes_moved()
+    Clock::duration extension{};
+    std::uint64_t bytes_counted = 0;  // The part of bytes_transferred() that is already credited.
     Clock::time_point counted_at{};
   };
 
   std::unique_ptr<Stream> stream_;
   std::string origin_;
-  // What came behind what was asked for: most messages are small, and their parts are asked for one
-  // by one.
+  // The read-ahead buffer, which lets one system call fetch a small frame's header and body.
   std::array<std::uint8_t, 4096> ahead_{};
   std::uint32_t ahead_first_ = 0;
   std::uint32_t ahead_end_ = 0;
   std::shared_ptr<Traffic> traffic_;
   Clock::time_point deadline_ = Clock::time_point::max();
-  std::optional<Pace> pace_;
-  Clock::time_point ran_at_ = Clock::now();  // when this process last did something with it
+  std::optional<AdaptiveDeadline> adaptive_;
+  Clock::time_point last_active_ = Clock::now();  // When this process last used the socket.
   const Interrupt* interrupt_ = nullptr;
-  Spin* spin_ = nullptr;
-  std::function<bool()> gives_way_;
+  SpinWait* spin_ = nullptr;
+  std::function<bool()> should_abort_;
   bool closed_by_peer_ = false;
   std::uint64_t bytes_read_ = 0;
   std::uint64_t bytes_written_ = 0;
   int failure_ = 0;
 };
 
-/// While this lives, waits for the peer end early with TIMED_OUT once `gives_way` is true. It is
-/// asked several times a second.
-class GivingWay {
+/// Installs a predicate that can abort a socket's blocked I/O for the lifetime of this object. The
+/// predicate is polled several times per second; once it is true, the I/O fails with TIMED_OUT.
+class ScopedAbortCondition {
  public:
-  GivingWay(Socket& socket, std::function<bool()> gives_way) : socket_(socket) {
-    socket_.gives_way_ = std::move(gives_way);
+  ScopedAbortCondition(Socket& socket, std::function<bool()> should_abort) : socket_(socket) {
+    socket_.should_abort_ = std::move(should_abort);
   }
-  GivingWay(const GivingWay&) = delete;
-  GivingWay& operator=(const GivingWay&) = delete;
-  ~GivingWay() { socket_.gives_way_ = nullptr; }
+  ScopedAbortCondition(const ScopedAbortCondition&) = delete;
+  ScopedAbortCondition& operator=(const ScopedAbortCondition&) = delete;
+  ~ScopedAbortCondition() { socket_.should_abort_ = nullptr; }
 
  private:
   Socket& socket_;
 };
 
-/// Milliseconds from now to `deadline` for poll(), rounded up; 0 if it has passed, at most a day.
+/// Converts `deadline` to a poll() timeout in milliseconds, rounded up and clamped to [0, 1 day].
 [[nodiscard]] int poll_timeout_ms(Socket::Clock::time_point deadline);
 
 }  // namespace gradmill::rpc

@@ -6,7 +6,7 @@
 
 namespace gradmill::rpc {
 
-StreamStep progress_of(int error, StreamStep::State waiting) noexcept {
+StreamStep step_from_error(int error, StreamStep::State waiting) noexcept {
   switch (error) {
     case EAGAIN:
     case EINTR:
@@ -19,7 +19,7 @@ StreamStep progress_of(int error, StreamStep::State waiting) noexcept {
   }
 }
 
-bool is_silent(int fd) noexcept {
+bool is_socket_idle(int fd) noexcept {
   char byte = 0;
   return fd >= 0 && ::recv(fd, &byte, 1, MSG_PEEK | MSG_DONTWAIT) < 0 && errno == EAGAIN;
 }
@@ -27,7 +27,7 @@ bool is_silent(int fd) noexcept {
 StreamStep PlainStream::read(std::uint8_t* buffer, std::uint32_t bytes) {
   const auto got = ::recv(fd_.get(), buffer, bytes, 0);
   if (got < 0) {
-    return progress_of(errno, StreamStep::State::kNeedsInput);
+    return step_from_error(errno, StreamStep::State::kNeedsInput);
   }
   return got == 0 ? StreamStep{.state = StreamStep::State::kEnded}
                   : StreamStep{.bytes = static_cast<std::uint32_t>(got)};
@@ -35,10 +35,10 @@ StreamStep PlainStream::read(std::uint8_t* buffer, std::uint32_t bytes) {
 
 StreamStep PlainStream::write(const std::uint8_t* buffer, std::uint32_t bytes) {
   const auto sent = ::send(fd_.get(), buffer, bytes, MSG_NOSIGNAL);
-  return sent < 0 ? progress_of(errno, StreamStep::State::kNeedsOutput)
+  return sent < 0 ? step_from_error(errno, StreamStep::State::kNeedsOutput)
                   : StreamStep{.bytes = static_cast<std::uint32_t>(sent)};
 }
 
-bool PlainStream::quiet() const noexcept { return is_silent(fd_.get()); }
+bool PlainStream::is_idle() const noexcept { return is_socket_idle(fd_.get()); }
 
 }  // namespace gradmill::rpc

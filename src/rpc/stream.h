@@ -1,4 +1,4 @@
-// How bytes go over a descriptor that never blocks: as they are, or under TLS.
+// Non-blocking byte streams, with or without TLS.
 #pragma once
 
 #include <cstdint>
@@ -9,22 +9,22 @@
 
 namespace gradmill::rpc {
 
-/// What came of a step.
+/// The result of one non-blocking read, write or handshake attempt.
 struct StreamStep {
   enum class State {
-    kDone,         ///< `bytes` were moved, at least one; or the handshake is over.
-    kNeedsInput,   ///< Nothing was moved: try again once the descriptor can be read.
-    kNeedsOutput,  ///< Nothing was moved: try again once the descriptor can be written.
+    kDone,         ///< At least one byte was transferred, or the handshake completed.
+    kNeedsInput,   ///< The operation would block. Retry when the descriptor is readable.
+    kNeedsOutput,  ///< The operation would block. Retry when the descriptor is writable.
     kEnded,        ///< The peer closed or reset the connection.
-    kFailed,       ///< With `error`.
+    kFailed,       ///< A system error occurred; `error` holds its number.
   };
   State state = State::kDone;
   std::uint32_t bytes = 0;
-  int error = 0;  ///< An errno.
+  int error = 0;  ///< The errno value if the state is kFailed.
 };
 
-/// A connected, non-blocking descriptor and what is spoken over it. No call waits. For one thread
-/// at a time. Other streams than plain ones may throw a TTransportException that says why.
+/// A byte stream over a connected socket. No method blocks. Implementations may throw
+/// TTransportException for protocol errors, such as a failed TLS handshake. Not thread-safe.
 class Stream {
  public:
   Stream() = default;
@@ -32,22 +32,22 @@ class Stream {
   Stream& operator=(const Stream&) = delete;
   virtual ~Stream() = default;
 
-  /// A step of what must be over before the first read or write.
+  /// Advances the handshake. It must return kDone before the first read or write.
   virtual StreamStep handshake() = 0;
   virtual StreamStep read(std::uint8_t* buffer, std::uint32_t bytes) = 0;
-  /// After kNeedsInput or kNeedsOutput, for the same bytes again.
+  /// Writes up to `bytes` bytes. If the write would block, it must be retried with the same data.
   virtual StreamStep write(const std::uint8_t* buffer, std::uint32_t bytes) = 0;
-  /// Whether nothing came that was not read yet, not even an end.
-  [[nodiscard]] virtual bool quiet() const noexcept = 0;
+  /// Returns whether the stream is open and has neither unread data nor a pending EOF.
+  [[nodiscard]] virtual bool is_idle() const noexcept = 0;
   virtual void close() noexcept = 0;
 
-  /// Negative once closed.
+  /// Returns the socket's file descriptor, or a negative value after close().
   [[nodiscard]] virtual int fd() const noexcept = 0;
-  /// Who the peer has proved to be in the handshake; nothing without TLS.
+  /// Returns the identity from the peer's certificate, or nullopt if it presented none.
   [[nodiscard]] virtual std::optional<PeerIdentity> peer() const = 0;
 };
 
-/// Bytes as they are.
+/// An unencrypted TCP stream.
 class PlainStream final : public Stream {
  public:
   explicit PlainStream(Descriptor fd) : fd_(std::move(fd)) {}
@@ -55,7 +55,7 @@ class PlainStream final : public Stream {
   StreamStep handshake() override { return {}; }
   StreamStep read(std::uint8_t* buffer, std::uint32_t bytes) override;
   StreamStep write(const std::uint8_t* buffer, std::uint32_t bytes) override;
-  [[nodiscard]] bool quiet() const noexcept override;
+  [[nodiscard]] bool is_idle() const noexcept override;
   void close() noexcept override { fd_.close(); }
   [[nodiscard]] int fd() const noexcept override { return fd_.get(); }
   [[nodiscard]] std::optional<PeerIdentity> peer() const override { return std::nullopt; }
@@ -64,10 +64,10 @@ class PlainStream final : public Stream {
   Descriptor fd_;
 };
 
-/// What a system call that left `error` in errno means; `waiting` if it would have blocked.
-[[nodiscard]] StreamStep progress_of(int error, StreamStep::State waiting) noexcept;
+/// Converts the errno of a failed socket call to a StreamStep. EAGAIN and EINTR map to `waiting`.
+[[nodiscard]] StreamStep step_from_error(int error, StreamStep::State waiting) noexcept;
 
-/// Whether a descriptor is open, and neither bytes nor an end wait in it.
-[[nodiscard]] bool is_silent(int fd) noexcept;
+/// Returns whether the socket is open and has neither unread data nor a pending EOF.
+[[nodiscard]] bool is_socket_idle(int fd) noexcept;
 
 }  // namespace gradmill::rpc

@@ -25,17 +25,17 @@ void TlsContext::reload() {
     log_event({.level = LogLevel::kError,
                .event = "tls_reload_failed",
                .fields = {{"reason", error.what()}},
-               .message = std::string(error.what()) + "; the certificate of before stays in use",
+               .message = std::string(error.what()) + "; keeping the previous certificate",
                .plain = true});
     return;
   }
   log_event({.event = "tls_reloaded",
              .fields = {{"certificate", files_.cert}},
-             .message = "read " + files_.cert + ", " + files_.key + " and " + files_.ca + " again",
+             .message = "reloaded " + files_.cert + ", " + files_.key + " and " + files_.ca,
              .plain = true});
 }
 
-bool TlsContext::is_for(const std::string& host) const {
+bool TlsContext::matches_host(const std::string& host) const {
   const std::lock_guard lock(mutex_);
   return X509_check_host(SSL_CTX_get0_certificate(context_.get()),
                          host.data(),
@@ -53,12 +53,12 @@ std::unique_ptr<Stream> TlsContext::accept(Descriptor fd) const {
 std::unique_ptr<Stream> TlsContext::connect(Descriptor fd, const std::string& host) const {
   openssl::Ssl ssl = make_ssl(fd.get());
   SSL_set_connect_state(ssl.get());
-  X509_VERIFY_PARAM* const demands = SSL_get0_param(ssl.get());
+  X509_VERIFY_PARAM* const verify_params = SSL_get0_param(ssl.get());
   X509_VERIFY_PARAM_set_hostflags(
-      demands, X509_CHECK_FLAG_NO_PARTIAL_WILDCARDS | X509_CHECK_FLAG_NEVER_CHECK_SUBJECT);
-  if (X509_VERIFY_PARAM_set1_ip_asc(demands, host.c_str()) != 1) {
-    // Not an address, so a name.
-    if (X509_VERIFY_PARAM_set1_host(demands, host.data(), host.size()) != 1) {
+      verify_params, X509_CHECK_FLAG_NO_PARTIAL_WILDCARDS | X509_CHECK_FLAG_NEVER_CHECK_SUBJECT);
+  if (X509_VERIFY_PARAM_set1_ip_asc(verify_params, host.c_str()) != 1) {
+    // The host is not an IP literal, so verify it as a DNS name.
+    if (X509_VERIFY_PARAM_set1_host(verify_params, host.data(), host.size()) != 1) {
       throw std::bad_alloc();
     }
     // SSL_set_tlsext_host_name() without its C cast.

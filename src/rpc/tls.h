@@ -1,4 +1,4 @@
-// Mutual TLS for connections in both directions.
+// Mutual TLS for incoming and outgoing connections.
 #pragma once
 
 #include <memory>
@@ -13,30 +13,31 @@
 
 namespace gradmill::rpc {
 
-/// What a program's certificate must be for.
+/// How a program uses its certificate, which determines the key usages that it must permit.
 enum class TlsRole {
   kClient,
-  kServer,     ///< A client as well: servers call each other.
-  kWebServer,  ///< Asks its clients for no certificate: they sign in.
+  kServer,     ///< Requires serverAuth and clientAuth, because servers also call each other.
+  kWebServer,  ///< Does not request client certificates, because web users sign in instead.
 };
 
-/// Makes streams that prove our identity and demand the peer's: a certificate that --tls-ca signed,
-/// and, of a server, one that names the host dialled. Thread-safe.
+/// Creates TLS streams from this process's credentials. A peer's certificate must be signed by the
+/// CA in --tls-ca, and a server's certificate must also match its host name. Thread-safe.
 class TlsContext {
  public:
-  /// Reads and checks the files. Throws Error(kInvalidInput), see load_credentials().
+  /// Loads the certificate, key and CA files. Throws Error(kInvalidInput) if any is unusable.
   TlsContext(TlsFiles files, TlsRole role);
 
-  /// Reads the files again, for connections to come; those that are open stay as they are. Logs
-  /// `tls_reloaded`; or `tls_reload_failed` with the reason, and goes on with what it had.
+  /// Reloads the credentials for new connections and logs `tls_reloaded`. Open connections are
+  /// unaffected. On failure, logs `tls_reload_failed` and keeps the previous credentials.
   void reload();
 
-  /// Whether our certificate is for this name.
-  [[nodiscard]] bool is_for(const std::string& host) const;
+  /// Returns whether this process's certificate is valid for the DNS name `host`.
+  [[nodiscard]] bool matches_host(const std::string& host) const;
 
-  /// The server's end of a connection.
+  /// Wraps an accepted socket in a server-side TLS stream.
   [[nodiscard]] std::unique_ptr<Stream> accept(Descriptor fd) const;
-  /// The end of a client that has dialled `host`, a name or an address.
+  /// Wraps a connected socket in a client-side TLS stream that verifies the server's certificate
+  /// against `host`, a DNS name or IP address.
   [[nodiscard]] std::unique_ptr<Stream> connect(Descriptor fd, const std::string& host) const;
 
  private:
@@ -45,19 +46,21 @@ class TlsContext {
   const TlsFiles files_;
   const TlsRole role_;
   mutable std::mutex mutex_;
-  openssl::Context context_;  // Guarded by mutex_; what it points to never changes.
+  openssl::Context context_;  // The pointer is guarded by mutex_; the SSL_CTX is immutable.
 };
 
-/// The names that peers' certificates may have.
+/// An allowlist of peer certificate names.
 struct AllowedNames {
   std::set<std::string> names;
-  std::string option;  ///< Where people set them.
+  std::string option;  ///< The command-line option that sets the list, for error messages.
 };
 
-/// How a client's connection is protected.
+/// The TLS settings of a client connection.
 struct ClientTls {
-  std::shared_ptr<const TlsContext> context{};  ///< Null: not at all, and nothing else counts.
-  std::shared_ptr<const AllowedNames> names{};  ///< Null: any name will do that fits the host.
+  /// The client's credentials. If null, TLS is disabled and `names` is ignored.
+  std::shared_ptr<const TlsContext> context{};
+  /// The accepted server names. If null, any valid certificate for the host is accepted.
+  std::shared_ptr<const AllowedNames> names{};
 };
 
 }  // namespace gradmill::rpc

@@ -29,10 +29,10 @@ openssl::Bio reader_of(const std::string& text) {
   return openssl::Bio(BIO_new_mem_buf(text.data(), static_cast<int>(text.size())));
 }
 
-/// The reason of OpenSSL's last error, for the middle of a sentence.
+/// Returns the description of OpenSSL's most recent error.
 std::string last_reason() {
   const char* const reason = ERR_reason_error_string(ERR_peek_last_error());
-  return reason == nullptr ? "OpenSSL does not say why" : reason;
+  return reason == nullptr ? "unknown OpenSSL error" : reason;
 }
 
 Certificates read_certificates(const std::string& path) {
@@ -43,12 +43,13 @@ Certificates read_certificates(const std::string& path) {
     certificates.emplace_back(next);
   }
   if (certificates.empty() || ERR_GET_REASON(ERR_peek_last_error()) != PEM_R_NO_START_LINE) {
-    throw invalid_input(path + ": holds no certificate in PEM form, or a damaged one");
+    throw invalid_input(path + ": the PEM certificate is missing or damaged");
   }
   return certificates;
 }
 
-/// Only we or root may own a key, and nobody else read it; but a group if root says so.
+/// Checks that a private key is owned by the current user or root and is accessible only to its
+/// owner. A key owned by root may also be group-readable.
 void check_access(const std::string& path, const struct stat& status) {
   if (status.st_uid != ::geteuid() && status.st_uid != 0) {
     throw invalid_input(path + ": this key belongs to another user (" +
@@ -64,7 +65,7 @@ void check_access(const std::string& path, const struct stat& status) {
   }
 }
 
-/// Answers OpenSSL's question for a passphrase, which it would else ask at the terminal.
+/// A passphrase callback that records the request and fails, so that OpenSSL does not prompt.
 int no_passphrase(char* /*buffer*/, int /*bytes*/, int /*writing*/, void* asked) {
   *static_cast<bool*>(asked) = true;
   return -1;
@@ -77,10 +78,10 @@ openssl::Key read_key(const std::string& path) {
   openssl::Key key(
       PEM_read_bio_PrivateKey(reader_of(text).get(), nullptr, no_passphrase, &is_encrypted));
   if (is_encrypted) {
-    throw invalid_input(path + ": the key has a passphrase; give one without");
+    throw invalid_input(path + ": the key is protected by a passphrase; use an unencrypted key");
   }
   if (key == nullptr) {
-    throw invalid_input(path + ": holds no private key in PEM form");
+    throw invalid_input(path + ": no PEM private key found");
   }
   return key;
 }
@@ -93,11 +94,12 @@ std::string time_text(const ASN1_TIME* time) {
   return {text, static_cast<std::size_t>(bytes)};
 }
 
-/// Why a certificate of ours is not acceptable.
-std::string reason_of(int verdict, const X509* certificate, const TlsFiles& files) {
-  switch (verdict) {
+/// Describes why this process's own certificate failed verification.
+std::string reason_of(int verify_result, const X509* certificate, const TlsFiles& files) {
+  switch (verify_result) {
     case X509_V_ERR_CERT_HAS_EXPIRED:
-      return "expired on " + time_text(X509_get0_notAfter(certificate)) + "; make a new one";
+      return "expired on " + time_text(X509_get0_notAfter(certificate)) +
+             "; issue a new certificate";
     case X509_V_ERR_CERT_NOT_YET_VALID:
       return "is not valid before " + time_text(X509_get0_notBefore(certificate)) +
              "; check the clock";
@@ -109,39 +111,41 @@ std::string reason_of(int verdict, const X509* certificate, const TlsFiles& file
     case X509_V_ERR_CERT_SIGNATURE_FAILURE:
       return "was not signed by " + files.ca;
     default:
-      return X509_verify_cert_error_string(verdict);
+      return X509_verify_cert_error_string(verify_result);
   }
 }
 
-/// Judges our own certificate as a peer will.
+/// Verifies this process's certificate against the CA, as a peer would.
 void check_acceptable(SSL_CTX* context, X509* certificate, const TlsFiles& files) {
-  const openssl::StoreContext judge(X509_STORE_CTX_new());
+  const openssl::StoreContext verifier(X509_STORE_CTX_new());
   STACK_OF(X509)* chain = nullptr;
   SSL_CTX_get0_chain_certs(context, &chain);
-  if (judge == nullptr ||
-      X509_STORE_CTX_init(judge.get(), SSL_CTX_get_cert_store(context), certificate, chain) != 1) {
+  if (verifier == nullptr ||
+      X509_STORE_CTX_init(verifier.get(), SSL_CTX_get_cert_store(context), certificate, chain) !=
+          1) {
     throw std::bad_alloc();
   }
-  if (X509_verify_cert(judge.get()) != 1) {
-    const bool is_own = X509_STORE_CTX_get_error_depth(judge.get()) == 0;
+  if (X509_verify_cert(verifier.get()) != 1) {
+    const bool is_own = X509_STORE_CTX_get_error_depth(verifier.get()) == 0;
     throw invalid_input((is_own ? files.cert : files.ca) + ": the certificate " +
-                        reason_of(X509_STORE_CTX_get_error(judge.get()),
-                                  X509_STORE_CTX_get_current_cert(judge.get()),
+                        reason_of(X509_STORE_CTX_get_error(verifier.get()),
+                                  X509_STORE_CTX_get_current_cert(verifier.get()),
                                   files));
   }
 }
 
-/// A certificate of the wrong kind would be refused by each peer, long after the start.
+/// Checks the extended key usage now, rather than letting every peer reject the certificate later.
 void check_purpose(X509* certificate, TlsRole role, const std::string& path) {
   const bool may_dial = X509_check_purpose(certificate, X509_PURPOSE_SSL_CLIENT, 0) == 1;
   const bool may_serve = X509_check_purpose(certificate, X509_PURPOSE_SSL_SERVER, 0) == 1;
   if (role == TlsRole::kClient && !may_dial) {
-    throw invalid_input(path + ": the certificate is not for clients (clientAuth); give a user's");
+    throw invalid_input(
+        path + ": the certificate is not for clients (clientAuth); use a user certificate");
   }
   if (role == TlsRole::kServer && !(may_dial && may_serve)) {
     throw invalid_input(path +
                         ": the certificate is not for servers, which also call each other "
-                        "(serverAuth and clientAuth); give a server's");
+                        "(serverAuth and clientAuth); use a server certificate");
   }
 }
 
@@ -155,9 +159,9 @@ openssl::Context make_context() {
   SSL_CTX_set_cipher_list(raw, "ECDHE+AESGCM:ECDHE+CHACHA20");
   SSL_CTX_set_verify(raw, SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT, nullptr);
   SSL_CTX_set_session_cache_mode(raw, SSL_SESS_CACHE_OFF);
-  // Tickets would also be bytes on a connection that must be silent between calls.
+  // Session tickets would arrive as unsolicited data and make an idle connection look unusable.
   SSL_CTX_set_num_tickets(raw, 0);
-  // Frames say where they end, so an end without a farewell cuts nothing short unnoticed.
+  // Frames carry their length, so truncation is detected even without a close_notify alert.
   SSL_CTX_set_options(raw,
                       SSL_OP_NO_TICKET | SSL_OP_NO_COMPRESSION | SSL_OP_NO_RENEGOTIATION |
                           SSL_OP_IGNORE_UNEXPECTED_EOF);
@@ -174,7 +178,7 @@ openssl::Context load_credentials(const TlsFiles& files, TlsRole role) {
   SSL_CTX* const raw = context.get();
   if (role == TlsRole::kWebServer) {
     SSL_CTX_set_verify(raw, SSL_VERIFY_NONE, nullptr);
-    SSL_CTX_set_mode(raw, SSL_MODE_RELEASE_BUFFERS);  // Thousands of its connections may be idle.
+    SSL_CTX_set_mode(raw, SSL_MODE_RELEASE_BUFFERS);  // Thousands of connections may be idle.
   }
   const Certificates own = read_certificates(files.cert);
   const openssl::Key key = read_key(files.key);
@@ -188,7 +192,7 @@ openssl::Context load_credentials(const TlsFiles& files, TlsRole role) {
     SSL_CTX_add1_chain_cert(raw, own[n].get());
   }
   if (X509_check_private_key(own.front().get(), key.get()) != 1) {
-    throw invalid_input(files.key + ": is not the key of " + files.cert);
+    throw invalid_input(files.key + ": the key does not match the certificate " + files.cert);
   }
   if (SSL_CTX_use_PrivateKey(raw, key.get()) != 1) {
     throw invalid_input(files.key + ": the key cannot be used: " + last_reason());

@@ -1,4 +1,4 @@
-// Reads what a program proves its identity with, and checks it before anybody else does.
+// Loading and validation of TLS certificates and private keys.
 #pragma once
 
 #include "base/tls_files.h"
@@ -7,11 +7,13 @@
 
 namespace gradmill::rpc {
 
-/// What connections of either direction are made from: TLS 1.2 or later, both sides show a
-/// certificate, no resumption (so that every connection is judged by the files of its day), no
-/// renegotiation. Throws Error(kInvalidInput) with one line, naming the file, if a file cannot be
-/// read, the key is another user's, open to others or not the certificate's, or the certificate
-/// would not be accepted: expired, not yet valid, not signed by the CA, not for this role.
+/// Builds an OpenSSL context for TLS 1.2 or later. Peer certificates are required except for
+/// kWebServer. Renegotiation and session resumption are disabled, so that every connection is
+/// verified against the current files.
+///
+/// Throws Error(kInvalidInput), naming the file, if a file is unreadable; if the key has unsafe
+/// ownership or permissions or does not match the certificate; or if the certificate is outside
+/// its validity period, is not signed by the CA or does not permit `role`.
 [[nodiscard]] openssl::Context load_credentials(const TlsFiles& files, TlsRole role);
 
 }  // namespace gradmill::rpc

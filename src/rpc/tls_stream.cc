@@ -13,21 +13,23 @@ namespace {
 
 using State = StreamStep::State;
 
-constexpr const char* kSpeaksNoTls = "speaks no TLS; leave out --tls-*, or start it with them";
+constexpr const char* kServerWithoutTls =
+    "does not use TLS; omit the --tls-* options, or enable TLS on the server";
 
-// What a peer's certificate lacks.
-std::string verdict_text(long verdict, const std::string& target) {
-  switch (verdict) {
+// Describes why the peer's certificate failed verification.
+std::string verify_error_text(long verify_result, const std::string& target) {
+  switch (verify_result) {
     case X509_V_ERR_CERT_HAS_EXPIRED:
       return "its certificate has expired";
     case X509_V_ERR_CERT_NOT_YET_VALID:
       return "its certificate is not valid yet; check the clocks";
     case X509_V_ERR_HOSTNAME_MISMATCH:
     case X509_V_ERR_IP_ADDRESS_MISMATCH:
-      return "its certificate is not for " + target + "; make one that names this host";
+      return "its certificate is not for " + target +
+             "; issue a certificate that includes this host";
     case X509_V_ERR_DEPTH_ZERO_SELF_SIGNED_CERT:
     case X509_V_ERR_SELF_SIGNED_CERT_IN_CHAIN:
-      return "its certificate is self-signed, not by the CA in --tls-ca";
+      return "its certificate is self-signed; it must be signed by the CA in --tls-ca";
     case X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT:
     case X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT_LOCALLY:
     case X509_V_ERR_UNABLE_TO_VERIFY_LEAF_SIGNATURE:
@@ -38,26 +40,26 @@ std::string verdict_text(long verdict, const std::string& target) {
                             : "its certificate is not for servers";
     default:
       return std::string("its certificate is not accepted: ") +
-             X509_verify_cert_error_string(verdict);
+             X509_verify_cert_error_string(verify_result);
   }
 }
 
-// What a peer's last word says of our certificate; null if it is of something else.
+// Describes an alert by which the peer rejected our certificate. Returns null for other alerts.
 const char* refusal_text(int alert) {
   switch (alert) {
     case SSL_AD_UNKNOWN_CA:
-      return "refuses our certificate: another CA signed it";
+      return "rejected our certificate: unknown CA";
     case SSL_AD_CERTIFICATE_EXPIRED:
-      return "refuses our certificate: it has expired";
+      return "rejected our certificate: it has expired";
     case SSL_AD_CERTIFICATE_REQUIRED:
-      return "asks for a certificate";
+      return "requires a client certificate";
     case SSL_AD_BAD_CERTIFICATE:
     case SSL_AD_UNSUPPORTED_CERTIFICATE:
     case SSL_AD_CERTIFICATE_REVOKED:
     case SSL_AD_CERTIFICATE_UNKNOWN:
     case SSL_AD_ACCESS_DENIED:
     case SSL_AD_NO_CERTIFICATE:
-      return "refuses our certificate";
+      return "rejected our certificate";
     default:
       return nullptr;
   }
@@ -99,13 +101,13 @@ std::string first_dns_name(const X509* certificate) {
 
 }  // namespace
 
-std::array<std::uint8_t, 7> record_of(TlsAlert alert) noexcept {
-  // An alert of TLS 1.0, which is what a first record calls itself; two bytes long, and fatal.
+std::array<std::uint8_t, 7> encode_alert(TlsAlert alert) noexcept {
+  // A fatal alert with a two-byte payload. Initial records conventionally declare TLS 1.0.
   return {SSL3_RT_ALERT, 3, 1, 0, 2, SSL3_AL_FATAL, static_cast<std::uint8_t>(alert)};
 }
 
 void send_alert(const Descriptor& fd, TlsAlert alert) noexcept {
-  const std::array<std::uint8_t, 7> record = record_of(alert);
+  const std::array<std::uint8_t, 7> record = encode_alert(alert);
   static_cast<void>(::send(fd.get(), record.data(), record.size(), MSG_NOSIGNAL | MSG_DONTWAIT));
 }
 
@@ -119,14 +121,15 @@ StreamStep TlsStream::handshake() {
     usable_ = true;
     return {};
   }
-  return progress_of(result);
+  return step_from_error(result);
 }
 
 StreamStep TlsStream::read(std::uint8_t* buffer, std::uint32_t bytes) {
   ERR_clear_error();
   std::size_t got = 0;
   const int result = SSL_read_ex(ssl_.get(), buffer, bytes, &got);
-  return result == 1 ? StreamStep{.bytes = static_cast<std::uint32_t>(got)} : progress_of(result);
+  return result == 1 ? StreamStep{.bytes = static_cast<std::uint32_t>(got)}
+                     : step_from_error(result);
 }
 
 StreamStep TlsStream::write(const std::uint8_t* buffer, std::uint32_t bytes) {
@@ -136,17 +139,17 @@ StreamStep TlsStream::write(const std::uint8_t* buffer, std::uint32_t bytes) {
   if (result == 1) {
     return {.bytes = static_cast<std::uint32_t>(sent)};
   }
-  const StreamStep step = progress_of(result);
+  const StreamStep step = step_from_error(result);
   if (step.state == State::kEnded) {
-    // A peer that refuses our certificate says so and closes, maybe while we write already.
-    std::uint8_t last_word = 0;
-    static_cast<void>(read(&last_word, 1));
+    // The peer may have rejected our certificate before closing. Reading surfaces its alert.
+    std::uint8_t ignored = 0;
+    static_cast<void>(read(&ignored, 1));
   }
   return step;
 }
 
-bool TlsStream::quiet() const noexcept {
-  return SSL_has_pending(ssl_.get()) == 0 && is_silent(fd());
+bool TlsStream::is_idle() const noexcept {
+  return SSL_has_pending(ssl_.get()) == 0 && is_socket_idle(fd());
 }
 
 void TlsStream::close() noexcept {
@@ -168,7 +171,7 @@ std::optional<PeerIdentity> TlsStream::peer() const {
                       own != nullptr && X509_cmp(own, certificate) == 0};
 }
 
-StreamStep TlsStream::progress_of(int result) {
+StreamStep TlsStream::step_from_error(int result) {
   const int error = errno;
   switch (SSL_get_error(ssl_.get(), result)) {
     case SSL_ERROR_WANT_READ:
@@ -180,7 +183,7 @@ StreamStep TlsStream::progress_of(int result) {
     case SSL_ERROR_SYSCALL:
       usable_ = false;
       return error == 0 ? StreamStep{.state = State::kEnded}
-                        : rpc::progress_of(error, State::kNeedsInput);
+                        : rpc::step_from_error(error, State::kNeedsInput);
     default:
       usable_ = false;
       fail();
@@ -191,29 +194,30 @@ void TlsStream::fail() {
   const int reason = ERR_GET_REASON(ERR_peek_last_error());
   if (reason == SSL_R_CERTIFICATE_VERIFY_FAILED) {
     throw TlsFailure(ErrorCode::kNotAllowed,
-                     verdict_text(SSL_get_verify_result(ssl_.get()), target_));
+                     verify_error_text(SSL_get_verify_result(ssl_.get()), target_));
   }
   if (reason > SSL_AD_REASON_OFFSET) {
     const int alert = reason - SSL_AD_REASON_OFFSET;
     if (const char* const refusal = refusal_text(alert)) {
       throw TlsFailure(ErrorCode::kNotAllowed, refusal);
     }
-    if (alert == static_cast<int>(TlsAlert::kNoRoom)) {
+    if (alert == static_cast<int>(TlsAlert::kAtCapacity)) {
       throw TlsFailure(ErrorCode::kUnavailable,
-                       "has as many clients as it can serve (see its --max-clients)");
+                       "has reached its connection limit (see its --max-clients)");
     }
     if (alert == static_cast<int>(TlsAlert::kNoTls)) {
-      throw TlsFailure(ErrorCode::kUnreachable, kSpeaksNoTls);
+      throw TlsFailure(ErrorCode::kUnreachable, kServerWithoutTls);
     }
-    throw TlsFailure(ErrorCode::kUnreachable,
-                     std::string("refuses our TLS: ") + SSL_alert_desc_string_long(alert));
+    throw TlsFailure(
+        ErrorCode::kUnreachable,
+        std::string("rejected the TLS connection: ") + SSL_alert_desc_string_long(alert));
   }
   switch (reason) {
     case SSL_R_PEER_DID_NOT_RETURN_A_CERTIFICATE:
-      throw TlsFailure(ErrorCode::kNotAllowed, "shows no certificate");
+      throw TlsFailure(ErrorCode::kNotAllowed, "presented no certificate");
     case SSL_R_UNSUPPORTED_PROTOCOL:
     case SSL_R_VERSION_TOO_LOW:
-      throw TlsFailure(ErrorCode::kUnreachable, "offers no TLS of version 1.2 or later");
+      throw TlsFailure(ErrorCode::kUnreachable, "does not support TLS 1.2 or later");
     case SSL_R_WRONG_VERSION_NUMBER:
     case SSL_R_HTTP_REQUEST:
     case SSL_R_HTTPS_PROXY_REQUEST:
@@ -222,7 +226,8 @@ void TlsStream::fail() {
       if (target_.empty()) {
         send_alert(fd_, TlsAlert::kNoTls);
       }
-      throw TlsFailure(ErrorCode::kUnreachable, target_.empty() ? "speaks no TLS" : kSpeaksNoTls);
+      throw TlsFailure(ErrorCode::kUnreachable,
+                       target_.empty() ? "does not use TLS" : kServerWithoutTls);
     default:
       const char* const text = ERR_reason_error_string(ERR_peek_last_error());
       throw TlsFailure(ErrorCode::kUnreachable,

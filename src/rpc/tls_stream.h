@@ -1,4 +1,4 @@
-// Bytes under TLS.
+// The OpenSSL implementation of Stream.
 #pragma once
 
 #include <array>
@@ -15,11 +15,11 @@
 
 namespace gradmill::rpc {
 
-/// What two peers cannot agree on; what() is for the middle of a line that begins with the peer.
+/// A TLS handshake or protocol error. what() is worded to follow the peer's "HOST:PORT: ".
 class TlsFailure final : public apache::thrift::transport::TTransportException {
  public:
-  /// kNotAllowed when one side does not accept the other's certificate, kUnavailable when the
-  /// server has no room, else kUnreachable.
+  /// `code` is kNotAllowed if either side rejected the other's certificate, kUnavailable if the
+  /// server is at capacity, and kUnreachable otherwise.
   TlsFailure(ErrorCode code, const std::string& why)
       : TTransportException(NOT_OPEN, why), code_(code) {}
   [[nodiscard]] ErrorCode code() const noexcept { return code_; }
@@ -28,42 +28,43 @@ class TlsFailure final : public apache::thrift::transport::TTransportException {
   ErrorCode code_;
 };
 
-/// What a server says in place of a TLS handshake, by the numbers of RFC 8446.
+/// The alert codes (RFC 8446) that a server sends to reject a connection before the handshake.
 enum class TlsAlert : std::uint8_t {
-  kNoTls = 70,   ///< protocol_version: one side speaks TLS, and the other does not.
-  kNoRoom = 80,  ///< internal_error: no fault of the peer, who may try again.
+  kNoTls = 70,  ///< protocol_version: only one of the two sides uses TLS.
+  kAtCapacity =
+      80,  ///< internal_error: the server is at its connection limit; the client may retry.
 };
 
-/// The alert unencrypted, which peers with TLS and without understand.
-[[nodiscard]] std::array<std::uint8_t, 7> record_of(TlsAlert alert) noexcept;
-/// Sends that; nothing if it would block.
+/// Encodes `alert` as an unencrypted TLS record, which both TLS and plaintext clients recognise.
+[[nodiscard]] std::array<std::uint8_t, 7> encode_alert(TlsAlert alert) noexcept;
+/// Sends an unencrypted TLS alert on a best-effort basis, without blocking.
 void send_alert(const Descriptor& fd, TlsAlert alert) noexcept;
 
-/// A Stream under TLS. Throws TlsFailure. A failed handshake is final.
+/// A TLS-encrypted Stream. Operations throw TlsFailure; a failed handshake cannot be retried.
 class TlsStream final : public Stream {
  public:
-  /// Takes over `fd` and `ssl`, which knows its side and what to demand of the peer. `target` is
-  /// the host that was dialled; empty: the peer has dialled us.
+  /// Takes ownership of `fd` and of `ssl`, which must be configured as a client or server. `target`
+  /// is the server's host name for an outgoing connection, and empty for an incoming connection.
   TlsStream(Descriptor fd, openssl::Ssl ssl, std::string target);
   ~TlsStream() override { close(); }
 
   StreamStep handshake() override;
   StreamStep read(std::uint8_t* buffer, std::uint32_t bytes) override;
   StreamStep write(const std::uint8_t* buffer, std::uint32_t bytes) override;
-  [[nodiscard]] bool quiet() const noexcept override;
+  [[nodiscard]] bool is_idle() const noexcept override;
   void close() noexcept override;
   [[nodiscard]] int fd() const noexcept override { return fd_.get(); }
   [[nodiscard]] std::optional<PeerIdentity> peer() const override;
 
  private:
-  // What came of OpenSSL's last step, which returned `result` <= 0.
-  StreamStep progress_of(int result);
+  // Converts the non-positive `result` of an OpenSSL call to a StreamStep, or throws TlsFailure.
+  StreamStep step_from_error(int result);
   [[noreturn]] void fail();
 
   Descriptor fd_;
   openssl::Ssl ssl_;
   const std::string target_;
-  bool usable_ = false;  // The handshake is over and nothing has failed since.
+  bool usable_ = false;  // True from the end of the handshake until a failure or close().
 };
 
 }  // namespace gradmill::rpc

@@ -1,4 +1,4 @@
-// What went over the connections to one peer.
+// Network traffic counters.
 #pragma once
 
 #include <atomic>
@@ -6,8 +6,8 @@
 
 namespace gradmill::rpc {
 
-/// Bytes of messages; what TLS adds to them does not count. Sockets that share one add to it; any
-/// thread may read it.
+/// Counts the bytes exchanged with one peer, excluding TLS overhead. Several sockets may share an
+/// instance. Thread-safe.
 struct Traffic {
   std::atomic<std::uint64_t> sent = 0;
   std::atomic<std::uint64_t> received = 0;

@@ -17,7 +17,7 @@
 namespace gradmill::table {
 namespace {
 
-/// A dtype of NumPy, such as "<f4".
+/// A parsed NumPy dtype, such as "<f4".
 struct ElementType {
   bool is_big_endian = false;
   char kind = 'f';
@@ -33,13 +33,13 @@ ElementType element_type_of(const std::string& dtype, const std::string& what) {
   if (!is_number && !((kind == 'U' || kind == 'S') && size > 0)) {
     throw invalid_input(
         what + " has " +
-        (kind == 'O' ? "pickled objects" : "the dtype " + formats::in_quotes(dtype)) +
+        (kind == 'O' ? "pickled objects" : "unsupported dtype " + formats::in_quotes(dtype)) +
         "; save it with astype(float) or astype(str)");
   }
   return {dtype[0] == '>', kind, kind == 'U' ? size * sizeof(char32_t) : size};
 }
 
-/// IEEE 754's binary16 has a sign, 5 bits of exponent and 10 of fraction.
+/// Decodes IEEE 754 binary16: 1 sign bit, 5 exponent bits and 10 fraction bits.
 double from_half(std::uint64_t bits) {
   const auto exponent = static_cast<int>(bits >> 10U & 31U);
   const auto fraction = static_cast<double>(bits & 1023U);
@@ -72,45 +72,45 @@ Cell number_at(const char* at, const ElementType& type) {
 Cell string_at(const char* at, const ElementType& type, TextPool& texts) {
   std::string text(at, type.bytes);
   if (type.kind == 'U') {
-    text = utf32_in_utf8(std::move(text), type.is_big_endian);
+    text = utf32_to_utf8(std::move(text), type.is_big_endian);
   }
   text.resize(std::min(text.find('\0'), text.size()));
-  return cell_of(text, '.', texts);
+  return parse_cell(text, '.', texts);
 }
 
-/// The column at a place of an array in Fortran order, where first axes run fastest.
-std::size_t fortran_column(std::size_t place, const std::vector<std::uint64_t>& shape) {
+/// Maps a column's position in a Fortran-order file to its index in C order.
+std::size_t fortran_column(std::size_t index, const std::vector<std::uint64_t>& shape) {
   std::size_t column = 0;
   for (std::size_t axis = 1; axis < shape.size(); ++axis) {
-    column = column * shape[axis] + place % shape[axis];
-    place /= shape[axis];
+    column = column * shape[axis] + index % shape[axis];
+    index /= shape[axis];
   }
   return column;
 }
 
-/// Reads the elements of an array in the order of its file. It takes memory for what has come, and
-/// never for what the header claims.
+/// Streams array elements in file order. Allocation follows the data actually read, not the row
+/// count in the header, which may be corrupt.
 class ArrayReader {
  public:
-  ArrayReader(formats::NpyArray array, const NextPiece& rest, const std::string& what)
+  ArrayReader(formats::NpyArray array, const ChunkSource& rest, const std::string& what)
       : array_(std::move(array)),
         rest_(rest),
         what_(what),
         type_(element_type_of(array_.dtype, what)),
-        needed_(formats::bytes_of_shape(array_, type_.bytes, what)),
-        held_(array_.data().size()),
-        taken_(array_.header_bytes) {}
+        bytes_expected_(formats::expected_data_bytes(array_, type_.bytes, what)),
+        bytes_read_(array_.data().size()),
+        bytes_consumed_(array_.header_bytes) {}
 
   std::vector<Column> read() {
-    if (array_.shape.empty() || needed_ == 0) {
+    if (array_.shape.empty() || bytes_expected_ == 0) {
       check_end();
       throw invalid_input(what_ + " has no rows");
     }
     std::vector<Column> columns =
-        numbered_columns(needed_ / type_.bytes / array_.shape.front(), what_);
+        numbered_columns(bytes_expected_ / type_.bytes / array_.shape.front(), what_);
     if (array_.is_fortran_order) {
-      for (std::size_t place = 0; place < columns.size(); ++place) {
-        read_rows({&columns[fortran_column(place, array_.shape)], 1});
+      for (std::size_t index = 0; index < columns.size(); ++index) {
+        read_rows({&columns[fortran_column(index, array_.shape)], 1});
       }
     } else {
       read_rows(columns);
@@ -120,9 +120,9 @@ class ArrayReader {
   }
 
  private:
-  /// All rows of columns that lie side by side.
+  /// Reads all rows of `columns`, whose elements are interleaved in the file.
   void read_rows(std::span<Column> columns) {
-    constexpr std::size_t kRowsAtOnce = 128;  // They stay in the cache from column to column.
+    constexpr std::size_t kRowsAtOnce = 128;  // Small enough to stay cached across columns.
     const bool has_strings = type_.kind == 'U' || type_.kind == 'S';
     const std::size_t row_bytes = columns.size() * type_.bytes;
     std::vector<Cell> run;
@@ -139,44 +139,44 @@ class ArrayReader {
     }
   }
 
-  /// The next bytes, which stay until the next call. Throws if the file ends before.
+  /// Consumes `bytes` bytes, which stay valid until the next call. Throws if the file is truncated.
   const char* take(std::size_t bytes) {
-    while (array_.bytes.size() - taken_ < bytes) {
+    while (array_.bytes.size() - bytes_consumed_ < bytes) {
       if (!read_more()) {
-        formats::check_data_bytes(held_, needed_, what_);
+        formats::check_data_bytes(bytes_read_, bytes_expected_, what_);
       }
     }
-    return array_.bytes.data() + std::exchange(taken_, taken_ + bytes);
+    return array_.bytes.data() + std::exchange(bytes_consumed_, bytes_consumed_ + bytes);
   }
 
   bool read_more() {
-    array_.bytes.erase(0, std::exchange(taken_, 0));
+    array_.bytes.erase(0, std::exchange(bytes_consumed_, 0));
     const std::size_t before = array_.bytes.size();
-    const bool is_there = rest_(array_.bytes);
-    held_ += array_.bytes.size() - before;
-    return is_there;
+    const bool has_more = rest_(array_.bytes);
+    bytes_read_ += array_.bytes.size() - before;
+    return has_more;
   }
 
   void check_end() {
     while (read_more()) {
-      taken_ = array_.bytes.size();
+      bytes_consumed_ = array_.bytes.size();
     }
-    formats::check_data_bytes(held_, needed_, what_);
+    formats::check_data_bytes(bytes_read_, bytes_expected_, what_);
   }
 
-  formats::NpyArray array_;  // Its bytes are a window that moves along the file.
-  const NextPiece& rest_;
+  formats::NpyArray array_;  // array_.bytes is a sliding window over the file.
+  const ChunkSource& rest_;
   const std::string& what_;
   ElementType type_;
-  std::uint64_t needed_;  // bytes of elements, by the shape
-  std::uint64_t held_;    // by the file, so far
-  std::size_t taken_;     // of the window
+  std::uint64_t bytes_expected_;  // Data bytes implied by the shape.
+  std::uint64_t bytes_read_;      // Data bytes read so far.
+  std::size_t bytes_consumed_;    // Bytes of the window already consumed.
 };
 
 }  // namespace
 
 std::vector<Column> columns_of_array(formats::NpyArray array,
-                                     const NextPiece& rest,
+                                     const ChunkSource& rest,
                                      const std::string& what) {
   return ArrayReader(std::move(array), rest, what).read();
 }

@@ -1,4 +1,4 @@
-// The elements of an array as cells.
+// Converts NumPy and IDX arrays to table columns.
 #pragma once
 
 #include <functional>
@@ -10,15 +10,17 @@
 
 namespace gradmill::table {
 
-/// Appends some bytes of a file, and returns whether there were any.
-using NextPiece = std::function<bool(std::string&)>;
+/// Callback that appends the next chunk of a file to its argument. Returns false at end of file.
+using ChunkSource = std::function<bool(std::string&)>;
 
-/// The columns of an array whose first axis is the rows; further axes, as of images, are flattened
-/// with the last one running fastest. Elements are Booleans, integers, floats or strings, in either
-/// byte order. Throws Error(kInvalidInput) starting with `what` for others, and if there are none.
-/// What `array` lacks of its file is read from `rest`, a block at a time.
+/// Converts an array of shape [rows, ...] to columns, flattening the trailing axes in C order.
+///
+/// `array` holds the parsed header and the start of the data; the remainder is streamed from
+/// `rest`. Supports Boolean, integer, float and string elements in either byte order. Throws
+/// Error(kInvalidInput), prefixed with `what`, if the dtype is unsupported, the array is empty, or
+/// the data size does not match the shape.
 [[nodiscard]] std::vector<Column> columns_of_array(formats::NpyArray array,
-                                                   const NextPiece& rest,
+                                                   const ChunkSource& rest,
                                                    const std::string& what);
 
 }  // namespace gradmill::table

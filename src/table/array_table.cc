@@ -19,7 +19,7 @@ namespace {
 
 constexpr std::string_view kNpyEnding = ".npy";
 
-/// What people call features and labels, in lower case. The first that an archive has is read.
+/// Conventional names of the feature and label arrays, in lower case and in order of preference.
 constexpr auto kArrayPairs = std::to_array<std::array<std::string_view, 2>>({
     {"x", "y"},
     {"x_train", "y_train"},
@@ -33,8 +33,8 @@ constexpr auto kArrayPairs = std::to_array<std::array<std::string_view, 2>>({
     {"arr_0", "arr_1"},
 });
 
-/// A spreadsheet is a zip archive, too. The name of the first entry tells them apart.
-bool begins_as_npz(std::string_view start) {
+/// Detects .npz by the name of the first entry, because spreadsheets are zip archives too.
+bool is_npz_file(std::string_view start) {
   constexpr std::size_t kLengthAt = 26;
   constexpr std::size_t kNameAt = 30;
   return start.starts_with("PK\x03\x04") && start.size() > kNameAt &&
@@ -42,15 +42,15 @@ bool begins_as_npz(std::string_view start) {
 }
 
 formats::NpyArray parse_array(std::string bytes, const std::string& what) {
-  if (formats::begins_as_idx(bytes)) {
+  if (formats::has_idx_magic(bytes)) {
     return formats::parse_idx(std::move(bytes), what);
   }
   return formats::parse_npy(std::move(bytes), what, formats::NpyOrder::kAny);
 }
 
-std::vector<Column> read_array(const NextPiece& next, const std::string& what) {
+std::vector<Column> read_array(const ChunkSource& next, const std::string& what) {
   std::string start;
-  next(start);  // A piece is longer than any header.
+  next(start);  // The first chunk always contains the whole header.
   return columns_of_array(parse_array(std::move(start), what), next, what);
 }
 
@@ -58,13 +58,13 @@ std::vector<Column> read_array(ByteInput& input) {
   return read_array([&](std::string& to) { return input.read(to); }, input.name());
 }
 
-/// The place of the 1 in each row, if the columns are one-hot.
+/// Returns each row's class index if `columns` are one-hot encoded, or nullopt otherwise.
 std::optional<Cells> one_hot_classes(const std::vector<Column>& columns) {
   std::vector<Cell> classes(columns.front().cells.size());
   for (std::size_t n = 0; n < columns.size(); ++n) {
     for (std::size_t row = 0; row < classes.size(); ++row) {
       const Cell cell = columns[n].cells[row];
-      if (cell == Cell::of_number(1) && classes[row].is_gap()) {
+      if (cell == Cell::of_number(1) && classes[row].is_missing()) {
         classes[row] = Cell::of_number(static_cast<double>(n));
       } else if (cell != Cell::of_number(0)) {
         return std::nullopt;
@@ -92,12 +92,12 @@ void append_labels(Table& table, std::vector<Column> labels, const std::string& 
     table.columns.push_back(std::move(label));
   }
   table.notes.push_back(what + (labels.size() == 1
-                                    ? " is the last column"
-                                    : " is the last " + columns_text(labels.size()) + "; --label " +
-                                          names + " learns them all"));
+                                    ? " was appended as the last column"
+                                    : " was appended as the last " + columns_text(labels.size()) +
+                                          "; use --label " + names + " to predict all of them"));
 }
 
-/// Finds the table among the arrays of an .npz file.
+/// Selects the arrays of an .npz file that form a table.
 class NpzReader {
  public:
   NpzReader(const Descriptor& archive, const std::string& file)
@@ -131,7 +131,7 @@ class NpzReader {
  private:
   [[nodiscard]] std::optional<std::size_t> find(std::string_view name) const {
     for (std::size_t n = 0; n < names_.size(); ++n) {
-      if (in_lower_case(names_[n]) == name) {
+      if (to_lower_ascii(names_[n]) == name) {
         return n;
       }
     }
@@ -143,17 +143,17 @@ class NpzReader {
   }
 
   [[nodiscard]] std::vector<Column> columns(std::size_t n) const {
-    return read_array(zip_.pieces(n), what(n));
+    return read_array(zip_.chunk_reader(n), what(n));
   }
 
   [[nodiscard]] Table read_pair(std::size_t x, std::size_t y) const {
     Table table = {.columns = columns(x)};
-    if (table.columns.size() == 1 && names_.size() > 2 && in_lower_case(names_[x]) == "x") {
+    if (table.columns.size() == 1 && names_.size() > 2 && to_lower_ascii(names_[x]) == "x") {
       return read_vectors();  // Here x and y are coordinates.
     }
     if (names_.size() > 2) {
-      table.notes.push_back(what(x) + " and " + formats::in_quotes(names_[y]) + " are read, of " +
-                            std::to_string(names_.size()) + " arrays");
+      table.notes.push_back(what(x) + " and " + formats::in_quotes(names_[y]) +
+                            " were selected from " + std::to_string(names_.size()) + " arrays");
     }
     append_labels(table, columns(y), what(y));
     return table;
@@ -164,8 +164,9 @@ class NpzReader {
     for (std::size_t n = 0; n < names_.size(); ++n) {
       std::vector<Column> array = columns(n);
       if (array.size() > 1 || (n > 0 && array.front().cells.size() != table.rows())) {
-        throw invalid_input(what(n) + " makes no table with the other arrays; name features and " +
-                            "labels, as in numpy.savez(file, X=features, y=labels)");
+        throw invalid_input(what(n) +
+                            " cannot be combined with the other arrays into a table; save the "
+                            "data with numpy.savez(file, X=features, y=labels)");
       }
       table.columns.push_back(std::move(array.front()));
     }
@@ -188,14 +189,14 @@ bool replace_last(std::string& text, std::string_view from, std::string_view to)
 
 }  // namespace
 
-bool begins_as_arrays(std::string_view start) {
-  return start.starts_with("\x93NUMPY") || begins_as_npz(start) || formats::begins_as_idx(start);
+bool is_array_file(std::string_view start) {
+  return start.starts_with("\x93NUMPY") || is_npz_file(start) || formats::has_idx_magic(start);
 }
 
-std::optional<std::string> labels_file_of(const std::string& path) {
+std::optional<std::string> find_label_file(const std::string& path) {
   std::filesystem::path file = path;
   std::string name = file.extension() == ".gz" ? file.stem() : file.filename();
-  const std::string start = in_lower_case(name.substr(0, 2));
+  const std::string start = to_lower_ascii(name.substr(0, 2));
   if (replace_last(name, "images", "labels")) {
     replace_last(name, "idx3", "idx1");
   } else if (start == "x." || start == "x_") {
@@ -213,19 +214,20 @@ std::optional<std::string> labels_file_of(const std::string& path) {
 }
 
 Table read_array_table(ByteInput& input, const std::string& path, bool needs_labels) {
-  if (begins_as_npz(input.start())) {
+  if (is_npz_file(input.start())) {
     return NpzReader(input.as_file(), input.name()).read();
   }
-  const bool is_idx = formats::begins_as_idx(input.start());
+  const bool is_idx = formats::has_idx_magic(input.start());
   Table table = {.columns = read_array(input)};
-  if (const std::optional<std::string> file = labels_file_of(path)) {
+  if (const std::optional<std::string> file = find_label_file(path)) {
     ByteInput labels(*file);
     append_labels(table, read_array(labels), labels.name());
   } else if (is_idx && table.columns.size() == 1) {
-    throw invalid_input(input.name() + ": has labels alone; name the file of their images");
+    throw invalid_input(input.name() + ": contains only labels; pass the image file instead");
   } else if (is_idx && needs_labels) {
-    throw invalid_input(input.name() + ": has images, and no file of labels lies beside it, as " +
-                        "train-labels-idx1-ubyte does beside train-images-idx3-ubyte");
+    throw invalid_input(input.name() +
+                        ": no label file found; put it in the same directory with a matching name, "
+                        "such as train-labels-idx1-ubyte for train-images-idx3-ubyte");
   }
   return table;
 }

@@ -1,4 +1,4 @@
-// Tables from arrays: NumPy's .npy and .npz, and the IDX files of MNIST.
+// Reads tables from array files: NumPy .npy and .npz, and the IDX format used by MNIST.
 #pragma once
 
 #include <optional>
@@ -10,16 +10,19 @@
 
 namespace gradmill::table {
 
-/// Whether a file that begins so is for read_array_table().
-[[nodiscard]] bool begins_as_arrays(std::string_view start);
+/// Returns whether `start`, the first bytes of a file, identifies it as .npy, .npz or IDX.
+[[nodiscard]] bool is_array_file(std::string_view start);
 
-/// The file beside this one that has its labels, packed or not: train-labels-idx1-ubyte for
-/// train-images-idx3-ubyte, y_train.npy for X_train.npy.
-[[nodiscard]] std::optional<std::string> labels_file_of(const std::string& path);
+/// Finds the label file that accompanies the feature file `path` in the same directory, such as
+/// y_train.npy for X_train.npy or train-labels-idx1-ubyte for train-images-idx3-ubyte. The label
+/// file may be gzipped. Returns nullopt if it does not exist.
+[[nodiscard]] std::optional<std::string> find_label_file(const std::string& path);
 
-/// The features and then the labels, as a table without names; an archive of vectors alone gives a
-/// named column for each. `path` is where the bytes are from, or empty. Throws
-/// Error(kInvalidInput), with `needs_labels` also for images that lack their file of labels.
+/// Reads an array file into a table with numbered columns: features first, then labels. An .npz
+/// archive that contains only vectors yields one named column per vector.
+///
+/// `path` is used to find an accompanying label file and may be empty. Throws Error(kInvalidInput)
+/// if the input is malformed, or if `needs_labels` is set and IDX images have no label file.
 [[nodiscard]] Table read_array_table(ByteInput& input, const std::string& path, bool needs_labels);
 
 }  // namespace gradmill::table

@@ -17,10 +17,10 @@
 namespace gradmill::table {
 namespace {
 
-constexpr unsigned kPieceBytes = 256U << 10U;  // It stays in the cache while it is parsed.
+constexpr unsigned kReadChunkBytes = 256U << 10U;  // Small enough to stay cached during parsing.
 
-Error unreadable(const std::string& name, int fault) {
-  return invalid_input(name + ": cannot be read: " + std::generic_category().message(fault));
+Error unreadable(const std::string& name, int error_code) {
+  return invalid_input(name + ": cannot be read: " + std::generic_category().message(error_code));
 }
 
 std::string name_of_input(const std::string& path) {
@@ -29,8 +29,8 @@ std::string name_of_input(const std::string& path) {
 
 Descriptor open_input(const std::string& path) {
   Descriptor file(path == "-" ? ::dup(STDIN_FILENO) : ::open(path.c_str(), O_RDONLY | O_CLOEXEC));
-  if (const int fault = errno; file.get() < 0) {
-    throw unreadable(name_of_input(path), fault);
+  if (const int error_code = errno; file.get() < 0) {
+    throw unreadable(name_of_input(path), error_code);
   }
   return file;
 }
@@ -49,7 +49,7 @@ ByteInput::ByteInput(Descriptor file, const std::string& name, std::uint64_t byt
   }
   descriptor_ = file.get();
   file.release();
-  ::gzbuffer(file_.get(), kPieceBytes / 4);
+  ::gzbuffer(file_.get(), kReadChunkBytes / 4);
   read(start_);
 }
 
@@ -64,22 +64,22 @@ bool ByteInput::read(std::string& bytes) {
   if (file_ == nullptr) {
     return false;
   }
-  // Not zeroed, as a string would be: most of its pages are never touched for a small file.
-  const auto piece = std::make_unique_for_overwrite<std::array<char, kPieceBytes>>();
-  const int count = ::gzread(file_.get(), piece->data(), kPieceBytes);
-  const int system_fault = errno;
-  int fault = Z_OK;
-  static_cast<void>(::gzerror(file_.get(), &fault));
-  bytes.append(piece->data(), static_cast<std::size_t>(std::max(count, 0)));
-  if (fault == Z_ERRNO) {
-    throw unreadable(name_, system_fault);
+  // Uninitialised, unlike a string, so that a small file touches only a few pages.
+  const auto chunk = std::make_unique_for_overwrite<std::array<char, kReadChunkBytes>>();
+  const int count = ::gzread(file_.get(), chunk->data(), kReadChunkBytes);
+  const int saved_errno = errno;
+  int error_code = Z_OK;
+  static_cast<void>(::gzerror(file_.get(), &error_code));
+  bytes.append(chunk->data(), static_cast<std::size_t>(std::max(count, 0)));
+  if (error_code == Z_ERRNO) {
+    throw unreadable(name_, saved_errno);
   }
-  if (fault != Z_OK && fault != Z_STREAM_END) {
-    throw invalid_input(name_ + ": is damaged or cut off: gzip cannot unpack it to its end");
+  if (error_code != Z_OK && error_code != Z_STREAM_END) {
+    throw invalid_input(name_ + ": gzip data is corrupt or truncated");
   }
   if (static_cast<std::uint64_t>(::gztell(file_.get())) > bytes_max_) {
-    throw invalid_input(name_ + ": has more than " + std::to_string(bytes_max_) +
-                        " bytes once it is unpacked");
+    throw invalid_input(name_ + ": exceeds the limit of " + std::to_string(bytes_max_) +
+                        " bytes after decompression");
   }
   return count > 0;
 }
@@ -105,10 +105,10 @@ Descriptor ByteInput::as_file() {
     return Descriptor(::fcntl(descriptor_, F_DUPFD_CLOEXEC, 0));
   }
   SpillFile copy;
-  for (std::string piece; read(piece); piece.clear()) {
-    if (!copy.append(piece)) {
+  for (std::string chunk; read(chunk); chunk.clear()) {
+    if (!copy.append(chunk)) {
       throw invalid_input(
-          name_ + ": there is no room for a temporary copy; TMPDIR names another folder for it");
+          name_ + ": cannot write a temporary copy; set TMPDIR to a directory with free space");
     }
   }
   return Descriptor(::fcntl(copy.descriptor().get(), F_DUPFD_CLOEXEC, 0));

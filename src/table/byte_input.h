@@ -1,4 +1,4 @@
-// The bytes of tables, from wherever people keep them.
+// Byte streams from files, pipes or memory, with transparent gzip decompression.
 #pragma once
 
 #include <cstddef>
@@ -13,30 +13,31 @@ struct gzFile_s;
 
 namespace gradmill::table {
 
-/// The bytes of a file, a piece at a time, and unpacked if it is gzip. All that reads throws
-/// Error(kInvalidInput) if the file cannot be read or ends amid its packed data. Not thread-safe.
+/// Reads a file in chunks, decompressing it if it is gzipped. Constructors and methods that read
+/// throw Error(kInvalidInput) on an I/O error or corrupt gzip data. Not thread-safe.
 class ByteInput {
  public:
   /// Opens the file, or standard input for "-".
   explicit ByteInput(const std::string& path);
-  /// Reads on where `file` stands, and refuses more than `bytes_max` once they are unpacked.
+  /// Reads `file` from its current offset. Reading throws after `bytes_max` decompressed bytes.
   ByteInput(Descriptor file, const std::string& name, std::uint64_t bytes_max);
-  /// Takes the bytes as they are; they must outlive it.
+  /// Reads from memory, without decompression. `bytes` must outlive this object.
   ByteInput(std::string_view bytes, const std::string& name);
 
-  /// The first piece, which tells what kind of file this is, until read() has handed it out.
+  /// Returns the first chunk without consuming it, for format detection. Empty after read().
   [[nodiscard]] std::string_view start() const { return start_; }
-  /// Appends the next piece. Returns whether there was one.
+  /// Appends the next chunk to `bytes`. Returns false at end of file.
   bool read(std::string& bytes);
-  /// Before read(): makes start() all of the file, unless that has more than `bytes_max`. Returns
-  /// whether it is.
+  /// Tries to buffer the whole input so that start() returns all of it. Returns false if the input
+  /// exceeds `bytes_max`; no data is lost in that case. Call before read().
   [[nodiscard]] bool read_ahead(std::size_t bytes_max);
-  /// Instead of read(): all bytes as a file in which one can seek, a temporary one if need be.
+  /// Returns the whole input as a seekable file, copying it to a temporary file if necessary. Use
+  /// this instead of read(), not after it.
   [[nodiscard]] Descriptor as_file();
-  /// Begins again. Returns whether it can, which a pipe cannot.
+  /// Restarts at the beginning of the input. Returns false if the input is not seekable (a pipe).
   [[nodiscard]] bool rewind();
 
-  /// What messages call the file.
+  /// Returns the file name to use in messages.
   [[nodiscard]] const std::string& name() const noexcept { return name_; }
 
  private:
@@ -45,9 +46,9 @@ class ByteInput {
   };
 
   std::string name_;
-  std::unique_ptr<gzFile_s, Close> file_;  // zlib passes on what is not packed.
-  int descriptor_ = -1;                    // which file_ owns
-  std::string_view given_;                 // instead of a file
+  std::unique_ptr<gzFile_s, Close> file_;  // zlib passes uncompressed data through.
+  int descriptor_ = -1;                    // Owned by file_.
+  std::string_view given_;                 // The input when reading from memory.
   std::string start_;
   std::uint64_t bytes_max_ = UINT64_MAX;
 };

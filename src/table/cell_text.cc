@@ -17,9 +17,9 @@
 namespace gradmill::table {
 namespace {
 
-// As pandas, R, databases, spreadsheets and the UCI repository have them. "None" is not among them,
-// since it is a category as often.
-constexpr std::array<std::string_view, 29> kGaps = {
+// Missing-value markers used by pandas, R, databases, spreadsheets and the UCI repository. "None"
+// is excluded because it is often a real category.
+constexpr std::array<std::string_view, 29> kMissingMarkers = {
     "?",      "NA",   "N/A",  "n/a",  "#N/A", "#NA",  "<NA>",    "NaN",      "nan",       "NAN",
     "-NaN",   "-nan", "NULL", "null", "NaT",  "\\N",  "#DIV/0!", "#VALUE!",  "#REF!",     "#NUM!",
     "#NAME?", "inf",  "-inf", "+inf", "Inf",  "-Inf", "+Inf",    "Infinity", "-Infinity",
@@ -29,7 +29,7 @@ constexpr std::array<std::string_view, 29> kGaps = {
 constexpr auto kUnits =
     std::to_array<std::string_view>({"%", "$", "\u20AC", "\u00A3", "\u00A5", "\u20B9"});
 
-/// What may stand between groups of digits, besides the comma or point that is no decimal sign.
+/// Thousands separators, besides whichever of comma and point is not the decimal separator.
 constexpr auto kSeparators = std::to_array<std::string_view>({" ", "'", "\u00A0", "\u202F"});
 
 std::string_view separator_at(std::string_view text, char decimal) {
@@ -45,13 +45,13 @@ std::string_view separator_at(std::string_view text, char decimal) {
   return {};
 }
 
-/// The number without what groups its digits in threes, and with a point as its decimal sign.
-/// Nothing if something else is amid the digits.
-std::optional<std::string> without_groups(std::string_view field, char decimal) {
+/// Removes thousands separators and normalises the decimal separator to a point. Returns nullopt if
+/// the digit grouping is invalid.
+std::optional<std::string> strip_thousands_separators(std::string_view field, char decimal) {
   constexpr std::size_t kGroup = 3;
   std::string plain;
   std::string_view separator;
-  std::size_t digits = 0;  // since the last separator
+  std::size_t digits = 0;  // Digits since the last separator.
   while (!field.empty() && field.front() != decimal && field.front() != 'e' &&
          field.front() != 'E') {
     const std::string_view found = separator_at(field, decimal);
@@ -83,22 +83,22 @@ std::optional<std::string> without_groups(std::string_view field, char decimal) 
 }
 
 bool take_prefix(std::string_view& text, std::string_view prefix) {
-  const bool is_there = text.starts_with(prefix);
-  text.remove_prefix(is_there ? prefix.size() : 0);
-  return is_there;
+  const bool found = text.starts_with(prefix);
+  text.remove_prefix(found ? prefix.size() : 0);
+  return found;
 }
 
 bool take_suffix(std::string_view& text, std::string_view suffix) {
-  const bool is_there = text.ends_with(suffix);
-  text.remove_suffix(is_there ? suffix.size() : 0);
-  return is_there;
+  const bool found = text.ends_with(suffix);
+  text.remove_suffix(found ? suffix.size() : 0);
+  return found;
 }
 
 bool take_minus(std::string_view& text) {
   return take_prefix(text, "-") || take_prefix(text, "\u2212");
 }
 
-/// Takes a unit off either end, with the blank beside it.
+/// Strips a currency or percent sign and adjacent spaces from either end. Returns true if found.
 bool take_unit(std::string_view& text) {
   for (const std::string_view unit : kUnits) {
     if (take_prefix(text, unit) || take_suffix(text, unit)) {
@@ -112,12 +112,12 @@ bool take_unit(std::string_view& text) {
   return false;
 }
 
-/// Accountants write a debt in parentheses.
+/// Strips the parentheses that mark a negative number in accounting. Returns true if found.
 bool take_parentheses(std::string_view& text) {
   return text.ends_with(')') && take_prefix(text, "(") && take_suffix(text, ")");
 }
 
-/// Spares words, dates and times the closer look.
+/// Cheap pre-check that rejects most words, dates and times before full parsing.
 bool may_be_number(std::string_view field) {
   bool has_digit = false;
   char last = 0;
@@ -132,15 +132,16 @@ bool may_be_number(std::string_view field) {
   return has_digit;
 }
 
-/// The value of a field such as 7.492 or 7,492; nothing for all others. A file may be full of
-/// these: nothing shows its decimal sign then, and no number of it goes the reader's fast way.
-std::optional<double> three_places_in(std::string_view field, char decimal) {
-  constexpr std::size_t kBehind = 4;
+/// Parses an ambiguous field such as 7.492 or 7,492, and returns nullopt for any other shape. This
+/// shortcut matters because a file with only such numbers never reveals its decimal separator and
+/// cannot use the reader's fast path.
+std::optional<double> parse_ambiguous_number(std::string_view field, char decimal) {
+  constexpr std::size_t kSuffixLength = 4;
   const bool is_negative = take_prefix(field, "-");
-  if (field.size() <= kBehind || field.size() >= 2 * kBehind || field.front() == '0') {
+  if (field.size() <= kSuffixLength || field.size() >= 2 * kSuffixLength || field.front() == '0') {
     return std::nullopt;
   }
-  const std::size_t sign = field.size() - kBehind;
+  const std::size_t sign = field.size() - kSuffixLength;
   int digits = 0;
   for (std::size_t at = 0; at < field.size(); ++at) {
     if (at == sign ? field[at] != '.' && field[at] != ',' : !is_digit(field[at])) {
@@ -153,74 +154,75 @@ std::optional<double> three_places_in(std::string_view field, char decimal) {
 
 }  // namespace
 
-std::optional<double> number_in(std::string_view field, char decimal) {
-  if (const std::optional<double> number = three_places_in(field, decimal)) {
+std::optional<double> parse_formatted_number(std::string_view field, char decimal) {
+  if (const std::optional<double> number = parse_ambiguous_number(field, decimal)) {
     return number;
   }
   if (!may_be_number(field)) {
     return std::nullopt;
   }
   field = formats::trimmed(field);
-  const bool is_debt = take_parentheses(field);
-  bool is_negative = is_debt || take_minus(field);
+  const bool is_parenthesized = take_parentheses(field);
+  bool is_negative = is_parenthesized || take_minus(field);
   if (take_unit(field)) {
     is_negative = is_negative || take_minus(field) || take_parentheses(field);
-  } else if (is_debt && field.find('.') == std::string_view::npos) {
-    return std::nullopt;  // (1) is rather a footnote, and (1,5) an interval.
+  } else if (is_parenthesized && field.find('.') == std::string_view::npos) {
+    return std::nullopt;  // (1) is more likely a footnote, and (1,5) an interval.
   }
-  const std::optional<std::string> plain = without_groups(field, decimal);
+  const std::optional<std::string> plain = strip_thousands_separators(field, decimal);
   if (!plain || (is_negative && (field.starts_with('-') || field.starts_with('+')))) {
     return std::nullopt;
   }
   double value = 0;
   switch (formats::parse_number(*plain, value)) {
-    case formats::NumberFault::kNone:
-      return is_negative ? 0 - value : value;  // Of -0 and 0 there is one.
-    case formats::NumberFault::kOutOfRange:
+    case formats::NumberParseError::kNone:
+      return is_negative ? 0 - value : value;  // Unlike -value, this never yields -0.
+    case formats::NumberParseError::kOutOfRange:
       return HUGE_VAL;
     default:
       return std::nullopt;
   }
 }
 
-bool spells_number(std::string_view field) {
+bool is_numeric_field(std::string_view field) {
   const bool is_count = !field.empty() && std::all_of(field.begin(), field.end(), [](char byte) {
     return is_digit(byte);
   });
-  return is_count || number_in(field, '.') || number_in(field, ',');
+  return is_count || parse_formatted_number(field, '.') || parse_formatted_number(field, ',');
 }
 
-bool spells_gap(std::string_view field) {
+bool is_missing_marker(std::string_view field) {
   field = formats::trimmed(field);
-  const auto is_field = [field](std::string_view gap) {
-    return gap[0] == field[0] && gap == field;
+  const auto is_field = [field](std::string_view marker) {
+    return marker[0] == field[0] && marker == field;
   };
-  return field.empty() || std::any_of(kGaps.begin(), kGaps.end(), is_field);
+  return field.empty() || std::any_of(kMissingMarkers.begin(), kMissingMarkers.end(), is_field);
 }
 
-Cell cell_of(std::string_view field, char decimal, TextPool& texts) {
-  // Blanks around a field do not count, so that it is the same with quotes and without.
+Cell parse_cell(std::string_view field, char decimal, TextPool& texts) {
+  // Trim so that quoted and unquoted fields give the same value.
   field = formats::trimmed(field);
   std::string converted;
   if (std::any_of(field.begin(), field.end(), [](unsigned char byte) { return byte >= 0x80; })) {
-    field = converted = in_utf8(std::string(field));
+    field = converted = to_utf8(std::string(field));
   }
-  std::optional<double> number = number_in(field, decimal);
+  std::optional<double> number = parse_formatted_number(field, decimal);
   if (!number && decimal != '.') {
-    number = number_in(field, '.');  // 2.5 means nothing else among decimal commas, either.
+    // 2.5 is unambiguous even in a file with decimal commas.
+    number = parse_formatted_number(field, '.');
   }
   if (number) {
     return std::isfinite(*number) ? Cell::of_number(*number) : Cell();
   }
-  if (spells_gap(field)) {
+  if (is_missing_marker(field)) {
     return {};
   }
-  return Cell::of_text(texts.place_of(field));
+  return Cell::of_text(texts.intern(field));
 }
 
-std::string for_spreadsheets(std::string_view text) {
+std::string escape_for_spreadsheet(std::string_view text) {
   const std::string line = plain_line(text);
-  // Grades such as ++ or "-5 to 0" run nothing, and stay what a program compares them with.
+  // Labels such as "++" or "-5 to 0" are harmless, and escaping them would break comparisons.
   const bool can_run = line.starts_with('=') || line.find_first_of("(|!") != std::string::npos;
   const bool is_formula = line.size() > 1 && line.find_first_of("=+-@") == 0 && can_run;
   return is_formula ? '\'' + line : line;

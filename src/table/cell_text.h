@@ -1,4 +1,4 @@
-// What a field of a text stands for.
+// Parses text fields into numbers, missing values and strings.
 #pragma once
 
 #include <optional>
@@ -9,23 +9,24 @@
 
 namespace gradmill::table {
 
-/// The number that a field spells with this decimal sign, also as spreadsheets show one: with its
-/// digits in groups (1,234.5), or with a unit that does not count ($5, 12%). Infinite if no double
-/// holds it.
-[[nodiscard]] std::optional<double> number_in(std::string_view field, char decimal);
+/// Parses `field` as a number with the decimal separator `decimal`. Accepts thousands separators
+/// (1,234.5) and ignores currency and percent signs ($5 is 5, 12% is 12). Returns nullopt if the
+/// field is not a number, and infinity if it is outside the range of double.
+[[nodiscard]] std::optional<double> parse_formatted_number(std::string_view field, char decimal);
 
-/// Whether a field spells a number with either decimal sign.
-[[nodiscard]] bool spells_number(std::string_view field);
+/// Returns whether `field` parses as a number with either a decimal point or a decimal comma.
+[[nodiscard]] bool is_numeric_field(std::string_view field);
 
-/// Whether a field is empty, or what programs write in the place of such a one.
-[[nodiscard]] bool spells_gap(std::string_view field);
+/// Returns whether `field` is empty or a missing-value marker such as NA, NaN, NULL, ? or inf.
+[[nodiscard]] bool is_missing_marker(std::string_view field);
 
-/// A gap for an empty field, for what programs write in its place (NA, NaN, ?, NULL and the like),
-/// and for what no double holds, such as inf; a number; or else a text, which `texts` then has.
-[[nodiscard]] Cell cell_of(std::string_view field, char decimal, TextPool& texts);
+/// Converts a text field to a cell. Empty fields, missing-value markers (NA, NaN, NULL, ...) and
+/// non-finite numbers become missing values. Other non-numeric text is interned in `texts`.
+[[nodiscard]] Cell parse_cell(std::string_view field, char decimal, TextPool& texts);
 
-/// A label or a name, which may be a stranger's, as a field that is safe to open: on a plain line,
-/// and behind an apostrophe if a spreadsheet would run it as a formula.
-[[nodiscard]] std::string for_spreadsheets(std::string_view text);
+/// Sanitises an untrusted label or name to prevent CSV injection. The result is a single line
+/// without control characters, prefixed with an apostrophe if a spreadsheet could run it as a
+/// formula.
+[[nodiscard]] std::string escape_for_spreadsheet(std::string_view text);
 
 }  // namespace gradmill::table

@@ -8,22 +8,24 @@
 #include <type_traits>
 #include <utility>
 
-// A form makes a code of any cell, and holds those cells that come back from their code with the
-// same bits. Each is tried as it is stored, so that exactness rests on no argument about rounding.
+// A codec can represent a cell if encoding and decoding it gives identical bits. Every stored cell
+// is checked this way, so losslessness does not depend on an analysis of rounding errors.
 
 namespace gradmill::table {
 namespace {
 
-constexpr auto kGapBits = std::bit_cast<std::uint64_t>(Cell());  // Those of the texts follow.
+// Text cells follow this value.
+constexpr auto kMissingBits = std::bit_cast<std::uint64_t>(Cell());
 
-/// A signed code is the digits of a decimal; the lowest quarter of them are the gap and the texts.
-/// A byte is a number as it is, since pixels need all 256. The NaN of floats is the gap.
+/// Decodes a cell. Signed codes are fixed-point decimals, with the lowest quarter of the range
+/// reserved for the missing value and string indices. Unsigned bytes reserve nothing, because
+/// pixels need all 256 values. Floats use NaN for the missing value.
 template <class Code>
-[[gnu::always_inline]] inline Cell cell_of_code(Code code, double scale) {
+[[gnu::always_inline]] inline Cell decode_cell(Code code, double scale) {
   if constexpr (std::is_integral_v<Code> && std::is_signed_v<Code>) {
-    constexpr Code kLeast = std::numeric_limits<Code>::min();
-    return code < kLeast / 2
-               ? std::bit_cast<Cell>(kGapBits + static_cast<std::uint64_t>(code - kLeast))
+    constexpr Code kMinCode = std::numeric_limits<Code>::min();
+    return code < kMinCode / 2
+               ? std::bit_cast<Cell>(kMissingBits + static_cast<std::uint64_t>(code - kMinCode))
                : Cell::of_number(code / scale);
   } else if constexpr (std::is_same_v<Code, Cell>) {
     return code;
@@ -33,14 +35,15 @@ template <class Code>
 }
 
 template <class Code>
-[[gnu::always_inline]] inline Code code_of_cell(Cell cell, double scale) {
-  // The low bits of a sum with this are the nearest integer. Unlike a cast, that takes any double.
+[[gnu::always_inline]] inline Code encode_cell(Cell cell, double scale) {
+  // Adding this constant leaves the nearest integer in the low bits. Unlike a cast, the addition is
+  // defined for every double.
   constexpr double kRounder = 0x1.8p52;
   using Limits = std::numeric_limits<Code>;
   if constexpr (std::is_same_v<Code, Cell>) {
     return cell;
   } else if constexpr (std::is_same_v<Code, float>) {
-    // A thread that flushes subnormal floats would read them as 0.
+    // Avoid subnormal floats: a thread in denormals-are-zero mode would decode them as 0.
     const double size = std::abs(cell.number());
     return size > Limits::max() || size < Limits::min() ? 0 : static_cast<float>(cell.number());
   } else if constexpr (std::is_unsigned_v<Code>) {
@@ -48,7 +51,7 @@ template <class Code>
   } else {
     return static_cast<Code>(
         cell.is_number() ? std::bit_cast<std::uint64_t>(cell.number() * scale + kRounder)
-                         : std::bit_cast<std::uint64_t>(cell) - kGapBits + Limits::max() + 1);
+                         : std::bit_cast<std::uint64_t>(cell) - kMissingBits + Limits::max() + 1);
   }
 }
 
@@ -56,7 +59,7 @@ template <class Code>
 [[gnu::always_inline]] inline Cell unpack(const char* codes, std::size_t n, double scale) {
   Code code{};
   std::memcpy(&code, codes + n * sizeof(Code), sizeof(Code));
-  return cell_of_code(code, scale);
+  return decode_cell(code, scale);
 }
 
 struct Packed {
@@ -64,13 +67,13 @@ struct Packed {
   bool are_numbers = true;
 };
 
-/// Writes codes up to the first cell that has none.
+/// Encodes cells, stopping at the first cell that `Code` cannot represent exactly.
 template <class Code>
 Packed pack(char* codes, std::span<const Cell> cells, double scale) {
   Packed packed;
   for (const Cell cell : cells) {
-    const Code code = code_of_cell<Code>(cell, scale);
-    if (cell_of_code(code, scale) != cell) {
+    const Code code = encode_cell<Code>(cell, scale);
+    if (decode_cell(code, scale) != cell) {
       break;
     }
     std::memcpy(codes + packed.cells++ * sizeof(Code), &code, sizeof(Code));
@@ -81,54 +84,54 @@ Packed pack(char* codes, std::span<const Cell> cells, double scale) {
   return packed;
 }
 
-struct Form {
-  std::size_t bytes = 0;  ///< Of a code.
-  double scale = 1;       ///< Ten to the number of decimals.
+struct CellCodec {
+  std::size_t bytes = 0;  ///< Size of one encoded cell.
+  double scale = 1;       ///< Fixed-point scale: 10 to the power of the number of decimal places.
   Packed (*pack)(char*, std::span<const Cell>, double) = nullptr;
   Cell (*unpack)(const char*, std::size_t, double) = nullptr;
 
-  [[nodiscard]] bool holds(Cell cell) const {
+  [[nodiscard]] bool can_represent(Cell cell) const {
     std::array<char, sizeof(Cell)> code{};
     return pack(code.data(), {&cell, 1}, scale).cells == 1;
   }
 };
 
 template <class Code>
-constexpr Form form_of(double scale = 1) {
+constexpr CellCodec make_codec(double scale = 1) {
   return {sizeof(Code), scale, pack<Code>, unpack<Code>};
 }
 
-/// The narrow ones first. The last one holds any cell.
-constexpr std::array kForms = {
-    form_of<std::uint8_t>(),    form_of<std::int8_t>(),     form_of<std::int8_t>(1e1),
-    form_of<std::int8_t>(1e2),  form_of<std::int16_t>(),    form_of<std::int16_t>(1e1),
-    form_of<std::int16_t>(1e2), form_of<std::int16_t>(1e3), form_of<std::int16_t>(1e4),
-    form_of<std::int32_t>(),    form_of<std::int32_t>(1e1), form_of<std::int32_t>(1e2),
-    form_of<std::int32_t>(1e3), form_of<std::int32_t>(1e4), form_of<std::int32_t>(1e5),
-    form_of<std::int32_t>(1e6), form_of<std::int32_t>(1e7), form_of<std::int32_t>(1e8),
-    form_of<std::int32_t>(1e9), form_of<float>(),           form_of<Cell>(),
+/// All codecs, narrowest first. The last codec can represent any cell.
+constexpr std::array kCodecs = {
+    make_codec<std::uint8_t>(),    make_codec<std::int8_t>(),     make_codec<std::int8_t>(1e1),
+    make_codec<std::int8_t>(1e2),  make_codec<std::int16_t>(),    make_codec<std::int16_t>(1e1),
+    make_codec<std::int16_t>(1e2), make_codec<std::int16_t>(1e3), make_codec<std::int16_t>(1e4),
+    make_codec<std::int32_t>(),    make_codec<std::int32_t>(1e1), make_codec<std::int32_t>(1e2),
+    make_codec<std::int32_t>(1e3), make_codec<std::int32_t>(1e4), make_codec<std::int32_t>(1e5),
+    make_codec<std::int32_t>(1e6), make_codec<std::int32_t>(1e7), make_codec<std::int32_t>(1e8),
+    make_codec<std::int32_t>(1e9), make_codec<float>(),           make_codec<Cell>(),
 };
 
 }  // namespace
 
 [[gnu::always_inline]] inline Cell Cells::Chunk::at(std::size_t n) const {
-  // Bytes take less time to unpack than a call by a pointer does.
-  return form == 0 ? unpack<std::uint8_t>(codes.data(), n, 1)
-                   : kForms[form].unpack(codes.data(), n, kForms[form].scale);
+  // Bytes are decoded inline because an indirect call would cost more than the decoding.
+  return codec == 0 ? unpack<std::uint8_t>(codes.data(), n, 1)
+                    : kCodecs[codec].unpack(codes.data(), n, kCodecs[codec].scale);
 }
 
-std::size_t Cells::Chunk::append_while_exact(std::span<const Cell> cells, std::size_t room) {
-  const Form& as = kForms[form];
-  codes.reserve(room * as.bytes);
-  codes.resize((size + cells.size()) * as.bytes);
-  const Packed packed = as.pack(codes.data() + size * as.bytes, cells, as.scale);
+std::size_t Cells::Chunk::append_while_exact(std::span<const Cell> cells, std::size_t capacity) {
+  const CellCodec& current = kCodecs[codec];
+  codes.reserve(capacity * current.bytes);
+  codes.resize((size + cells.size()) * current.bytes);
+  const Packed packed = current.pack(codes.data() + size * current.bytes, cells, current.scale);
   size += static_cast<std::uint32_t>(packed.cells);
-  has_numbers_alone = has_numbers_alone && packed.are_numbers;
+  is_all_numeric = is_all_numeric && packed.are_numbers;
   return packed.cells;
 }
 
-void Cells::Chunk::append(std::span<const Cell> cells, std::size_t room) {
-  cells = cells.subspan(append_while_exact(cells, room));
+void Cells::Chunk::append(std::span<const Cell> cells, std::size_t capacity) {
+  cells = cells.subspan(append_while_exact(cells, capacity));
   if (cells.empty()) {
     return;
   }
@@ -136,14 +139,14 @@ void Cells::Chunk::append(std::span<const Cell> cells, std::size_t room) {
   for (std::size_t n = 0; n < all.size(); ++n) {
     all[n] = n < size ? at(n) : cells[n - size];
   }
-  // Each earlier form has failed at one of these cells, so that the search never goes back.
+  // Every earlier codec has already failed on one of these cells, so only search forwards.
   do {
-    while (!kForms[form].holds(all[size])) {
-      ++form;
+    while (!kCodecs[codec].can_represent(all[size])) {
+      ++codec;
     }
     size = 0;
     codes = std::vector<char>();
-  } while (append_while_exact(all, room) < all.size());
+  } while (append_while_exact(all, capacity) < all.size());
 }
 
 Cells::Cells(std::span<const Cell> cells) {
@@ -154,23 +157,23 @@ Cells::Cells(std::span<const Cell> cells) {
 }
 
 Cell Cells::operator[](std::size_t row) const {
-  const std::size_t place = first_ + row;
-  return chunks_[place / kChunkCells].at(place % kChunkCells);
+  const std::size_t index = first_ + row;
+  return chunks_[index / kChunkCells].at(index % kChunkCells);
 }
 
 Cells Cells::without_numbers() const {
   Cells others;
   std::vector<Cell> run;
-  std::size_t place = 0;
+  std::size_t index = 0;
   for (const Chunk& chunk : chunks_) {
     run.clear();
-    for (std::size_t n = 0; n < chunk.size && !chunk.has_numbers_alone; ++n) {
-      if (const Cell cell = chunk.at(n); !cell.is_number() && place + n >= first_) {
+    for (std::size_t n = 0; n < chunk.size && !chunk.is_all_numeric; ++n) {
+      if (const Cell cell = chunk.at(n); !cell.is_number() && index + n >= first_) {
         run.push_back(cell);
       }
     }
     others.append(run);
-    place += kChunkCells;
+    index += kChunkCells;
   }
   return others;
 }
@@ -190,7 +193,7 @@ void Cells::append(std::span<const Cell> cells) {
     }
     Chunk& last = chunks_.back();
     const std::size_t count = std::min(cells.size(), kChunkCells - last.size);
-    // The first chunk doubles, since a table may have a few rows of very many columns.
+    // The first chunk grows by doubling, so that short, very wide tables do not waste memory.
     last.append(cells.first(count),
                 chunks_.size() == 1 ? std::bit_ceil(last.size + count) : kChunkCells);
     cells = cells.subspan(count);

@@ -1,4 +1,4 @@
-// The cells of a column, in as few bytes as give each of them back bit for bit.
+// Table cells, and lossless compact storage for the cells of a column.
 #pragma once
 
 #include <bit>
@@ -10,25 +10,25 @@
 
 namespace gradmill::table {
 
-/// What stands in a row of a column: a number, one of the column's texts, or nothing. Texts and
-/// gaps are kept in the bits of NaN that arithmetic leaves alone, so that a cell is a double.
+/// One table value: a number, an index into the column's string pool, or a missing value. Indices
+/// and missing values are stored as NaN payloads (NaN boxing), so a cell is the size of a double.
 class Cell {
  public:
-  constexpr Cell() = default;  ///< A gap.
-  /// `number` must be finite.
+  constexpr Cell() = default;  ///< Creates a missing value.
+  /// Creates a numeric cell. `number` must be finite.
   static constexpr Cell of_number(double number) {
     return Cell(std::bit_cast<std::uint64_t>(number));
   }
-  static constexpr Cell of_text(std::uint32_t text) { return Cell(kGap + 1 + text); }
+  static constexpr Cell of_text(std::uint32_t text) { return Cell(kMissing + 1 + text); }
 
-  [[nodiscard]] constexpr bool is_gap() const { return bits_ == kGap; }
-  [[nodiscard]] constexpr bool is_text() const { return bits_ > kGap && bits_ <= kLastText; }
-  [[nodiscard]] constexpr bool is_number() const { return bits_ < kGap || bits_ > kLastText; }
-  /// Of a number.
+  [[nodiscard]] constexpr bool is_missing() const { return bits_ == kMissing; }
+  [[nodiscard]] constexpr bool is_text() const { return bits_ > kMissing && bits_ <= kLastText; }
+  [[nodiscard]] constexpr bool is_number() const { return bits_ < kMissing || bits_ > kLastText; }
+  /// Returns the numeric value. Requires is_number().
   [[nodiscard]] constexpr double number() const { return std::bit_cast<double>(bits_); }
-  /// Of a text: its place in Column::texts().
+  /// Returns the index of the cell's string in Column::texts. Requires is_text().
   [[nodiscard]] constexpr std::uint32_t text() const {
-    return static_cast<std::uint32_t>(bits_ - kGap - 1);
+    return static_cast<std::uint32_t>(bits_ - kMissing - 1);
   }
 
   friend constexpr bool operator==(Cell, Cell) = default;
@@ -36,24 +36,26 @@ class Cell {
  private:
   explicit constexpr Cell(std::uint64_t bits) : bits_(bits) {}
 
-  static constexpr std::uint64_t kGap = 0x7FF8'0000'0000'0000;  // a quiet NaN
-  static constexpr std::uint64_t kLastText = kGap + (std::uint64_t{1} << 32U);
+  static constexpr std::uint64_t kMissing = 0x7FF8'0000'0000'0000;  // a quiet NaN
+  static constexpr std::uint64_t kLastText = kMissing + (std::uint64_t{1} << 32U);
 
-  std::uint64_t bits_ = kGap;
+  std::uint64_t bits_ = kMissing;
 };
 
-/// A sequence of cells that grows at its end. It lies in chunks, each in the narrowest form that is
-/// exact for all of its cells: 1, 2 or 4 bytes for gaps, texts and numbers of up to nine digits, 4
-/// for floats, else 8. So neither growth nor an odd cell copies more than a chunk. Threads may
-/// share one that none changes.
+/// A growable, losslessly compressed sequence of cells.
+///
+/// Each fixed-size chunk uses the narrowest encoding that represents all its cells exactly: 1, 2 or
+/// 4 bytes for missing values, string indices and decimals of up to nine digits, 4 bytes for
+/// floats, and 8 bytes otherwise. Appending a cell re-encodes at most one chunk. Concurrent reads
+/// are safe; writes need exclusive access.
 class Cells {
  public:
   static constexpr std::size_t kChunkCells = 16'384;
 
-  /// Hands out cells by value.
+  /// Input iterator that decodes cells and returns them by value.
   class Iterator {
    public:
-    // NOLINTBEGIN(readability-identifier-naming): as std::iterator_traits asks for them
+    // NOLINTBEGIN(readability-identifier-naming): names required by std::iterator_traits
     using iterator_category = std::input_iterator_tag;
     using value_type = Cell;
     using difference_type = std::ptrdiff_t;
@@ -77,42 +79,43 @@ class Cells {
   };
 
   Cells() = default;
-  /// These cells, and no room for more.
+  /// Copies `cells` without reserving spare capacity.
   explicit Cells(std::span<const Cell> cells);
 
   [[nodiscard]] std::size_t size() const {
     return chunks_.empty() ? 0 : (chunks_.size() - 1) * kChunkCells + chunks_.back().size - first_;
   }
-  /// `row` must be below size().
+  /// Returns the cell at `row`, which must be less than size().
   [[nodiscard, gnu::pure]] Cell operator[](std::size_t row) const;
   [[nodiscard]] Iterator begin() const { return {*this, 0}; }
   [[nodiscard]] Iterator end() const { return {*this, size()}; }
-  /// The texts and gaps alone, in their order. Chunks of numbers take no time.
+  /// Returns the text and missing cells in row order. All-numeric chunks are skipped undecoded.
   [[nodiscard]] Cells without_numbers() const;
-  /// The memory that the chunks have taken.
+  /// Returns the number of bytes allocated for the encoded cells.
   [[nodiscard]] std::size_t bytes() const;
 
-  /// Several times as fast as push_back() for each.
+  /// Appends a batch of cells. This is several times faster than calling push_back() per cell.
   void append(std::span<const Cell> cells);
   void push_back(Cell cell) { append({&cell, 1}); }
-  /// Takes out these rows, which ascend. The first one alone, as a header is, takes no time.
+  /// Removes the given rows, which must be in ascending order. Takes linear time, except that
+  /// removing only row 0 (a header) takes constant time.
   void erase(std::span<const std::size_t> rows);
 
  private:
   struct Chunk {
     std::vector<char> codes;
     std::uint32_t size = 0;
-    std::uint8_t form = 0;  // its place in kForms
-    bool has_numbers_alone = true;
+    std::uint8_t codec = 0;  // Index into kCodecs.
+    bool is_all_numeric = true;
 
     [[nodiscard]] Cell at(std::size_t n) const;
-    // Each takes memory for `room` cells at least.
-    void append(std::span<const Cell> cells, std::size_t room);
-    [[nodiscard]] std::size_t append_while_exact(std::span<const Cell> cells, std::size_t room);
+    // Both methods reserve memory for at least `capacity` cells.
+    void append(std::span<const Cell> cells, std::size_t capacity);
+    [[nodiscard]] std::size_t append_while_exact(std::span<const Cell> cells, std::size_t capacity);
   };
 
   std::vector<Chunk> chunks_;  // All but the last one are full.
-  std::size_t first_ = 0;      // The cells before it are erased.
+  std::size_t first_ = 0;      // Number of leading cells that are erased but still stored.
 };
 
 }  // namespace gradmill::table

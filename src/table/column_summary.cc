@@ -12,12 +12,13 @@
 namespace gradmill::table {
 namespace {
 
-constexpr std::uint64_t kFewRows = 20;  // Of which nothing follows for others.
+constexpr std::uint64_t kFewRows = 20;  // Smaller samples are too small for these heuristics.
 
-/// Whether whole numbers name the rows. Of a sample of a table, only the column's name tells.
+/// Returns whether an integer column is a row ID. In a sample of a larger table the IDs are not
+/// consecutive, so only the column name can reveal them.
 bool identifies_rows(const Column& column, const ValueCounts& counts) {
   const std::uint64_t rows = column.cells.size();
-  if (10 * counts.numbers < 9 * rows || !has_whole_numbers(counts)) {
+  if (10 * counts.numbers < 9 * rows || !has_only_integers(counts)) {
     return false;
   }
   const double first = counts.values.front().value.number();
@@ -28,27 +29,28 @@ bool identifies_rows(const Column& column, const ValueCounts& counts) {
           last - first == static_cast<double>(rows - 1));
 }
 
-/// What people write for a number that they do not have. Among words it may mean something.
+/// Returns whether `text` is an informal missing-value marker. This applies only to numeric
+/// columns, because "unknown" can be a real category.
 bool is_placeholder(std::string_view text) {
-  const std::string word = in_lower_case(std::string(text));
+  const std::string word = to_lower_ascii(std::string(text));
   return word.find_first_not_of("-.*?:_") == std::string::npos || text == "None" || word == "na" ||
          word == "n.a." || word == "n.d." || word == "missing" || word == "unknown" ||
          word == "\u2013" || word == "\u2014";
 }
 
-/// Whether most rows have a value that hardly another one has.
+/// Returns whether the number of distinct values exceeds half the non-missing rows.
 bool is_mostly_unique(const ValueCounts& counts, std::uint64_t rows) {
-  return counts.values.size() > kFewRows && 2 * counts.values.size() > rows - counts.gaps;
+  return counts.values.size() > kFewRows && 2 * counts.values.size() > rows - counts.missing;
 }
 
-/// Whether texts are rather sentences, or names of several words, than codes.
-bool has_words(const std::vector<std::string_view>& texts) {
+/// Returns whether most strings contain a space, which suggests free text rather than IDs.
+bool looks_like_free_text(const std::vector<std::string_view>& texts) {
   const auto has_blank = [](std::string_view text) { return text.find(' ') != text.npos; };
   return 2 * std::count_if(texts.begin(), texts.end(), has_blank) >
          static_cast<std::ptrdiff_t>(texts.size());
 }
 
-std::vector<ValueRows> commonest_of(const Column& column, const ValueCounts& counts) {
+std::vector<ValueFrequency> most_frequent_values(const Column& column, const ValueCounts& counts) {
   constexpr std::size_t kShown = 10;
   std::vector<ValueCount> most;
   for (const ValueCount& one : counts.values) {
@@ -58,56 +60,58 @@ std::vector<ValueRows> commonest_of(const Column& column, const ValueCounts& cou
                 one);
     most.resize(std::min(most.size(), kShown));
   }
-  std::vector<ValueRows> commonest;
-  commonest.reserve(most.size());
+  std::vector<ValueFrequency> most_frequent;
+  most_frequent.reserve(most.size());
   for (const ValueCount& one : most) {
-    commonest.push_back({column.in_words(one.value), one.rows});
+    most_frequent.push_back({column.format_cell(one.value), one.rows});
   }
-  return commonest;
+  return most_frequent;
 }
 
-/// Whether all values are dates, but for a few rows, or for one value among many that stands for a
-/// gap. Several words in many rows, such as "open" and "cancelled", mean more than a gap would.
+/// Returns whether the column holds dates, tolerating a few invalid rows or one placeholder value.
+/// Several frequent non-dates, such as "open" and "cancelled", make it categorical instead, because
+/// treating them all as missing would lose information.
 bool has_dates(const Column& column, const ValueCounts& counts) {
-  const std::optional<std::string_view> format = date_format_of(texts_in(column, counts));
+  const std::optional<std::string_view> format =
+      detect_date_format(distinct_text_prefixes(column, counts));
   if (!format || 20 * counts.numbers > counts.values.size()) {
     return false;
   }
-  std::uint64_t strays = 0;
+  std::uint64_t invalid_values = 0;
   std::uint64_t rows = 0;
   for (const ValueCount& one : counts.values) {
-    if (!seconds_of(column.in_words(one.value), *format)) {
-      ++strays;
+    if (!parse_date_seconds(column.format_cell(one.value), *format)) {
+      ++invalid_values;
       rows += one.rows;
     }
   }
-  return (strays == 1 && counts.values.size() >= 20) || 10 * rows <= column.cells.size();
+  return (invalid_values == 1 && counts.values.size() >= 20) || 10 * rows <= column.cells.size();
 }
 
-/// Their format, the first and the last date, and what is none.
+/// Sets the date format and range in `summary`, counting unparsable values as missing.
 void add_dates(const Column& column, const ValueCounts& counts, ColumnSummary& summary) {
-  summary.date_format = date_format_of(texts_in(column, counts)).value_or("");
+  summary.date_format = detect_date_format(distinct_text_prefixes(column, counts)).value_or("");
   std::optional<std::pair<double, double>> range;
   for (const ValueCount& one : counts.values) {
-    const std::string text = column.in_words(one.value);
-    const std::optional<double> seconds = seconds_of(text, summary.date_format);
+    const std::string text = column.format_cell(one.value);
+    const std::optional<double> seconds = parse_date_seconds(text, summary.date_format);
     if (!seconds) {
-      summary.gaps += one.rows;
+      summary.missing += one.rows;
       --summary.values;
-      summary.stray = text;
+      summary.invalid_example = text;
       continue;
     }
     range = {std::min(*seconds, range ? range->first : *seconds),
              std::max(*seconds, range ? range->second : *seconds)};
-    summary.least = *seconds == range->first ? text : summary.least;
-    summary.largest = *seconds == range->second ? text : summary.largest;
+    summary.minimum = *seconds == range->first ? text : summary.minimum;
+    summary.maximum = *seconds == range->second ? text : summary.maximum;
   }
 }
 
-/// Whether the numbers from place `low` to `high` show what is usual in their column. Many
-/// different ones do. A few must have a span, be no fewer than the other numbers, and stand in four
-/// rows of five, since levels such as 0.001, 0.01 and 1 are no codes.
-bool are_usual(const ValueCounts& counts, std::size_t low, std::size_t high) {
+/// Returns whether the distinct numbers with indices [low, high] represent the column's normal
+/// range. If the column has few distinct numbers, the range must contain at least half of them and
+/// 80% of the rows, so that levels such as 0.001, 0.01 and 1 are not mistaken for outliers.
+bool is_typical_range(const ValueCounts& counts, std::size_t low, std::size_t high) {
   if (counts.numbers >= kFewRows) {
     return true;
   }
@@ -123,13 +127,13 @@ bool are_usual(const ValueCounts& counts, std::size_t low, std::size_t high) {
 
 }  // namespace
 
-Cell far_number(const ValueCounts& counts, double spans) {
-  constexpr std::size_t kCodesMost = 3;  // At each end.
+Cell find_outlier(const ValueCounts& counts, double spans) {
+  constexpr std::size_t kMaxCodes = 3;  // Outlier candidates at each end of the range.
   const auto number = [&](std::size_t n) { return counts.values[n].value.number(); };
-  for (std::size_t low = 0; low <= kCodesMost; ++low) {
-    for (std::size_t top = 0; top <= kCodesMost && low + top < counts.numbers; ++top) {
+  for (std::size_t low = 0; low <= kMaxCodes; ++low) {
+    for (std::size_t top = 0; top <= kMaxCodes && low + top < counts.numbers; ++top) {
       const std::size_t high = counts.numbers - 1 - top;
-      if (!are_usual(counts, low, high)) {
+      if (!is_typical_range(counts, low, high)) {
         continue;
       }
       const double reach = spans * (number(high) - number(low));
@@ -144,19 +148,19 @@ Cell far_number(const ValueCounts& counts, double spans) {
   return {};
 }
 
-ValueOutline outline_of(const ValueCounts& counts) {
-  constexpr double kSpansOfFarFeature = 100;  // Heavy tails, as of incomes, stay well below it.
+ValueStats compute_value_stats(const ValueCounts& counts) {
+  constexpr double kOutlierRanges = 100;  // Well above heavy-tailed data such as incomes.
   return {.values = counts.values.size(),
           .numbers = counts.numbers,
-          .gaps = counts.gaps,
+          .missing = counts.missing,
           .first = counts.values.empty() ? Cell() : counts.values.front().value,
           .last = counts.values.empty() ? Cell() : counts.values.back().value,
-          .has_whole_numbers = has_whole_numbers(counts),
-          .far = far_number(counts, kSpansOfFarFeature)};
+          .has_only_integers = has_only_integers(counts),
+          .outlier = find_outlier(counts, kOutlierRanges)};
 }
 
 bool is_identifier_name(const std::string& name) {
-  const std::string word = in_lower_case(name);
+  const std::string word = to_lower_ascii(name);
   const bool is_camel_case = name.size() > 2 && name[name.size() - 3] >= 'a' &&
                              (name.ends_with("Id") || name.ends_with("ID"));
   return is_camel_case || word.substr(word.find_last_of("_ .-") + 1) == "id" || word == "row" ||
@@ -164,7 +168,7 @@ bool is_identifier_name(const std::string& name) {
          word == "unnamed: 0";
 }
 
-bool has_whole_numbers(const ValueCounts& counts) {
+bool has_only_integers(const ValueCounts& counts) {
   const auto end = counts.values.begin() + static_cast<std::ptrdiff_t>(counts.numbers);
   return counts.numbers > 0 && std::all_of(counts.values.begin(), end, [](const ValueCount& one) {
            return one.value.number() == std::floor(one.value.number());
@@ -172,29 +176,29 @@ bool has_whole_numbers(const ValueCounts& counts) {
 }
 
 bool has_measurements(const ValueCounts& counts) {
-  constexpr std::uint64_t kCodesMost = 30;  // Chromosomes are 1 to 22, X and Y.
+  constexpr std::uint64_t kMaxCodes = 30;  // Chromosomes are 1 to 22, X and Y.
   if (counts.numbers == 0 || counts.numbers < 10 * (counts.values.size() - counts.numbers)) {
     return false;
   }
-  std::uint64_t of_numbers = 0;
-  std::uint64_t of_words = 0;
+  std::uint64_t numeric_rows = 0;
+  std::uint64_t text_rows = 0;
   for (std::size_t n = 0; n < counts.values.size(); ++n) {
-    (n < counts.numbers ? of_numbers : of_words) += counts.values[n].rows;
+    (n < counts.numbers ? numeric_rows : text_rows) += counts.values[n].rows;
   }
-  // A word that is one code among others is not ten times rarer than these.
-  const bool are_strays = of_words > 0 && 10 * of_words * counts.numbers <= of_numbers;
-  return counts.numbers > kCodesMost || !has_whole_numbers(counts) || are_strays;
+  // A string that is a real category code would not be ten times rarer than the average number.
+  const bool are_typos = text_rows > 0 && 10 * text_rows * counts.numbers <= numeric_rows;
+  return counts.numbers > kMaxCodes || !has_only_integers(counts) || are_typos;
 }
 
-ColumnType type_of(const Column& column, const ValueCounts& counts) {
+ColumnType infer_column_type(const Column& column, const ValueCounts& counts) {
   const std::uint64_t rows = column.cells.size();
-  if (counts.values.empty() || (counts.values.size() == 1 && counts.gaps == 0)) {
+  if (counts.values.empty() || (counts.values.size() == 1 && counts.missing == 0)) {
     return ColumnType::kConstant;
   }
   if (counts.numbers == counts.values.size()) {
     return identifies_rows(column, counts) ? ColumnType::kIdentifier : ColumnType::kNumber;
   }
-  const std::vector<std::string_view> texts = texts_in(column, counts);
+  const std::vector<std::string_view> texts = distinct_text_prefixes(column, counts);
   if (has_dates(column, counts)) {
     return ColumnType::kDate;
   }
@@ -204,35 +208,35 @@ ColumnType type_of(const Column& column, const ValueCounts& counts) {
   }
   if (is_mostly_unique(counts, rows) ||
       (is_identifier_name(column.name) && counts.values.size() == rows)) {
-    return has_words(texts) ? ColumnType::kText : ColumnType::kIdentifier;
+    return looks_like_free_text(texts) ? ColumnType::kText : ColumnType::kIdentifier;
   }
   return ColumnType::kCategory;
 }
 
-ColumnSummary summary_of(const Column& column, const ValueCounts& counts, ColumnType type) {
+ColumnSummary summarize_column(const Column& column, const ValueCounts& counts, ColumnType type) {
   ColumnSummary summary = {.name = column.name,
                            .type = type,
-                           .gaps = counts.gaps,
+                           .missing = counts.missing,
                            .values = counts.values.size(),
-                           .least = {},
-                           .largest = {},
-                           .commonest = {}};
+                           .minimum = {},
+                           .maximum = {},
+                           .most_frequent = {}};
   if (counts.numbers > 0 &&
       (counts.numbers == counts.values.size() || type == ColumnType::kNumber)) {
-    summary.least = column.in_words(counts.values.front().value);
-    summary.largest = column.in_words(counts.values[counts.numbers - 1].value);
+    summary.minimum = column.format_cell(counts.values.front().value);
+    summary.maximum = column.format_cell(counts.values[counts.numbers - 1].value);
     summary.values = counts.numbers;
     if (counts.values.size() > counts.numbers) {
-      summary.stray = column.in_words(counts.values.back().value);
+      summary.invalid_example = column.format_cell(counts.values.back().value);
     }
     for (std::size_t n = counts.numbers; n < counts.values.size(); ++n) {
-      summary.gaps += counts.values[n].rows;
+      summary.missing += counts.values[n].rows;
     }
   } else if (type == ColumnType::kDate) {
     add_dates(column, counts, summary);
   }
-  if (summary.least.empty()) {
-    summary.commonest = commonest_of(column, counts);
+  if (summary.minimum.empty()) {
+    summary.most_frequent = most_frequent_values(column, counts);
   }
   return summary;
 }

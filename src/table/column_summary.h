@@ -1,4 +1,4 @@
-// What a column holds, by all of its rows.
+// Column type inference and summary statistics, computed from all rows.
 #pragma once
 
 #include <array>
@@ -13,71 +13,81 @@
 namespace gradmill::table {
 
 enum class ColumnType {
-  kNumber,      ///< Stray words among the numbers count as gaps.
-  kCategory,    ///< One of a few words, or numbers and words.
-  kDate,        ///< Dates, times, or both; stray words count as gaps.
-  kText,        ///< Sentences and names: hardly a row has that of another.
-  kIdentifier,  ///< Codes that hardly two rows have in common, or the number of the row.
-  kConstant,    ///< The same in all rows, or nothing at all.
+  kNumber,      ///< Numeric. Occasional non-numeric values are treated as missing.
+  kCategory,    ///< Categorical: repeated strings, possibly mixed with numbers.
+  kDate,        ///< Dates, times or timestamps. Occasional other values are treated as missing.
+  kText,        ///< Free text, such as sentences or names, that is unique in most rows.
+  kIdentifier,  ///< Row numbers, or IDs that are unique in most rows.
+  kConstant,    ///< The same value in every row, or missing in every row.
 };
 inline constexpr std::array<std::string_view, 6> kColumnTypeNames = {
     "number", "category", "date", "text", "identifier", "constant"};
 
-/// Whether a model can learn from such a column.
+/// Returns whether columns of this type are used as model features by default.
 [[nodiscard]] constexpr bool is_feature(ColumnType type) {
   return type == ColumnType::kNumber || type == ColumnType::kCategory || type == ColumnType::kDate;
 }
 
-/// How often a value is there, by what people write for it.
-struct ValueRows {
+/// A column value, formatted as a string, and the number of rows that contain it.
+struct ValueFrequency {
   std::string value;
   std::uint64_t rows = 0;
 };
 
+/// The type and summary statistics of a column, as shown to the user.
 struct ColumnSummary {
   std::string name;
   ColumnType type = ColumnType::kNumber;
-  std::uint64_t gaps = 0;    ///< Rows without a value.
-  std::uint64_t values = 0;  ///< Different ones.
-  std::string least;         ///< Of numbers and dates; else empty.
-  std::string largest;
-  std::vector<ValueRows> commonest;  ///< Of all others: the first, most rows first.
-  std::string stray{};  ///< A value among numbers or dates that is none, if there is any.
-  std::string_view date_format{};  ///< Of dates, as in date_text.h; a constant.
-  bool is_used = false;            ///< As a feature, or as what is to be learnt.
+  std::uint64_t missing = 0;  ///< Number of rows whose value is missing or treated as missing.
+  std::uint64_t values = 0;   ///< Number of distinct values.
+  std::string minimum;        ///< Minimum of a numeric or date column; empty for other columns.
+  std::string maximum;        ///< Maximum of a numeric or date column; empty for other columns.
+  /// The ten most frequent values, in descending frequency. Empty for numeric and date columns.
+  std::vector<ValueFrequency> most_frequent;
+  /// An example of an unparsable value in a numeric or date column; empty if all values parse.
+  std::string invalid_example{};
+  /// The strptime(3) format of a date column. Points to static storage.
+  std::string_view date_format{};
+  bool is_used = false;  ///< Whether training uses the column as a feature or a label.
 };
 
-/// What is kept of the counts of a column, which may be several times as large as its cells.
-struct ValueOutline {
-  std::uint64_t values = 0;   ///< Different ones.
-  std::uint64_t numbers = 0;  ///< Of those.
-  std::uint64_t gaps = 0;     ///< Rows without a value.
-  Cell first;                 ///< In the order of ValueCounts; a gap if there is no value.
-  Cell last;
-  bool has_whole_numbers = false;
-  Cell far;  ///< A number that, unless it is bent, leaves nothing of the others; else a gap.
+/// Fixed-size statistics of a column. They are kept instead of the full ValueCounts, which can be
+/// several times larger than the column itself.
+struct ValueStats {
+  std::uint64_t values = 0;   ///< Number of distinct values.
+  std::uint64_t numbers = 0;  ///< Number of distinct numeric values.
+  std::uint64_t missing = 0;  ///< Number of rows with a missing value.
+  Cell first;  ///< First value in sorted order (numbers, then strings); missing if there is none.
+  Cell last;   ///< Last value in sorted order; missing if there is none.
+  bool has_only_integers = false;
+  /// An outlier extreme enough to dominate standardisation; missing if there is none.
+  Cell outlier;
 };
 
-/// One of a few numbers that are more than so many `spans` of all others away from these, as codes
-/// for a gap are; else a gap. Of a few rows nothing follows.
-[[nodiscard]] Cell far_number(const ValueCounts& counts, double spans);
+/// Finds an extreme outlier, such as a sentinel like 999999, among the three smallest and three
+/// largest distinct numbers. Its distance from the remaining numbers must exceed `spans` times
+/// their range. Returns a missing cell if there is no outlier or too little data to decide.
+[[nodiscard]] Cell find_outlier(const ValueCounts& counts, double spans);
 
-[[nodiscard]] ValueOutline outline_of(const ValueCounts& counts);
+/// Reduces a column's value counts to fixed-size statistics.
+[[nodiscard]] ValueStats compute_value_stats(const ValueCounts& counts);
 
-/// Whether keys are called so: id, user_id, PassengerId, index, and the like.
+/// Returns whether `name` is typical of an ID column, such as id, user_id, PassengerId or index.
 [[nodiscard]] bool is_identifier_name(const std::string& name);
 
-/// Whether there are numbers, and none of them has a fraction.
-[[nodiscard]] bool has_whole_numbers(const ValueCounts& counts);
+/// Returns whether the column contains at least one number and all its numbers are integers.
+[[nodiscard]] bool has_only_integers(const ValueCounts& counts);
 
-/// Whether there are so many numbers that they measure something, and hardly any words.
+/// Returns whether the column's numbers look like measurements rather than category codes. Distinct
+/// numbers must outnumber distinct strings at least ten to one.
 [[nodiscard]] bool has_measurements(const ValueCounts& counts);
 
-/// The type that the column seems to have.
-[[nodiscard]] ColumnType type_of(const Column& column, const ValueCounts& counts);
+/// Infers a column's type from its name and value counts.
+[[nodiscard]] ColumnType infer_column_type(const Column& column, const ValueCounts& counts);
 
-[[nodiscard]] ColumnSummary summary_of(const Column& column,
-                                       const ValueCounts& counts,
-                                       ColumnType type);
+/// Computes the summary statistics of `column`, interpreted as having the given type.
+[[nodiscard]] ColumnSummary summarize_column(const Column& column,
+                                             const ValueCounts& counts,
+                                             ColumnType type);
 
 }  // namespace gradmill::table

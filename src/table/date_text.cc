@@ -11,7 +11,7 @@
 namespace gradmill::table {
 namespace {
 
-// With the time behind it, if there is one. The first that fits all texts is taken.
+// Each date format is combined with each time suffix. On a tie, the earlier format wins.
 constexpr auto kDates = std::to_array<std::string_view>({"%Y-%m-%d",
                                                          "%Y/%m/%d",
                                                          "%d.%m.%Y",
@@ -51,7 +51,7 @@ const std::vector<std::string>& formats() {
   return all;
 }
 
-/// Takes a fraction of the seconds, which strptime() does not know, out of the text.
+/// Removes fractional seconds, which strptime() cannot parse, from `text` and returns them.
 double cut_fraction(std::string& text) {
   const std::size_t point = text.rfind('.');
   const std::size_t colon = text.rfind(':', point);
@@ -70,8 +70,8 @@ double cut_fraction(std::string& text) {
 
 }  // namespace
 
-std::optional<double> seconds_of(std::string_view text, std::string_view format) {
-  constexpr int kFirstYear = 1000;  // Else 1.2.3 were a date.
+std::optional<double> parse_date_seconds(std::string_view text, std::string_view format) {
+  constexpr int kFirstYear = 1000;  // Keeps version numbers such as 1.2.3 from parsing as dates.
   std::string spelled(text);
   const double fraction = cut_fraction(spelled);
   std::tm parts{};
@@ -85,20 +85,20 @@ std::optional<double> seconds_of(std::string_view text, std::string_view format)
   return static_cast<double>(::timegm(&parts) - offset) + fraction;
 }
 
-std::optional<std::string_view> date_format_of(std::span<const std::string_view> texts) {
+std::optional<std::string_view> detect_date_format(std::span<const std::string_view> texts) {
   constexpr std::size_t kLongest = 40;
-  constexpr std::size_t kMisfitsMost = 16;  // Each format is tried on so many of any column.
-  std::size_t too_many = 1 + std::min((texts.size() + 10) / 20, kMisfitsMost);
+  constexpr std::size_t kMaxMismatches = 16;  // Bounds the work per format on non-date columns.
+  std::size_t too_many = 1 + std::min((texts.size() + 10) / 20, kMaxMismatches);
   std::optional<std::string_view> best;
   for (const std::string& format : formats()) {
-    std::size_t misfits = 0;
-    for (std::size_t n = 0; n < texts.size() && misfits < too_many; ++n) {
+    std::size_t mismatches = 0;
+    for (std::size_t n = 0; n < texts.size() && mismatches < too_many; ++n) {
       const bool may_be = texts[n].size() <= kLongest && std::ranges::any_of(texts[n], is_digit);
-      misfits += may_be && seconds_of(texts[n], format) ? 0U : 1U;
+      mismatches += may_be && parse_date_seconds(texts[n], format) ? 0U : 1U;
     }
-    if (misfits < too_many && !texts.empty()) {
+    if (mismatches < too_many && !texts.empty()) {
       best = format;
-      too_many = misfits;
+      too_many = mismatches;
     }
   }
   return best;

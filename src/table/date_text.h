@@ -1,4 +1,4 @@
-// Dates and times, as people write them.
+// Detects and parses date and time formats.
 #pragma once
 
 #include <optional>
@@ -8,13 +8,15 @@
 
 namespace gradmill::table {
 
-/// The format, in terms of strptime(3), that most of the different texts have, if that is all but a
-/// few, such as 0000-00-00 or "unknown"; else they are no dates or times. Of 03/04/2024 alone
-/// nobody knows the month: it counts as the first.
-[[nodiscard]] std::optional<std::string_view> date_format_of(
+/// Returns the strptime(3) format that matches the most of the distinct strings `texts`, or nullopt
+/// if no format matches nearly all of them. A few mismatches, such as 0000-00-00 or "unknown", are
+/// tolerated. If all dates are ambiguous, like 03/04/2024, the month is assumed to come first.
+[[nodiscard]] std::optional<std::string_view> detect_date_format(
     std::span<const std::string_view> texts);
 
-/// What the text in this format means, in seconds since 1970 in UTC; a time alone since midnight.
-[[nodiscard]] std::optional<double> seconds_of(std::string_view text, std::string_view format);
+/// Parses `text` with a strptime(3) format. Returns seconds since the Unix epoch (UTC), or since
+/// midnight for a time without a date. Returns nullopt if the text does not match.
+[[nodiscard]] std::optional<double> parse_date_seconds(std::string_view text,
+                                                       std::string_view format);
 
 }  // namespace gradmill::table

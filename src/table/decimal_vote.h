@@ -1,4 +1,4 @@
-// Which decimal sign the numbers of a file have.
+// Detects a file's decimal separator (point or comma) by majority vote over its fields.
 #pragma once
 
 #include <array>
@@ -11,62 +11,76 @@
 
 namespace gradmill::table {
 
-/// Of fractions with up to three places a tenth have fewer. Far fewer are slips.
-inline constexpr std::int64_t kUnsureOfSlip = 30;
+/// Numbers with an unambiguous decimal separator (2,5) are treated as typos if ambiguous numbers
+/// (7.492) outnumber them by more than this factor. In consistent data rounded to three decimal
+/// places, about one number in ten has fewer places and is therefore unambiguous.
+inline constexpr std::int64_t kAmbiguousPerTypo = 30;
 
-/// What a field says about the decimal sign. 1.234 and 1,234 are unsure: numbers with either.
-enum class Vote : std::uint8_t { kWhole, kPoint, kUnsurePoint, kComma, kUnsureComma, kWord, kGap };
+/// The evidence that one field provides about the decimal separator. 1.234 and 1,234 are ambiguous
+/// because the point or comma could also be a thousands separator.
+enum class Vote : std::uint8_t {
+  kInteger,
+  kPoint,
+  kAmbiguousPoint,
+  kComma,
+  kAmbiguousComma,
+  kText,
+  kMissing
+};
 
+/// Classifies a field by the decimal separators with which it parses as a number.
 [[nodiscard]] Vote vote_of(std::string_view field);
 
-/// How many fields of a column say each. Whole numbers need not be counted.
+/// Counts the decimal separator votes of one column. Callers may skip integer fields.
 class Votes {
  public:
   std::int64_t operator[](Vote vote) const { return counts_[static_cast<std::size_t>(vote)]; }
 
-  /// Counts a field that says `vote`, or takes it back if `times` is -1.
+  /// Records the vote of `field` if `times` is 1, or retracts it if `times` is -1.
   void add(Vote vote, std::string_view field, std::int64_t times) {
     counts_[static_cast<std::size_t>(vote)] += times;
     three_places_ += vote == Vote::kComma && has_three_places(field) ? times : 0;
     grouped_ += (vote == Vote::kComma || vote == Vote::kPoint) && has_groups(field) ? times : 0;
   }
-  /// Sure commas with as many digits behind them as the unsure ones have: 0,068.
+  /// Returns the number of fields with an unambiguous decimal comma and three decimals, like 0,068.
   [[nodiscard]] std::int64_t three_places() const { return three_places_; }
 
-  /// Whether the few fields that say `sure` are slips among many that say `unsure`, as 2,5 is among
-  /// numbers like 7.492. With groups of digits, as in 1.200.000, they are the column's largest.
-  [[nodiscard]] bool are_slips(Vote sure, Vote unsure) const;
+  /// Returns whether the votes of kind `certain` are so rare compared with those of kind
+  /// `ambiguous` that they are probably typos, like one 2,5 among many numbers such as 7.492.
+  /// Returns false if any field has several separators (1.200.000), which shows that digits really
+  /// are grouped.
+  [[nodiscard]] bool are_typos(Vote certain, Vote ambiguous) const;
 
-  /// Whether half of so many fields are numbers, gaps and a name aside. Other columns say nothing
-  /// of the decimal sign: "1,2" in a remark is no fraction.
-  [[nodiscard]] bool are_of_numbers(std::size_t rows) const;
+  /// Returns whether at least half of the column's `rows` fields are numeric, ignoring missing
+  /// values and a header. Only such columns vote, since "1,2" in free text is not a decimal.
+  [[nodiscard]] bool is_numeric_column(std::size_t rows) const;
 
  private:
   [[nodiscard]] static bool has_three_places(std::string_view field);
   [[nodiscard]] static bool has_groups(std::string_view field);
 
-  std::array<std::int64_t, static_cast<std::size_t>(Vote::kGap) + 1> counts_{};
+  std::array<std::int64_t, static_cast<std::size_t>(Vote::kMissing) + 1> counts_{};
   std::int64_t three_places_ = 0;
   std::int64_t grouped_ = 0;
 };
 
-/// The sign of most numbers that show one, in columns of numbers: a point, or a comma.
-[[nodiscard]] std::optional<char> decimal_by(std::span<const Votes> columns,
-                                             std::size_t rows,
-                                             char delimiter);
+/// Returns the decimal separator, '.' or ',', that wins the vote of the numeric columns, or nullopt
+/// if no field is decisive. `delimiter` is the file's field delimiter.
+[[nodiscard]] std::optional<char> winning_decimal_separator(std::span<const Votes> columns,
+                                                            std::size_t rows,
+                                                            char delimiter);
 
-/// How many cells the other sign must mend to be worth it: the numbers that only decimal_by()
-/// reads, and as many as are slips among those that would change. Nothing unless more would be
-/// others, or numbers at all, with the other sign: whoever knows what they should be then has no
-/// choice to make.
-[[nodiscard]] std::optional<std::size_t> cost_of_other_decimal(std::span<const Votes> columns,
-                                                               std::size_t rows,
-                                                               char delimiter);
+/// Returns how many cells must become more plausible to justify overriding the detected decimal
+/// separator: the number of cells that support it, plus an allowance for typos. Returns nullopt if
+/// the evidence is too strong for the other separator to be an option.
+[[nodiscard]] std::optional<std::size_t> cost_to_override_decimal(std::span<const Votes> columns,
+                                                                  std::size_t rows,
+                                                                  char delimiter);
 
-/// A sentence for people if a few numbers alone make many others a thousand times larger or
-/// smaller than they would be without them; else empty.
-[[nodiscard]] std::string doubt_about_decimal(std::span<const Votes> columns,
-                                              std::size_t rows,
-                                              char delimiter);
+/// Returns a warning if a few fields decided the decimal separator and thereby changed many other
+/// numbers by a factor of 1000. Returns an empty string otherwise.
+[[nodiscard]] std::string decimal_separator_warning(std::span<const Votes> columns,
+                                                    std::size_t rows,
+                                                    char delimiter);
 
 }  // namespace gradmill::table

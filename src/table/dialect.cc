@@ -11,19 +11,19 @@
 namespace gradmill::table {
 namespace {
 
-constexpr std::size_t kRowsLookedAt = 200;
+constexpr std::size_t kSampleRows = 200;
 
 bool is_blank(char byte) { return byte == ' ' || byte == '\t'; }
 bool ends_row(char byte) { return byte == '\n' || byte == '\r'; }
 
-/// Skips blanks that are no delimiter.
+/// Skips spaces and tabs, except for tabs that delimit fields.
 void skip_blanks(const char*& at, const char* end, const Dialect& dialect) {
   while (at != end && is_blank(*at) && (*at != dialect.delimiter || dialect.delimiter == ' ')) {
     ++at;
   }
 }
 
-/// Skips what ends a field, once its last character is behind `at`.
+/// Consumes the terminator of a field. `at` must point just past the field's last character.
 FieldEnd skip_end(const char*& at, const char* end, const Dialect& dialect) {
   const char* const before = at;
   skip_blanks(at, end, dialect);
@@ -36,7 +36,7 @@ FieldEnd skip_end(const char*& at, const char* end, const Dialect& dialect) {
   }
   if (*at == '\r') {
     if (at + 1 == end) {
-      return FieldEnd::kText;  // Perhaps amid a CRLF.
+      return FieldEnd::kText;  // The buffer may end in the middle of a CRLF.
     }
     at += at[1] == '\n' ? 2 : 1;
     return FieldEnd::kRow;
@@ -48,7 +48,7 @@ FieldEnd skip_end(const char*& at, const char* end, const Dialect& dialect) {
   return dialect.delimiter == ' ' && at != before ? FieldEnd::kDelimiter : FieldEnd::kText;
 }
 
-/// Where a field without quotes ends, with the blanks behind it.
+/// Returns the end of an unquoted field, including trailing whitespace.
 const char* end_of_plain(const char* at, const char* end, const Dialect& dialect) {
   const bool by_blanks = dialect.delimiter == ' ';
   while (at != end && !ends_row(*at) && *at != dialect.delimiter && !(by_blanks && *at == '\t')) {
@@ -57,7 +57,7 @@ const char* end_of_plain(const char* at, const char* end, const Dialect& dialect
   return at;
 }
 
-/// Reads what is in quotes, of which the first is behind `at`. Nothing if no quote ends it.
+/// Reads a quoted field from just past its opening quote. Returns nullopt if it is unterminated.
 std::optional<std::string_view> read_quoted(const char*& at,
                                             const char* end,
                                             const Dialect& dialect,
@@ -70,7 +70,7 @@ std::optional<std::string_view> read_quoted(const char*& at,
     if (quote == end) {
       return std::nullopt;
     }
-    // Between blanks a backslash escapes a quote, as R's write.table has it.
+    // In space-delimited files a backslash escapes a quote, as in R's write.table.
     if (dialect.delimiter == ' ' && quote[-1] == '\\') {
       unquoted.append(copied, quote - 1) += '"';
       at = copied = quote + 1;
@@ -88,9 +88,9 @@ std::optional<std::string_view> read_quoted(const char*& at,
   }
 }
 
-/// The first rows without the comments among them.
+/// Returns the first rows of `sample`, excluding comment lines.
 std::vector<Fields> sample_rows(std::string_view sample, const Dialect& dialect) {
-  std::vector<Fields> rows = first_rows(sample, dialect, kRowsLookedAt);
+  std::vector<Fields> rows = first_rows(sample, dialect, kSampleRows);
   const auto is_comment = [](const Fields& row) {
     return row[0] == "#" || row[0].starts_with("# ");
   };
@@ -98,7 +98,7 @@ std::vector<Fields> sample_rows(std::string_view sample, const Dialect& dialect)
   return rows;
 }
 
-std::size_t commonest_width(const std::vector<Fields>& rows) {
+std::size_t most_common_width(const std::vector<Fields>& rows) {
   std::map<std::size_t, std::size_t> counts;
   std::size_t width = 1;
   for (const Fields& row : rows) {
@@ -108,10 +108,11 @@ std::size_t commonest_width(const std::vector<Fields>& rows) {
   return width;
 }
 
-/// How much a field looks like a value, from 0 to 1. A wrong delimiter leaves the right one in the
-/// fields, and quotes: of 3,5;2,1 commas make as even rows as semicolons do.
+/// Scores from 0 to 1 how much a field looks like a value. Splitting on the wrong delimiter leaves
+/// quotes and the real delimiter inside fields. Row widths alone are not enough: lines like 3,5;2,1
+/// split as consistently on commas as on semicolons.
 double plausibility_of(const std::string& field) {
-  if (spells_number(field) && field.back() != ',' && field.front() != ',') {
+  if (is_numeric_field(field) && field.back() != ',' && field.front() != ',') {
     return 1;
   }
   if (field.find('"') != std::string::npos) {
@@ -120,24 +121,26 @@ double plausibility_of(const std::string& field) {
   return field.find_first_of(",;\t|") == std::string::npos ? 0.75 : 0.25;
 }
 
-/// How well a delimiter cuts the rows of a text.
-struct Cut {
-  double evenness = 0;      ///< The share of rows of the usual width; 0 if that is one field.
-  double plausibility = 0;  ///< The mean of the fields.
+/// Measures how well a candidate delimiter splits a sample.
+struct SplitScore {
+  /// Fraction of rows with the most common width; 0 if that width is 1.
+  double consistency = 0;
+  double plausibility = 0;  ///< Mean plausibility score of the fields.
 
-  /// A single row that differs may be the header, which says more than others.
-  [[nodiscard]] double worth() const {
-    return evenness + plausibility + (evenness == 1 ? 0.25 : 0);
+  /// Returns the combined score. Perfect consistency earns a bonus, because a single mismatched row
+  /// may be the header, which is stronger evidence than a data row.
+  [[nodiscard]] double total() const {
+    return consistency + plausibility + (consistency == 1 ? 0.25 : 0);
   }
 };
 
-Cut cut_of(std::string_view sample, char delimiter) {
+SplitScore score_split(std::string_view sample, char delimiter) {
   const std::vector<Fields> rows = sample_rows(sample, {delimiter});
-  const std::size_t width = commonest_width(rows);
+  const std::size_t width = most_common_width(rows);
   if (width == 1) {
     return {};
   }
-  // R names all columns but that of the names of rows.
+  // R omits the row name column from the header.
   const bool has_row_names = rows[0].size() + 1 == width &&
                              (width > 2 || sample.starts_with('"')) &&
                              plausibility_of(rows[0][0]) > 0.5;
@@ -151,33 +154,33 @@ Cut cut_of(std::string_view sample, char delimiter) {
       ++fields;
     }
   }
-  // What a header of one field lacks stands within the values.
+  // A character that does not split the header is probably part of the values.
   const bool is_in_values = rows[0].size() == 1 && !has_row_names;
   return {even / static_cast<double>(rows.size()), plausible / fields / (is_in_values ? 2 : 1)};
 }
 
-/// Whether a single name stands above numbers with decimal commas, as a spreadsheet writes one
-/// column. Rows that count 1, 2, 3 before their commas have the names that R gives them.
+/// Returns whether the sample is one named column of numbers with decimal commas, as exported by a
+/// spreadsheet. If the parts before the commas count 1, 2, 3, they are R row names instead.
 bool is_column_of_fractions(std::string_view sample) {
   const std::vector<Fields> whole = sample_rows(sample, {';'});
-  const std::vector<Fields> cut = sample_rows(sample, {','});
+  const std::vector<Fields> split = sample_rows(sample, {','});
   const bool has_quoted_row_names = sample.find("\",") != std::string_view::npos;
-  if (whole.size() != cut.size() || has_quoted_row_names) {
+  if (whole.size() != split.size() || has_quoted_row_names) {
     return false;
   }
   std::size_t first = 0;
-  for (; first < whole.size() && !spells_number(whole[first][0]); ++first) {
-    if (cut[first].size() > 1) {
-      return false;  // Several names, perhaps below a title.
+  for (; first < whole.size() && !is_numeric_field(whole[first][0]); ++first) {
+    if (split[first].size() > 1) {
+      return false;  // The header, possibly below a title, has several columns.
     }
   }
   std::size_t fractions = 0;
   std::size_t counted = 0;
   for (std::size_t n = first; n < whole.size(); ++n) {
     const Vote vote =
-        whole[n].size() == 1 && cut[n].size() > 1 ? vote_of(whole[n][0]) : Vote::kWord;
-    fractions += vote == Vote::kComma || vote == Vote::kUnsureComma ? 1 : 0;
-    counted += cut[n][0] == std::to_string(n) ? 1 : 0;
+        whole[n].size() == 1 && split[n].size() > 1 ? vote_of(whole[n][0]) : Vote::kText;
+    fractions += vote == Vote::kComma || vote == Vote::kAmbiguousComma ? 1 : 0;
+    counted += split[n][0] == std::to_string(n) ? 1 : 0;
   }
   return first > 0 && 4 * fractions >= whole.size() &&
          counted < std::max<std::size_t>(whole.size() - 1, 2);
@@ -218,25 +221,25 @@ FieldEnd read_field(const char*& at,
     return FieldEnd::kText;
   }
   field = *quoted;
-  const char* const behind = at;
+  const char* const after = at;
   const FieldEnd how = skip_end(at, end, dialect);
   if (how != FieldEnd::kText || at == end || *at == '\r') {
     return how;
   }
-  // What stands behind the quotes belongs to the field, as other readers have it.
-  at = end_of_plain(behind, end, dialect);
-  unquoted = std::string(field).append(behind, at);
+  // Like other CSV readers, keep any text after the closing quote as part of the field.
+  at = end_of_plain(after, end, dialect);
+  unquoted = std::string(field).append(after, at);
   field = unquoted;
   return skip_end(at, end, dialect);
 }
 
-bool ends_in_quotes(std::string_view written, const Dialect& dialect) {
-  const char* at = written.data() + written.find('"') + 1;
-  const char* const end = written.data() + written.size();
+bool ends_in_quotes(std::string_view raw, const Dialect& dialect) {
+  const char* at = raw.data() + raw.find('"') + 1;
+  const char* const end = raw.data() + raw.size();
   std::string unquoted;
-  const std::string behind = {' ', '\t', '\r', '\n', '\x1A', dialect.delimiter};
+  const std::string after = {' ', '\t', '\r', '\n', '\x1A', dialect.delimiter};
   return read_quoted(at, end, dialect, unquoted) &&
-         std::string_view(at, end).find_first_not_of(behind) == std::string_view::npos;
+         std::string_view(at, end).find_first_not_of(after) == std::string_view::npos;
 }
 
 Fields take_row(std::string_view& text, const Dialect& dialect) {
@@ -273,51 +276,51 @@ std::vector<Fields> first_rows(std::string_view text, const Dialect& dialect, st
   return all;
 }
 
-Dialect dialect_of(std::string_view sample, std::optional<char> delimiter) {
+Dialect detect_dialect(std::string_view sample, std::optional<char> delimiter) {
   if (delimiter) {
     return {*delimiter};
   }
   Dialect dialect;
-  Cut best;
+  SplitScore best;
   for (const char candidate : {',', ';', '\t', '|', ' '}) {
-    // Blanks stand within texts and dates, too, so that they count only where nothing else fits.
+    // Spaces also occur inside text and dates, so use them only if no other delimiter fits.
     const bool is_last_resort = candidate == ' ';
     if (sample.find(candidate) == std::string_view::npos ||
-        (is_last_resort && best.evenness == 1 && best.plausibility > 0.5)) {
+        (is_last_resort && best.consistency == 1 && best.plausibility > 0.5)) {
       continue;
     }
-    const Cut cut = cut_of(sample, candidate);
+    const SplitScore split = score_split(sample, candidate);
     const bool is_clear =
-        cut.plausibility > best.plausibility || cut.evenness > best.evenness + 0.4;
-    if (cut.worth() > best.worth() && (!is_last_resort || is_clear)) {
+        split.plausibility > best.plausibility || split.consistency > best.consistency + 0.4;
+    if (split.total() > best.total() && (!is_last_resort || is_clear)) {
       dialect.delimiter = candidate;
-      best = cut;
+      best = split;
     }
   }
-  // A semicolon cuts no row of one column, and goes with decimal commas.
+  // For a single column, ';' leaves rows unsplit and makes the decimal comma the default.
   return dialect.delimiter == ',' && is_column_of_fractions(sample) ? Dialect{';'} : dialect;
 }
 
-std::vector<bool> number_columns(std::string_view sample, char delimiter) {
+std::vector<bool> numeric_columns(std::string_view sample, char delimiter) {
   const std::vector<Fields> rows = sample_rows(sample, {delimiter});
   std::vector<bool> are_numbers;
   for (const Votes& votes : votes_in(rows)) {
-    are_numbers.push_back(votes.are_of_numbers(rows.size()));
+    are_numbers.push_back(votes.is_numeric_column(rows.size()));
   }
   return are_numbers;
 }
 
-std::optional<char> decimal_of(std::string_view sample, char delimiter) {
+std::optional<char> detect_decimal_separator(std::string_view sample, char delimiter) {
   if (sample.find('.') == std::string_view::npos &&
       sample.find(delimiter == ',' ? '"' : ',') == std::string_view::npos) {
     return std::nullopt;
   }
   const std::vector<Fields> rows = sample_rows(sample, {delimiter});
-  return decimal_by(votes_in(rows), rows.size(), delimiter);
+  return winning_decimal_separator(votes_in(rows), rows.size(), delimiter);
 }
 
-std::size_t usual_width(std::string_view sample, const Dialect& dialect) {
-  return commonest_width(sample_rows(sample, dialect));
+std::size_t detect_column_count(std::string_view sample, const Dialect& dialect) {
+  return most_common_width(sample_rows(sample, dialect));
 }
 
 }  // namespace gradmill::table

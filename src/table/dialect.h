@@ -1,4 +1,4 @@
-// How a text spells a table: CSV and its kin.
+// Dialect detection and field splitting for CSV and other delimited text.
 #pragma once
 
 #include <cstddef>
@@ -11,55 +11,59 @@ namespace gradmill::table {
 
 inline constexpr std::size_t kColumnsMax = 100'000;
 
-/// A row as it is written, without its quotes.
+/// The text fields of one row, with quoting removed.
 using Fields = std::vector<std::string>;
 
 struct Dialect {
-  char delimiter = ',';  ///< A blank stands for any number of blanks and tabs.
+  char delimiter = ',';  ///< Field delimiter. A space means any run of spaces and tabs.
 
   friend bool operator==(const Dialect&, const Dialect&) = default;
 };
 
-/// The dialect of a text, by its first rows, of which the last may be cut off. The delimiter is
-/// what cuts rows into equally many fields that look like values, unless it is given.
-[[nodiscard]] Dialect dialect_of(std::string_view sample, std::optional<char> delimiter = {});
+/// Detects the dialect from `sample`, the start of a file, which may end mid-row. Unless
+/// `delimiter` is given, picks the delimiter that best yields equally wide rows of plausible
+/// values.
+[[nodiscard]] Dialect detect_dialect(std::string_view sample, std::optional<char> delimiter = {});
 
-/// For each column, whether half of its fields in the first rows are numbers, gaps aside.
-/// Others say nothing of the decimal sign: "1,2" in a remark is no fraction.
-[[nodiscard]] std::vector<bool> number_columns(std::string_view sample, char delimiter);
+/// Returns, for each column, whether at least half of its non-missing fields in the first rows of
+/// `sample` are numeric. Only these columns are used to detect the decimal separator.
+[[nodiscard]] std::vector<bool> numeric_columns(std::string_view sample, char delimiter);
 
-/// The decimal sign of most numbers in number_columns() that show one: a point, or a comma.
-[[nodiscard]] std::optional<char> decimal_of(std::string_view sample, char delimiter);
+/// Detects the decimal separator, '.' or ',', from the numeric columns in the first rows of
+/// `sample`. Returns nullopt if no field is decisive.
+[[nodiscard]] std::optional<char> detect_decimal_separator(std::string_view sample, char delimiter);
 
-/// The number of fields that most of the first rows have, 1 at least.
-[[nodiscard]] std::size_t usual_width(std::string_view sample, const Dialect& dialect);
+/// Returns the most common number of fields in the first rows of `sample`, and at least 1.
+[[nodiscard]] std::size_t detect_column_count(std::string_view sample, const Dialect& dialect);
 
-/// What ended a field.
+/// The terminator that read_field() found after a field.
 enum class FieldEnd {
   kDelimiter,
   kRow,
-  kText,  ///< The text ends before the field does: it goes on with the next piece.
+  kText,  ///< The buffer ended mid-field; the caller must retry with more input.
 };
 
-/// Reads the field at `at`, by RFC 4180: in quotes it may hold delimiters and ends of lines, and
-/// two quotes for one. Blanks around it do not count. Leaves `at` behind its end, and in `field` a
-/// view of the text, or of `unquoted` where that had to be changed. A row ends with LF, CRLF or CR.
+/// Reads the RFC 4180 field that starts at `at` and advances `at` past its terminator.
+///
+/// A quoted field may contain delimiters, line breaks and doubled quotes. Surrounding whitespace is
+/// ignored, and rows end with LF, CRLF or CR. `field` is set to a view of the input, or of the
+/// scratch buffer `unquoted` if the field had to be unescaped.
 FieldEnd read_field(const char*& at,
                     const char* end,
                     const Dialect& dialect,
                     std::string& unquoted,
                     std::string_view& field);
 
-/// Whether nothing of a field in quotes stands behind the one that closes them. `written` is what
-/// read_field() has read.
-[[nodiscard]] bool ends_in_quotes(std::string_view written, const Dialect& dialect);
+/// Returns whether a quoted field ends at its closing quote, unlike the malformed `"a"b`. `raw`
+/// is the raw text that read_field() consumed.
+[[nodiscard]] bool ends_in_quotes(std::string_view raw, const Dialect& dialect);
 
-/// Takes the first row that is not blank off the text; empty if there is no whole one. It has at
-/// most one field more than kColumnsMax.
+/// Removes the first non-blank row from `text` and returns its fields, at most kColumnsMax + 1.
+/// Returns no fields and leaves `text` unchanged if it contains no complete row.
 [[nodiscard]] Fields take_row(std::string_view& text, const Dialect& dialect);
 
-/// The fields of the first rows of the text, `rows` at most; what is cut off at its end is left
-/// out, and so are blank lines.
+/// Parses up to `rows` rows from the start of `text`, skipping blank lines and an incomplete last
+/// row.
 [[nodiscard]] std::vector<Fields> first_rows(std::string_view text,
                                              const Dialect& dialect,
                                              std::size_t rows);

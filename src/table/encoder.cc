@@ -16,42 +16,43 @@
 namespace gradmill::table {
 namespace {
 
-std::size_t features_of(const NumberInput& input) {
-  return 1 + (input.has_gaps ? 1 : 0) + (input.edges.empty() ? 0 : input.edges.size() - 1) +
-         2 * input.periods.size();
+std::size_t features_of(const NumericInput& input) {
+  return 1 + (input.has_missing_indicator ? 1 : 0) +
+         (input.edges.empty() ? 0 : input.edges.size() - 1) + 2 * input.periods.size();
 }
 
-std::size_t features_of(const CategoryInput& input) {
+std::size_t features_of(const CategoricalInput& input) {
   const bool is_pair = input.values.size() == 2 && !input.has_others;
   return is_pair ? 1 : input.values.size() + (input.has_others ? 1 : 0);
 }
 
-constexpr double kBent = 3;
-constexpr double kFloatStep = 1e-7;  // What a float tells apart from 1.
+constexpr double kClipLimit = 3;
+constexpr double kFloatStep = 1e-7;  // Approximately the machine epsilon of float.
 
-double bent(double z) {
-  constexpr double kFlat = 1e9;  // The curve is flat from here on, and squares do not overflow.
+double smooth_clip(double z) {
+  constexpr double kFlat = 1e9;  // The curve has saturated here; clamping prevents overflow.
   z = std::clamp(z, -kFlat, kFlat);
-  return z / std::sqrt(1 + z / kBent * (z / kBent));
+  return z / std::sqrt(1 + z / kClipLimit * (z / kClipLimit));
 }
 
-double unbent(double feature) {
-  return feature / std::sqrt(std::max(kFloatStep, 1 - feature / kBent * (feature / kBent)));
+double inverse_smooth_clip(double feature) {
+  return feature /
+         std::sqrt(std::max(kFloatStep, 1 - feature / kClipLimit * (feature / kClipLimit)));
 }
 
 /// Writes the features of a number to `to`.
-[[gnu::always_inline]] inline void write(const NumberInput& input,
+[[gnu::always_inline]] inline void write(const NumericInput& input,
                                          std::optional<double> value,
                                          float* to) {
-  const double x = value ? *value : *input.middle;
+  const double x = value ? *value : *input.median;
   const double z = (x - input.mean) / input.deviation;
-  *to++ = static_cast<float>(input.is_bent ? bent(z) : z);
-  if (input.has_gaps) {
+  *to++ = static_cast<float>(input.is_clipped ? smooth_clip(z) : z);
+  if (input.has_missing_indicator) {
     *to++ = value ? 0.0F : 1.0F;
   }
   for (std::size_t n = 0; n + 1 < input.edges.size(); ++n) {
-    const double share = (x - input.edges[n]) / (input.edges[n + 1] - input.edges[n]);
-    *to++ = static_cast<float>(std::clamp(share, 0.0, 1.0) - 0.5);
+    const double fraction = (x - input.edges[n]) / (input.edges[n + 1] - input.edges[n]);
+    *to++ = static_cast<float>(std::clamp(fraction, 0.0, 1.0) - 0.5);
   }
   for (const double period : input.periods) {
     for (const double turns : {x / period, x / period + 0.25}) {
@@ -60,84 +61,93 @@ double unbent(double feature) {
   }
 }
 
-/// Writes the features of the value at this place among the input's; of others without one.
-void write(const CategoryInput& input, std::optional<std::size_t> place, float* to) {
+/// Writes the features of a category to `to`. nullopt means a rare, unseen or missing value.
+void write(const CategoricalInput& input, std::optional<std::size_t> index, float* to) {
   const std::size_t features = features_of(input);
   if (input.values.size() == 2 && !input.has_others) {
-    *to = !place ? 0.0F : *place == 0 ? -1.0F : 1.0F;
+    *to = !index ? 0.0F : *index == 0 ? -1.0F : 1.0F;
     return;
   }
   std::fill_n(to, features, 0.0F);
-  if (place) {
-    to[*place] = 1;
+  if (index) {
+    to[*index] = 1;
   } else if (input.has_others) {
     to[features - 1] = 1;
   }
 }
 
-/// What it takes to read the cells of a column, and to name it.
+/// A column's name, for messages, and the string pool that its cells refer to.
 struct CellSource {
   const std::string& name;
   const TextPool& texts;
 };
 
-Error unfit(const CellSource& column, Cell cell, std::uint32_t row, const std::string& wanted) {
+Error encoding_error(const CellSource& column,
+                     Cell cell,
+                     std::uint32_t row,
+                     const std::string& expected) {
   return invalid_input(
       "column " + formats::in_quotes(column.name) + " has " +
-      (cell.is_gap() ? "no value" : formats::in_quotes(column.texts.in_words(cell))) + " in row " +
-      std::to_string(row + 1) + "; the model takes " + wanted + " there");
+      (cell.is_missing() ? "no value" : formats::in_quotes(column.texts.format_cell(cell))) +
+      " in row " + std::to_string(row + 1) + "; the model expects " + expected);
 }
 
-/// As value_for(), of a cell that has no number which the input takes.
-std::optional<double> value_for_odd(const NumberInput& input,
-                                    const CellSource& column,
-                                    Cell cell,
-                                    std::uint32_t row) {
+/// Slow path of value_for() for dates, text, missing values and out-of-range numbers.
+std::optional<double> value_for_slow(const NumericInput& input,
+                                     const CellSource& column,
+                                     Cell cell,
+                                     std::uint32_t row) {
   if (cell.is_number()) {
-    throw unfit(column, cell, row, "numbers up to 3.4e38");
+    throw encoding_error(column, cell, row, "numbers up to 3.4e38");
   }
   const bool is_date = !input.date_format.empty();
   const std::optional<double> seconds =
-      cell.is_text() && is_date ? seconds_of(column.texts[cell.text()], input.date_format)
+      cell.is_text() && is_date ? parse_date_seconds(column.texts[cell.text()], input.date_format)
                                 : std::nullopt;
-  if (!seconds && (!input.middle ||
-                   (cell.is_text() && !input.takes_for_gap(column.texts.beginning(cell.text()))))) {
-    throw unfit(column, cell, row, is_date ? "dates as " + input.date_format : "numbers");
+  if (!seconds && (!input.median || (cell.is_text() &&
+                                     !input.treats_as_missing(column.texts.prefix(cell.text()))))) {
+    throw encoding_error(
+        column, cell, row, is_date ? "dates in the format " + input.date_format : "numbers");
   }
   return seconds;
 }
 
-/// The number in a cell; nothing for a gap. The row is for messages.
-[[gnu::always_inline]] inline std::optional<double> value_for(const NumberInput& input,
+/// Returns the cell's numeric value, or nullopt if it is missing. `row` is used in error messages.
+[[gnu::always_inline]] inline std::optional<double> value_for(const NumericInput& input,
                                                               const CellSource& column,
                                                               Cell cell,
                                                               std::uint32_t row) {
-  return cell.is_number() && input.takes(cell.number()) ? cell.number()
-                                                        : value_for_odd(input, column, cell, row);
+  return cell.is_number() && input.can_encode(cell.number())
+             ? cell.number()
+             : value_for_slow(input, column, cell, row);
 }
 
-/// The place of a cell among the values; nothing for others.
-std::optional<std::size_t> value_for(const CategoryInput& input,
+/// Returns the cell's category index, or nullopt if it is not a known category.
+std::optional<std::size_t> value_for(const CategoricalInput& input,
                                      const CellSource& column,
                                      Cell cell,
                                      std::uint32_t /*row*/) {
-  const std::string text = column.texts.in_words(cell);
+  const std::string text = column.texts.format_cell(cell);
   const auto found = std::lower_bound(input.values.begin(), input.values.end(), text);
   return found != input.values.end() && *found == text
              ? std::optional(static_cast<std::size_t>(found - input.values.begin()))
              : std::nullopt;
 }
 
-Cell decoded(const NumberInput& input, const float* features, TextPool& /*texts*/) {
-  const double x = (input.is_bent ? unbent(*features) : *features) * input.deviation + input.mean;
-  return (input.has_gaps && features[1] != 0) || !std::isfinite(x) ? Cell() : Cell::of_number(x);
+Cell decode_value(const NumericInput& input, const float* features, TextPool& /*texts*/) {
+  const double x =
+      (input.is_clipped ? inverse_smooth_clip(*features) : *features) * input.deviation +
+      input.mean;
+  return (input.has_missing_indicator && features[1] != 0) || !std::isfinite(x)
+             ? Cell()
+             : Cell::of_number(x);
 }
 
-Cell decoded(const CategoryInput& input, const float* features, TextPool& texts) {
+Cell decode_value(const CategoricalInput& input, const float* features, TextPool& texts) {
   const bool is_pair = features_of(input) < input.values.size();
   for (std::size_t n = 0; n < input.values.size(); ++n) {
     if (is_pair ? *features == (n == 0 ? -1.0F : 1.0F) : features[n] == 1) {
-      return Cell::of_text(texts.place_of(input.values[n]));
+      return Cell::of_text(texts.intern(input.values[n]));
     }
   }
   return {};
@@ -147,29 +157,30 @@ Cell decoded(const CategoryInput& input, const float* features, TextPool& texts)
 
 std::vector<std::string> Header::target_names(const std::string& unnamed) const {
   std::vector<std::string> all = targets;
-  for (std::size_t k = 0; !has_names && k < all.size(); ++k) {
+  for (std::size_t k = 0; !has_header && k < all.size(); ++k) {
     all[k] = all.size() == 1 ? unnamed : unnamed + ' ' + std::to_string(k + 1);
   }
   return all;
 }
 
-bool NumberInput::takes(double number) const {
-  constexpr double kBeyondFloats = 0x1.ffffffp127;  // The least that is rounded to infinity.
-  return is_bent || std::abs((number - mean) / deviation) < kBeyondFloats;
+bool NumericInput::can_encode(double number) const {
+  constexpr double kFloatOverflow = 0x1.ffffffp127;  // Smallest value that overflows a float.
+  return is_clipped || std::abs((number - mean) / deviation) < kFloatOverflow;
 }
 
-double NumberInput::rounding(double number) const {
-  constexpr double kWholeFloats = 0x1p22;  // Below, floats have places behind the point.
-  if (!is_bent && mean == 0 && number == std::floor(number) && std::abs(number) < kWholeFloats) {
+double NumericInput::rounding_error(double number) const {
+  constexpr double kWholeFloats = 0x1p22;  // Smaller floats still have fractional bits.
+  if (!is_clipped && mean == 0 && number == std::floor(number) && std::abs(number) < kWholeFloats) {
     return 0;
   }
   const double z = (number - mean) / deviation;
-  const double share = kFloatStep * (is_bent ? 1 + z / kBent * (z / kBent) : 1);
-  return share < 0.1 ? share * std::abs(number - mean) : std::numeric_limits<double>::infinity();
+  const double fraction = kFloatStep * (is_clipped ? 1 + z / kClipLimit * (z / kClipLimit) : 1);
+  return fraction < 0.1 ? fraction * std::abs(number - mean)
+                        : std::numeric_limits<double>::infinity();
 }
 
-bool NumberInput::takes_for_gap(std::string_view word) const {
-  return has_words &&
+bool NumericInput::treats_as_missing(std::string_view word) const {
+  return allows_invalid_text &&
          (date_format.empty() || word.find_first_of("123456789") == std::string_view::npos);
 }
 
@@ -185,15 +196,15 @@ Encoder::Encoder(Header header, std::vector<EncodedColumn> columns)
 }
 
 Encoder Encoder::plain(std::size_t features, std::size_t targets) {
-  NumberInput as_it_is;
-  as_it_is.middle.reset();
-  as_it_is.is_bent = false;
+  NumericInput identity;
+  identity.median.reset();
+  identity.is_clipped = false;
   Header header;
   std::vector<EncodedColumn> columns;
   for (std::size_t n = 1; n <= features + targets; ++n) {
     const std::string& name = header.names.emplace_back(std::to_string(n));
     if (n <= features) {
-      columns.push_back({name, as_it_is});
+      columns.push_back({name, identity});
     } else {
       header.targets.push_back(name);
     }
@@ -204,15 +215,15 @@ Encoder Encoder::plain(std::size_t features, std::size_t targets) {
 bool Encoder::is_plain() const {
   Encoder without_medians = *this;
   for (EncodedColumn& column : without_medians.columns_) {
-    if (auto* const number = std::get_if<NumberInput>(&column.input)) {
-      number->middle.reset();
+    if (auto* const number = std::get_if<NumericInput>(&column.input)) {
+      number->median.reset();
     }
   }
   return without_medians == plain(features_, header_.targets.size());
 }
 
 void Encoder::name_columns(Table& table) const {
-  if (table.has_names && header_.has_names) {
+  if (table.has_header && header_.has_header) {
     return;
   }
   const std::size_t width = table.columns.size();
@@ -227,12 +238,12 @@ void Encoder::name_columns(Table& table) const {
     std::erase_if(names, [&](const std::string& name) { return targets.contains(name); });
   }
   if (width != names.size()) {
-    throw invalid_input("has " + columns_text(width) + "; the model takes " +
+    throw invalid_input("has " + columns_text(width) + "; the model expects " +
                         std::to_string(names.size()) + ", or " +
                         std::to_string(header_.names.size()) + " with the label" +
-                        (header_.has_names ? ", or a first row with their names, such as " +
-                                                 formats::in_quotes(columns_.front().name)
-                                           : ""));
+                        (header_.has_header ? ", or a header row with column names such as " +
+                                                  formats::in_quotes(columns_.front().name)
+                                            : ""));
   }
   for (std::size_t n = 0; n < width; ++n) {
     table.columns[n].name = names[n];
@@ -250,7 +261,7 @@ std::vector<float> Encoder::encode(const Table& table, std::span<const std::uint
     const auto found = by_name.find(column.name);
     if (found == by_name.end()) {
       throw invalid_input("the table has no column " + formats::in_quotes(column.name) +
-                          ", which the model takes");
+                          ", which the model requires");
     }
     const Column& from = *found->second;
     std::visit(
@@ -289,7 +300,7 @@ std::vector<float> Encoder::encode(const CellRows& rows,
 
 Table Encoder::decode(std::span<const float> features) const {
   Table table;
-  table.has_names = header_.has_names;
+  table.has_header = header_.has_header;
   table.has_dates_as_seconds = true;
   table.columns.reserve(columns_.size() + header_.targets.size());
   std::size_t first = 0;
@@ -297,9 +308,9 @@ Table Encoder::decode(std::span<const float> features) const {
     Column& column = table.columns.emplace_back();
     column.name = encoded.name;
     for (std::size_t at = first; at < features.size(); at += features_) {
-      column.cells.push_back(
-          std::visit([&](const auto& input) { return decoded(input, &features[at], column.texts); },
-                     encoded.input));
+      column.cells.push_back(std::visit(
+          [&](const auto& input) { return decode_value(input, &features[at], column.texts); },
+          encoded.input));
     }
     first += encoded.features();
   }

@@ -1,4 +1,4 @@
-// How the columns of a table become the numbers that a model takes. It is a part of the model.
+// Encodes table columns as numeric features. The fitted encoder is saved with the model.
 #pragma once
 
 #include <cstddef>
@@ -16,133 +16,143 @@
 
 namespace gradmill::table {
 
-/// An amount, or a date in seconds: z = (x - mean) / deviation in double, bent towards +-3 where it
-/// is large, so that a few outliers do no harm: z / sqrt(1 + (z / 3)^2). Holzmueller et al., Better
-/// by Default, 2024. Its features are z, the flag of gaps, those of edges, and those of periods.
-struct NumberInput {
+/// The encoding of a numeric column, or of a date column converted to seconds.
+///
+/// A value x is standardised in double precision, z = (x - mean) / deviation, and smoothly clipped
+/// to (-3, 3) by z / sqrt(1 + (z / 3)^2) to limit the effect of outliers (Holzmueller et al.,
+/// "Better by Default", 2024). The features are, in order: this value, the missing-value indicator,
+/// the piecewise-linear bins, and the periodic features. All but the first are optional.
+struct NumericInput {
   double mean = 0;
-  double deviation = 1;              ///< > 0
-  std::optional<double> middle = 0;  ///< The median, which stands in gaps; none: there may be none.
-  bool has_gaps = false;             ///< Whether a feature of its own says where those are.
-  std::string date_format;           ///< Of date_text.h; empty: the cells are numbers.
-  /// Ascending. Of each pair of neighbours a, b there is a feature clip((x - a) / (b - a), 0, 1) -
-  /// 1/2, by which a perceptron learns steps: Gorishniy et al., On Embeddings for Numerical
-  /// Features in Tabular Deep Learning, 2022.
+  double deviation = 1;  ///< The divisor used for standardisation. Must be positive.
+  /// The median, used to impute missing values. If nullopt, a missing value is an error.
+  std::optional<double> median = 0;
+  /// Whether to add a 0/1 feature that marks missing values.
+  bool has_missing_indicator = false;
+  std::string date_format;  ///< The strptime(3) format of a date column; empty if numeric.
+  /// Ascending bin edges for piecewise-linear encoding, which helps an MLP to learn step functions.
+  /// Each bin [a, b] adds the feature clip((x - a) / (b - a), 0, 1) - 1/2. See Gorishniy et al.,
+  /// "On Embeddings for Numerical Features in Tabular Deep Learning", 2022.
   std::vector<double> edges;
-  /// Of dates, in seconds: a day, a week, a year. Each gives two features that go round with it, a
-  /// quarter apart, so that midnight lies beside 23:59: with p = x / period, 4 |p - floor(p) - 1/2|
-  /// - 1, and the same of p + 1/4.
+  /// Periods in seconds (day, week, year) for the cyclical encoding of dates, which puts 23:59 next
+  /// to midnight. Each period adds two triangle waves, 4 |p - floor(p) - 1/2| - 1, evaluated at
+  /// p = x / period and p = x / period + 1/4.
   std::vector<double> periods{};
-  bool is_bent = true;     ///< Else the feature is z itself.
-  bool has_words = false;  ///< The table had some among the numbers: words count as gaps.
+  bool is_clipped = true;  ///< Whether the standardised value is smoothly clipped.
+  /// Whether unparsable text is treated as missing instead of as an error. Set if the training
+  /// table had such text in this column.
+  bool allows_invalid_text = false;
 
-  /// Whether a float holds the feature of this number.
-  [[nodiscard]] bool takes(double number) const;
-  /// By about how much a number that Encoder::decode() gives may be off; infinite at the end of the
-  /// curve.
-  [[nodiscard]] double rounding(double number) const;
-  /// Whether a text that is no number or date of it counts as a gap. Among dates none does that has
-  /// a digit but 0, since it may be a date in another format.
-  [[nodiscard]] bool takes_for_gap(std::string_view word) const;
+  /// Returns whether `number` can be encoded without overflowing a float.
+  [[nodiscard]] bool can_encode(double number) const;
+  /// Estimates the absolute rounding error of a number returned by Encoder::decode(). Returns
+  /// infinity where clipping saturates and the original value cannot be recovered.
+  [[nodiscard]] double rounding_error(double number) const;
+  /// Returns whether the unparsable `text` is treated as a missing value. In a date column, text
+  /// with a non-zero digit never is, because it may be a date in another format.
+  [[nodiscard]] bool treats_as_missing(std::string_view text) const;
 
-  friend bool operator==(const NumberInput&, const NumberInput&) = default;
+  friend bool operator==(const NumericInput&, const NumericInput&) = default;
 };
 
-/// A word: a feature for each of the values that is 1 where the cell has it, and one for all others
-/// and for gaps, if the rows of the fit had any; of two values, one feature of -1 or 1.
-struct CategoryInput {
-  std::vector<std::string> values;  ///< In the order of dictionaries of bytes.
-  bool has_others = false;
+/// The one-hot encoding of a categorical column. A column with exactly two categories and no
+/// "other" feature is encoded as a single feature instead: -1 or 1, or 0 for any other value.
+struct CategoricalInput {
+  std::vector<std::string> values;  ///< The categories, sorted bytewise.
+  bool has_others = false;  ///< Whether rare, unseen and missing values share an "other" feature.
 
-  friend bool operator==(const CategoryInput&, const CategoryInput&) = default;
+  friend bool operator==(const CategoricalInput&, const CategoricalInput&) = default;
 };
 
+/// A feature column's name and its encoding.
 struct EncodedColumn {
   std::string name;
-  std::variant<NumberInput, CategoryInput> input;
+  std::variant<NumericInput, CategoricalInput> input;
 
+  /// Returns the number of features that the column expands to.
   [[nodiscard]] std::size_t features() const;
 
   friend bool operator==(const EncodedColumn&, const EncodedColumn&) = default;
 };
 
-/// The columns of the table that a model learned from.
+/// The column layout of the table that a model was trained on.
 struct Header {
-  std::vector<std::string> names;    ///< Of all columns, in their order.
-  std::vector<std::string> targets;  ///< Those that the model tells.
-  bool has_names = false;            ///< As in Table.
+  std::vector<std::string> names;    ///< Names of all columns, in table order.
+  std::vector<std::string> targets;  ///< Names of the label columns, which the model predicts.
+  bool has_header = false;  ///< Whether the table had a header. If not, names are "1", "2", ...
 
-  /// What a table of answers calls the targets. Without names they are `unnamed`, with a number if
-  /// there are several.
+  /// Returns the names of the prediction output columns. If the training table had no header, the
+  /// name is `unnamed`, followed by a number if there are several targets.
   [[nodiscard]] std::vector<std::string> target_names(const std::string& unnamed) const;
 
   friend bool operator==(const Header&, const Header&) = default;
 };
 
 struct EncoderOptions {
-  std::size_t bins = 0;             ///< Pairs of edges of a number, at most.
-  std::size_t values_max = 100;     ///< Of a word; the rarer ones are others.
-  std::uint64_t rows_of_value = 3;  ///< Fewer make a value rare.
-  /// Whether numbers are scaled and bent. Else they stay as they are, but for an offset that would
-  /// cost them their digits in a float.
-  bool scales = true;
-  /// Columns of numbers, by their place, that get no edges and five times their deviation: a
-  /// network can still learn from them, but has less to mistake for a sign.
-  std::set<std::size_t> damped{};
+  std::size_t bins = 0;              ///< Maximum piecewise-linear bins per column; 0 disables them.
+  std::size_t max_categories = 100;  ///< Maximum categories per column; the rest become "other".
+  std::uint64_t min_category_rows = 3;  ///< Categories with fewer rows than this become "other".
+  /// Whether to standardise and clip numeric columns. If false, values pass through unchanged,
+  /// except that the median is subtracted if a large offset would lose precision in a float.
+  bool standardizes = true;
+  /// Indices of numeric columns to down-weight because they are probably noise. They get no bins
+  /// and are scaled down by a factor of five, so a network can still use them but overfits less.
+  std::set<std::size_t> downweighted{};
 };
 
-/// Rows as they come in a request, where a Table would cost more than their prediction.
+/// Lightweight row storage for prediction requests, where building a Table would take longer than
+/// the prediction itself.
 struct CellRows {
-  std::vector<Cell> cells;  ///< Row by row, one for each column of an encoder.
+  std::vector<Cell> cells;  ///< Row-major [rows, Encoder::columns().size()].
   TextPool texts;
 };
 
-/// From rows of a table to rows of features. Immutable.
+/// Converts table rows to feature vectors. Immutable and thread-safe.
 class Encoder {
  public:
   Encoder() = default;
   Encoder(Header header, std::vector<EncodedColumn> columns);
 
-  /// That of a model without one: so many numbers as they are, by their place, and then the
-  /// targets.
+  /// Returns the identity encoder, for models saved without an encoder. It describes a headerless
+  /// table of `features` numeric columns, passed through unchanged, followed by `targets` labels.
   [[nodiscard]] static Encoder plain(std::size_t features, std::size_t targets);
 
-  /// For the columns that the schema uses as features, by these rows of the table alone. What it
-  /// learns does not depend on their order.
+  /// Fits an encoder for the schema's feature columns, computing statistics from `rows` only. The
+  /// result does not depend on the order of the rows.
   static Encoder fitted(const Table& table,
                         const Schema& schema,
                         std::span<const std::uint32_t> rows,
                         const EncoderOptions& options);
 
-  /// Whether it does no more than plain().
+  /// Returns whether this is the identity encoder plain(), apart from missing-value imputation.
   [[nodiscard]] bool is_plain() const;
   [[nodiscard]] const Header& header() const { return header_; }
   [[nodiscard]] const std::vector<EncodedColumn>& columns() const { return columns_; }
-  /// Of a row.
+  /// Returns the number of features in an encoded row.
   [[nodiscard]] std::size_t features() const { return features_; }
 
-  /// Unless both tables have names, calls the columns of `table` as those of the fit, by their
-  /// place.
-  /// It may have all of these, all but the targets, or the features alone. Throws
-  /// Error(kInvalidInput) if it has another number of columns.
+  /// Assigns the training column names to the columns of `table` by position. Does nothing if both
+  /// tables have a header. `table` may contain all training columns, all except the labels, or only
+  /// the feature columns. Throws Error(kInvalidInput) for any other column count.
   void name_columns(Table& table) const;
 
-  /// The features of these rows, row by row. Columns are found by their names. Throws
-  /// Error(kInvalidInput) that names a column that is missing, or a cell that the model cannot
-  /// take.
+  /// Encodes the given rows as a row-major [rows.size(), features()] matrix, matching columns by
+  /// name. Throws Error(kInvalidInput) if a column is absent or a cell cannot be encoded.
   [[nodiscard]] std::vector<float> encode(const Table& table,
                                           std::span<const std::uint32_t> rows) const;
 
-  /// As encode() of a table, for `count` rows from `first` on.
+  /// Encodes `count` rows starting at row `first` as a row-major [count, features()] matrix. Throws
+  /// Error(kInvalidInput) if a cell cannot be encoded.
   [[nodiscard]] std::vector<float> encode(const CellRows& rows,
                                           std::size_t first,
                                           std::size_t count) const;
-  /// The columns that gave these features, as far as the features tell: numbers to a float's
-  /// digits, dates as seconds, and gaps for rare words.
+  /// Approximately inverts encode(). Numbers are recovered to float precision, dates as seconds,
+  /// and categories encoded as "other" as missing values.
   [[nodiscard]] Table decode(std::span<const float> features) const;
 
-  /// As JSON, for the model's metadata, and back. from_text() throws Error(kInvalidInput).
+  /// Serialises the encoder as JSON for the model's metadata.
   [[nodiscard]] std::string text() const;
+  /// Parses the JSON written by text(). Throws Error(kInvalidInput) if it is not a valid encoder.
   [[nodiscard]] static Encoder from_text(std::string_view text);
 
   friend bool operator==(const Encoder&, const Encoder&) = default;

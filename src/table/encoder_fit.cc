@@ -1,4 +1,4 @@
-// What an encoder learns of the training rows.
+// Fits an Encoder to the training rows.
 #include <algorithm>
 #include <cmath>
 #include <cstddef>
@@ -18,12 +18,12 @@
 namespace gradmill::table {
 namespace {
 
-/// Numbers in ascending order, and how often each is there.
+/// Distinct numbers in ascending order, each with its row count.
 using Counts = std::vector<std::pair<double, std::uint64_t>>;
 
-/// The value that a share of the rows does not exceed.
-double quantile(const Counts& counts, std::uint64_t rows, double share) {
-  const auto rank = static_cast<std::uint64_t>(share * static_cast<double>(rows - 1));
+/// Returns the quantile at `fraction` (0 to 1), without interpolation.
+double quantile(const Counts& counts, std::uint64_t rows, double fraction) {
+  const auto rank = static_cast<std::uint64_t>(fraction * static_cast<double>(rows - 1));
   std::uint64_t before = 0;
   for (const auto& [value, count] : counts) {
     before += count;
@@ -34,8 +34,8 @@ double quantile(const Counts& counts, std::uint64_t rows, double share) {
   return counts.back().first;
 }
 
-std::vector<double> edges_of(const Counts& counts, std::uint64_t rows, std::size_t bins) {
-  constexpr std::size_t kFewest = 4;
+std::vector<double> bin_edges(const Counts& counts, std::uint64_t rows, std::size_t bins) {
+  constexpr std::size_t kMinCount = 4;
   std::vector<double> edges;
   for (std::size_t n = 0; n <= bins && bins > 0; ++n) {
     const double edge = quantile(counts, rows, static_cast<double>(n) / static_cast<double>(bins));
@@ -43,12 +43,12 @@ std::vector<double> edges_of(const Counts& counts, std::uint64_t rows, std::size
       edges.push_back(edge);
     }
   }
-  return edges.size() >= kFewest ? edges : std::vector<double>();
+  return edges.size() >= kMinCount ? edges : std::vector<double>();
 }
 
-/// From where to where the inner nine tenths of the values go. If these are all one, as in a column
-/// of mostly zeros, the inner half of the others counts as well.
-std::pair<double, double> usual_range(const Counts& counts, std::uint64_t rows) {
+/// Returns the 5th and 95th percentiles. If they are equal, as in a column of mostly zeros, the
+/// range is extended to include the interquartile range of the remaining values.
+std::pair<double, double> typical_range(const Counts& counts, std::uint64_t rows) {
   const double low = quantile(counts, rows, 0.05);
   const double high = quantile(counts, rows, 0.95);
   if (low < high || counts.size() == 1) {
@@ -61,10 +61,10 @@ std::pair<double, double> usual_range(const Counts& counts, std::uint64_t rows) 
   return {std::min(low, quantile(others, rows, 0.25)), std::max(low, quantile(others, rows, 0.75))};
 }
 
-/// The values with outliers moved to a fence, ten times the span of the usual ones beyond these:
-/// one code such as 1e30 would else press all others together (Tukey's fences, widened).
+/// Clamps values that lie more than ten typical ranges outside the typical range (a wide variant of
+/// Tukey's fences). Otherwise one sentinel such as 1e30 would dominate the standard deviation.
 Counts winsorized(Counts counts, std::uint64_t rows) {
-  const auto [low, high] = usual_range(counts, rows);
+  const auto [low, high] = typical_range(counts, rows);
   const double reach = 10 * (high - low);
   for (auto& one : counts) {
     one.first = reach > 0 ? std::clamp(one.first, low - reach, high + reach) : one.first;
@@ -72,9 +72,10 @@ Counts winsorized(Counts counts, std::uint64_t rows) {
   return counts;
 }
 
-/// Sums go over the values in ascending order, so that they do not depend on that of the rows.
-void find_scale(const Counts& counts, double rows, NumberInput& input) {
-  // In this unit, a power of two, no square overflows or vanishes.
+/// Sets the mean and standard deviation. Summing in value order makes them independent of row
+/// order.
+void fit_scale(const Counts& counts, double rows, NumericInput& input) {
+  // Rescale by a power of two so that squares neither overflow nor underflow.
   const double largest =
       std::max({-counts.front().first, counts.back().first, std::numeric_limits<double>::min()});
   const double unit = std::scalbn(1.0, std::ilogb(largest));
@@ -89,26 +90,26 @@ void find_scale(const Counts& counts, double rows, NumberInput& input) {
   }
   input.mean = mean * unit;
   const double deviation = std::sqrt(squares / rows) * unit;
-  // Of a constant column the deviation is 0, or what rounding left of it.
+  // A constant column has zero deviation, up to rounding error.
   input.deviation = deviation > 1e-15 * std::abs(input.mean) ? deviation : 1;
 }
 
-NumberInput number_input(const Counts& counts, std::uint64_t gaps, std::size_t bins) {
-  NumberInput input;
-  input.has_gaps = gaps > 0;
+NumericInput number_input(const Counts& counts, std::uint64_t missing, std::size_t bins) {
+  NumericInput input;
+  input.has_missing_indicator = missing > 0;
   std::uint64_t rows = 0;
   for (const auto& one : counts) {
     rows += one.second;
   }
   if (rows > 0) {
-    find_scale(winsorized(counts, rows), static_cast<double>(rows), input);
-    input.middle = quantile(counts, rows, 0.5);
-    input.edges = edges_of(counts, rows, bins);
+    fit_scale(winsorized(counts, rows), static_cast<double>(rows), input);
+    input.median = quantile(counts, rows, 0.5);
+    input.edges = bin_edges(counts, rows, bins);
   }
   return input;
 }
 
-/// Day, week and year, if the times go round it more than once and are not all at one point of it.
+/// Selects each period (day, week, year) that the timestamps exceed in range and vary within.
 std::vector<double> periods_of(const Counts& seconds) {
   constexpr double kDay = 86'400;
   std::vector<double> periods;
@@ -124,39 +125,39 @@ std::vector<double> periods_of(const Counts& seconds) {
   return periods;
 }
 
-NumberInput date_input(const Column& column,
-                       const ValueCounts& counts,
-                       const ColumnSummary& summary,
-                       std::size_t bins) {
+NumericInput date_input(const Column& column,
+                        const ValueCounts& counts,
+                        const ColumnSummary& summary,
+                        std::size_t bins) {
   const std::string_view format = summary.date_format;
   std::map<double, std::uint64_t> rows_by_time;
   std::uint64_t words = 0;
   for (const ValueCount& one : counts.values) {
-    const std::optional<double> time = seconds_of(column.in_words(one.value), format);
+    const std::optional<double> time = parse_date_seconds(column.format_cell(one.value), format);
     (time ? rows_by_time[*time] : words) += one.rows;
   }
   const Counts seconds(rows_by_time.begin(), rows_by_time.end());
-  NumberInput input = number_input(seconds, counts.gaps + words, bins);
+  NumericInput input = number_input(seconds, counts.missing + words, bins);
   input.date_format = format;
-  input.has_words = !summary.stray.empty();
+  input.allows_invalid_text = !summary.invalid_example.empty();
   input.periods = periods_of(seconds);
   return input;
 }
 
-CategoryInput category_input(const Column& column,
-                             const ValueCounts& counts,
-                             const EncoderOptions& options) {
-  std::vector<ValueRows> all;
+CategoricalInput category_input(const Column& column,
+                                const ValueCounts& counts,
+                                const EncoderOptions& options) {
+  std::vector<ValueFrequency> all;
   for (const ValueCount& one : counts.values) {
-    all.push_back({column.in_words(one.value), one.rows});
+    all.push_back({column.format_cell(one.value), one.rows});
   }
-  std::sort(all.begin(), all.end(), [](const ValueRows& a, const ValueRows& b) {
+  std::sort(all.begin(), all.end(), [](const ValueFrequency& a, const ValueFrequency& b) {
     return a.rows != b.rows ? a.rows > b.rows : a.value < b.value;
   });
-  CategoryInput input;
-  input.has_others = counts.gaps > 0;
-  for (ValueRows& one : all) {
-    if (input.values.size() < options.values_max && one.rows >= options.rows_of_value) {
+  CategoricalInput input;
+  input.has_others = counts.missing > 0;
+  for (ValueFrequency& one : all) {
+    if (input.values.size() < options.max_categories && one.rows >= options.min_category_rows) {
       input.values.push_back(std::move(one.value));
     } else {
       input.has_others = true;
@@ -166,44 +167,44 @@ CategoryInput category_input(const Column& column,
   return input;
 }
 
-/// Takes the scaling out of an input, but for an offset where floats are too coarse for the
-/// numbers.
-void leave_unscaled(const Counts& counts, NumberInput& input) {
-  constexpr double kFarOff = 1e4;  // Deviations from 0, at which a float has three digits left.
+/// Disables standardisation and clipping, but keeps an offset if a float would be too imprecise.
+void leave_unscaled(const Counts& counts, NumericInput& input) {
+  // At this mean/deviation ratio a float keeps three useful digits.
+  constexpr double kFarOff = 1e4;
   const bool is_rounded = std::any_of(counts.begin(), counts.end(), [](const auto& one) {
     return std::abs(one.first) <= std::numeric_limits<float>::max() &&
            static_cast<float>(one.first) != one.first;
   });
   const bool loses_digits =
       is_rounded && counts.size() > 1 && std::abs(input.mean) > kFarOff * input.deviation;
-  input.mean = loses_digits ? *input.middle : 0;
+  input.mean = loses_digits ? *input.median : 0;
   input.deviation = 1;
-  input.is_bent = false;
+  input.is_clipped = false;
 }
 
-void damp(NumberInput& input) {
+void downweight(NumericInput& input) {
   input.edges.clear();
   input.deviation = std::min(5 * input.deviation, std::numeric_limits<double>::max());
 }
 
-NumberInput amount_input(const Column& whole,
-                         const ValueCounts& counts,
-                         const EncoderOptions& options) {
+NumericInput numeric_column_input(const Column& whole,
+                                  const ValueCounts& counts,
+                                  const EncoderOptions& options) {
   Counts numbers;
   numbers.reserve(counts.numbers);
-  std::uint64_t gaps = counts.gaps;
+  std::uint64_t missing = counts.missing;
   for (const ValueCount& one : counts.values) {
     if (one.value.is_number()) {
       numbers.emplace_back(one.value.number(), one.rows);
     } else {
-      gaps += one.rows;
+      missing += one.rows;
     }
   }
-  NumberInput input = number_input(numbers, gaps, options.bins);
+  NumericInput input = number_input(numbers, missing, options.bins);
   const Cells others = whole.cells.without_numbers();
-  input.has_words =
+  input.allows_invalid_text =
       std::any_of(others.begin(), others.end(), [](Cell cell) { return cell.is_text(); });
-  if (!options.scales) {
+  if (!options.standardizes) {
     leave_unscaled(numbers, input);
   }
   return input;
@@ -216,11 +217,11 @@ Encoder Encoder::fitted(const Table& table,
                         std::span<const std::uint32_t> rows,
                         const EncoderOptions& options) {
   Header header;
-  header.has_names = table.has_names;
+  header.has_header = table.has_header;
   for (const std::size_t target : schema.targets) {
     header.targets.push_back(table.columns[target].name);
   }
-  // Sorted once, the rows miss the cache in no column.
+  // Sort the indices once so that every column is read sequentially.
   std::vector<std::uint32_t> ascending(rows.begin(), rows.end());
   std::sort(ascending.begin(), ascending.end());
   std::vector<EncodedColumn> columns;
@@ -237,9 +238,9 @@ Encoder Encoder::fitted(const Table& table,
     } else if (schema.columns[n].type == ColumnType::kDate) {
       columns.push_back({whole.name, date_input(part, counts, schema.columns[n], options.bins)});
     } else {
-      NumberInput input = amount_input(whole, counts, options);
-      if (options.damped.contains(n)) {
-        damp(input);
+      NumericInput input = numeric_column_input(whole, counts, options);
+      if (options.downweighted.contains(n)) {
+        downweight(input);
       }
       columns.push_back({whole.name, std::move(input)});
     }

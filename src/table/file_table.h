@@ -1,4 +1,4 @@
-// What one file says of a table, before the others are known.
+// The intermediate result of reading one file of a possibly multi-file table.
 #pragma once
 
 #include <optional>
@@ -10,18 +10,20 @@
 
 namespace gradmill::table {
 
-/// Whether the first row has names, and what 1,234 means, goes by the rows of all files. Until then
-/// that row is one of the table, and such a number is a text.
+/// A parsed file before header detection. Header and decimal separator detection use the rows of
+/// all files, so until join_files() runs, a possible header is stored as a data row and ambiguous
+/// numbers such as 1,234 are stored as text.
 struct FileTable {
-  std::string name;  ///< What messages call the file.
+  std::string name;  ///< The file name to use in messages.
   Table table;
-  Fields first_row;      ///< As it is written; empty if it cannot be a header.
-  Fields comment_names;  ///< They count if there are no others.
-  /// Rows of gaps alone above the first row, which are left out of `table` while that may be names.
-  std::size_t gap_rows = 0;
+  Fields first_row;      ///< The raw fields of the first row; empty if it cannot be a header.
+  Fields comment_names;  ///< Column names from a leading comment, used if there is no header.
+  /// Number of leading rows whose fields are all empty. They are omitted from `table`, and restored
+  /// if the file turns out to have no header.
+  std::size_t empty_rows = 0;
   char delimiter = ',';
-  std::optional<char> decimal;        ///< If a field has shown it.
-  std::optional<char> voted_decimal;  ///< The same, unless the reader was given another one.
+  std::optional<char> decimal;        ///< The decimal separator used for parsing, if known.
+  std::optional<char> voted_decimal;  ///< The detected decimal separator, ignoring any override.
   bool has_ambiguous_numbers = false;
 };
 

@@ -13,7 +13,7 @@
 namespace gradmill::table {
 namespace {
 
-/// Appends the cells, with `replacements[n]` in the place of text n.
+/// Appends `cells` to `to`, replacing each text cell with index n by `replacements[n]`.
 void append_replaced(Cells& to, const Cells& cells, const std::vector<Cell>& replacements) {
   std::vector<Cell> run;
   for (const Cell cell : cells) {
@@ -26,8 +26,8 @@ void append_replaced(Cells& to, const Cells& cells, const std::vector<Cell>& rep
   to.append(run);
 }
 
-/// Reads numbers such as 1,234 by the decimal sign of their file, or of another of its kind. Where
-/// none has shown one, a comma is a decimal sign between semicolons alone.
+/// Parses ambiguous numbers such as 1,234 using the decimal separator of their file, or of another
+/// file with the same delimiter. If it is unknown, only semicolon-delimited files use the comma.
 void resolve_numbers(FileTable& file, std::span<const FileTable> files) {
   std::optional<char> decimal = file.decimal;
   for (const FileTable& other : files) {
@@ -39,33 +39,33 @@ void resolve_numbers(FileTable& file, std::span<const FileTable> files) {
     std::vector<Cell> cells;
     for (std::uint32_t n = 0; n < texts.size(); ++n) {
       const bool has_comma = file.delimiter == ';' && texts[n].find(',') != std::string::npos;
-      cells.push_back(cell_of(texts[n], decimal.value_or(has_comma ? ',' : '.'), column.texts));
+      cells.push_back(parse_cell(texts[n], decimal.value_or(has_comma ? ',' : '.'), column.texts));
       if (!decimal && guess.empty() && cells.back().is_number()) {
-        guess = formats::in_quotes(texts[n]) + " is read as " + column.in_words(cells.back());
+        guess = formats::in_quotes(texts[n]) + " is read as " + column.format_cell(cells.back());
       }
     }
     const Cells unresolved = std::exchange(column.cells, {});
     append_replaced(column.cells, unresolved, cells);
   }
-  // Between commas 1,250 is hardly anything else, unless a few rows of a larger table are all there
-  // is.
-  constexpr std::size_t kRowsToTell = 20;
-  if (!guess.empty() && (file.delimiter != ',' || (file.table.rows() < kRowsToTell &&
+  // In a comma-delimited file, 1,250 almost always means 1250. Report the guess only if the file is
+  // so short that it may be an excerpt of a table with decimal commas.
+  constexpr std::size_t kMinRowsForConfidence = 20;
+  if (!guess.empty() && (file.delimiter != ',' || (file.table.rows() < kMinRowsForConfidence &&
                                                    guess.find(',') != std::string::npos))) {
-    file.table.notes.push_back(file.name + ": no number shows the decimal sign; " + guess);
+    file.table.notes.push_back(file.name + ": the decimal separator is ambiguous; " + guess);
   }
 }
 
 void take_header(FileTable& file) {
-  file.gap_rows = 0;
+  file.empty_rows = 0;
   set_names(file.table, file.first_row, file.name);
   remove_header(file.table);
 }
 
-/// The different fields of what is, or may be, the header.
+/// Returns the distinct fields of the file's header or candidate header.
 std::set<std::string> header_of(const FileTable& file) {
   std::set<std::string> names(file.first_row.begin(), file.first_row.end());
-  if (file.table.has_names) {
+  if (file.table.has_header) {
     for (const Column& column : file.table.columns) {
       names.insert(column.name);
     }
@@ -73,12 +73,12 @@ std::set<std::string> header_of(const FileTable& file) {
   return names;
 }
 
-/// Takes the headers of files behind the first, and then that one's, too. Where they have none, as
-/// after split(1), the first row is left to be judged by all rows.
-void take_later_headers(std::span<FileTable> files, std::span<const std::string> wanted) {
+/// Extracts the headers of the second and later files and, if there are any, of the first file. If
+/// there are none, as after split(1), the first file's header is detected later from all rows.
+void take_later_headers(std::span<FileTable> files, std::span<const std::string> expected) {
   FileTable& first = files.front();
-  const bool has_names =
-      first.table.has_names || begins_with_names(first.table, first.first_row, wanted);
+  const bool has_header =
+      first.table.has_header || first_row_is_header(first.table, first.first_row, expected);
   const std::set<std::string> names = header_of(first);
   bool any_has_names = false;
   for (FileTable& file : files.subspan(1)) {
@@ -87,65 +87,65 @@ void take_later_headers(std::span<FileTable> files, std::span<const std::string>
     for (const std::string& field : header_of(file)) {
       known += names.count(field);
     }
-    const bool has_words = !row.empty() && !repeats_one_word(row) &&
-                           (has_names || begins_with_names(file.table, row, wanted)) &&
-                           std::none_of(row.begin(), row.end(), spells_number);
+    const bool has_text = !row.empty() && !repeats_one_value(row) &&
+                          (has_header || first_row_is_header(file.table, row, expected)) &&
+                          std::none_of(row.begin(), row.end(), is_numeric_field);
     const bool is_same = !row.empty() && (row == first.first_row || known == row.size());
     const HeaderEvidence needed =
-        has_names && 2 * known > row.size() ? HeaderEvidence::kWeak : HeaderEvidence::kStrong;
-    if ((has_names && is_same) || (has_words && header_evidence(file.table) >= needed)) {
+        has_header && 2 * known > row.size() ? HeaderEvidence::kWeak : HeaderEvidence::kStrong;
+    if ((has_header && is_same) || (has_text && header_evidence(file.table) >= needed)) {
       take_header(file);
     }
-    any_has_names = any_has_names || file.table.has_names;
+    any_has_names = any_has_names || file.table.has_header;
   }
-  if (any_has_names && has_names && !first.table.has_names) {
+  if (any_has_names && has_header && !first.table.has_header) {
     take_header(first);
   }
 }
 
-/// Puts the columns of a file into the order of those of `first`.
+/// Reorders the columns of `file` to match `first`. Throws if their columns differ.
 void align_columns(FileTable& file, const FileTable& first) {
   std::vector<Column>& columns = file.table.columns;
-  const std::vector<Column>& wanted = first.table.columns;
-  if (file.table.has_names && first.table.has_names) {
+  const std::vector<Column>& expected = first.table.columns;
+  if (file.table.has_header && first.table.has_header) {
     std::map<std::string, Column> by_name;
     for (Column& column : columns) {
       std::swap(by_name[column.name], column);
     }
     columns.clear();
-    for (const Column& column : wanted) {
+    for (const Column& column : expected) {
       auto found = by_name.extract(column.name);
       if (!found) {
         throw invalid_input(file.name + ": has no column " + formats::in_quotes(column.name) +
-                            ", which " + first.name + " has");
+                            ", which is present in " + first.name);
       }
       columns.push_back(std::move(found.mapped()));
     }
     if (!by_name.empty()) {
-      throw invalid_input(file.name + ": has a column " +
-                          formats::in_quotes(by_name.begin()->first) + ", which " + first.name +
-                          " has not");
+      throw invalid_input(file.name + ": has an extra column " +
+                          formats::in_quotes(by_name.begin()->first) + ", which is not in " +
+                          first.name);
     }
-  } else if (columns.size() != wanted.size()) {
+  } else if (columns.size() != expected.size()) {
     throw invalid_input(file.name + ": has " + columns_text(columns.size()) +
-                        "; the files before it have " + std::to_string(wanted.size()));
-  } else if (file.table.has_names) {
-    throw invalid_input(file.name + ": has names of columns, and " + first.name + " has none");
+                        "; the preceding files have " + std::to_string(expected.size()));
+  } else if (file.table.has_header) {
+    throw invalid_input(file.name + ": has a header row, but " + first.name + " does not");
   }
 }
 
-/// The least of those that files have.
-std::optional<std::size_t> other_sign_costs_of(std::span<const FileTable> files) {
+/// Returns the smallest Table::decimal_override_cost of any file.
+std::optional<std::size_t> min_decimal_override_cost(std::span<const FileTable> files) {
   std::optional<std::size_t> least;
   for (const FileTable& file : files) {
-    if (const std::optional<std::size_t>& costs = file.table.other_sign_costs) {
+    if (const std::optional<std::size_t>& costs = file.table.decimal_override_cost) {
       least = std::min(*costs, least.value_or(*costs));
     }
   }
   return least;
 }
 
-/// Moves a column at a time, so that no more than one is there twice.
+/// Appends the rows of `files` column by column, so at most one column is duplicated in memory.
 void append_rows(Table& table, std::span<FileTable> files) {
   std::size_t rows = table.rows();
   table.file_ends = {rows};
@@ -160,22 +160,22 @@ void append_rows(Table& table, std::span<FileTable> files) {
       const Column part = std::move(file.table.columns[n]);
       std::vector<Cell> texts;
       for (std::uint32_t text = 0; text < part.texts.size(); ++text) {
-        texts.push_back(Cell::of_text(column.texts.place_of(part.texts[text])));
+        texts.push_back(Cell::of_text(column.texts.intern(part.texts[text])));
       }
       append_replaced(column.cells, part.cells, texts);
     }
   }
 }
 
-/// Puts the rows of gaps back that begin files without a header. `table` has the rows of all.
-void put_back_gap_rows(Table& table, std::span<const FileTable> files) {
-  if (std::ranges::none_of(files, &FileTable::gap_rows)) {
+/// Restores the leading all-missing rows of headerless files in the concatenated `table`.
+void restore_empty_rows(Table& table, std::span<const FileTable> files) {
+  if (std::ranges::none_of(files, &FileTable::empty_rows)) {
     return;
   }
   for (Column& column : table.columns) {
     std::vector<Cell> cells;
     for (std::size_t n = 0, row = 0; n < files.size(); ++n) {
-      cells.resize(cells.size() + files[n].gap_rows);
+      cells.resize(cells.size() + files[n].empty_rows);
       for (; row < table.file_ends[n]; ++row) {
         cells.push_back(column.cells[row]);
       }
@@ -183,20 +183,20 @@ void put_back_gap_rows(Table& table, std::span<const FileTable> files) {
     column.cells = Cells(cells);
   }
   for (std::size_t n = 0, added = 0; n < files.size(); ++n) {
-    table.file_ends[n] += added += files[n].gap_rows;
+    table.file_ends[n] += added += files[n].empty_rows;
   }
 }
 
-/// A delimiter at the end of each line makes a column of nothing, which would become the label.
-void drop_trailing_columns(Table& table, std::span<const std::string> wanted) {
-  const std::set<std::string_view> names(wanted.begin(), wanted.end());
-  // Of a few rows without names that are to be predicted, the last fields may just be gaps.
-  while (table.columns.size() > 1 && (table.has_names || wanted.empty()) &&
-         (table.has_names || table.rows() > 1)) {
+/// Drops the empty columns created by trailing delimiters, which would become the default label.
+void drop_trailing_columns(Table& table, std::span<const std::string> expected) {
+  const std::set<std::string_view> names(expected.begin(), expected.end());
+  // In short headerless prediction input, empty trailing fields may be real missing values.
+  while (table.columns.size() > 1 && (table.has_header || expected.empty()) &&
+         (table.has_header || table.rows() > 1)) {
     const Column& last = table.columns.back();
     if (last.name != std::to_string(table.columns.size()) || names.contains(last.name) ||
         !std::all_of(
-            last.cells.begin(), last.cells.end(), [](Cell cell) { return cell.is_gap(); })) {
+            last.cells.begin(), last.cells.end(), [](Cell cell) { return cell.is_missing(); })) {
       return;
     }
     table.columns.pop_back();
@@ -205,7 +205,7 @@ void drop_trailing_columns(Table& table, std::span<const std::string> wanted) {
 
 }  // namespace
 
-Table join_files(std::vector<FileTable> files, std::span<const std::string> wanted) {
+Table join_files(std::vector<FileTable> files, std::span<const std::string> expected) {
   if (files.empty()) {
     return {};
   }
@@ -213,31 +213,31 @@ Table join_files(std::vector<FileTable> files, std::span<const std::string> want
     if (file.has_ambiguous_numbers) {
       resolve_numbers(file, files);
     }
-    if (!file.comment_names.empty() && !file.table.has_names &&
-        !begins_with_names(file.table, file.first_row, wanted)) {
+    if (!file.comment_names.empty() && !file.table.has_header &&
+        !first_row_is_header(file.table, file.first_row, expected)) {
       set_names(file.table, file.comment_names, file.name);
       file.first_row.clear();
     }
   }
   FileTable& first = files.front();
   if (files.size() > 1) {
-    take_later_headers(files, wanted);
+    take_later_headers(files, expected);
   }
   const std::span<FileTable> others = std::span(files).subspan(1);
   for (FileTable& file : others) {
     align_columns(file, first);
   }
-  first.table.other_sign_costs = other_sign_costs_of(files);
+  first.table.decimal_override_cost = min_decimal_override_cost(files);
   append_rows(first.table, others);
-  if (!first.table.has_names && begins_with_names(first.table, first.first_row, wanted)) {
+  if (!first.table.has_header && first_row_is_header(first.table, first.first_row, expected)) {
     take_header(first);
   }
-  put_back_gap_rows(first.table, files);
+  restore_empty_rows(first.table, files);
   if (first.table.rows() == 0) {
-    throw invalid_input(first.name + ": has names of columns and no rows");
+    throw invalid_input(first.name + ": has a header but no data rows");
   }
-  if (first.first_row.empty() ? first.table.has_names : first.first_row.back().empty()) {
-    drop_trailing_columns(first.table, wanted);
+  if (first.first_row.empty() ? first.table.has_header : first.first_row.back().empty()) {
+    drop_trailing_columns(first.table, expected);
   }
   return std::move(first.table);
 }

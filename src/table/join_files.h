@@ -1,4 +1,4 @@
-// One table from those of its files.
+// Concatenates parsed files into one table.
 #pragma once
 
 #include <span>
@@ -9,8 +9,9 @@
 
 namespace gradmill::table {
 
-/// Decides what the files leave open, and puts their rows one after the other: by the names of the
-/// columns, or else by place. See read_table() for `wanted` and for what is thrown.
-[[nodiscard]] Table join_files(std::vector<FileTable> files, std::span<const std::string> wanted);
+/// Detects headers, resolves ambiguous numbers, and concatenates the rows of `files`. Columns are
+/// matched by name if the files have headers, and by position otherwise. See read_table() for
+/// `expected`. Throws Error(kInvalidInput) if the columns differ or there are no data rows.
+[[nodiscard]] Table join_files(std::vector<FileTable> files, std::span<const std::string> expected);
 
 }  // namespace gradmill::table

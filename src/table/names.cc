@@ -15,9 +15,9 @@
 namespace gradmill::table {
 namespace {
 
-constexpr std::size_t kLongSeries = 6;  // So many numbers do not count up by chance.
+constexpr std::size_t kLongSeries = 6;  // This many numbers are unlikely to ascend by chance.
 
-/// The first row and those that equal it, in ascending order.
+/// Returns the ascending indices of all rows equal to the first row, including row 0.
 std::vector<std::size_t> copies_of_first_row(const Table& table) {
   std::vector<std::size_t> copies;
   const std::size_t rows = table.rows();
@@ -48,15 +48,15 @@ bool ascends(const std::vector<double>& numbers) {
          std::adjacent_find(numbers.begin(), numbers.end(), std::greater_equal()) == numbers.end();
 }
 
-/// Numbers of columns, by how their first cell stands to those below it.
+/// Counts columns by how their first cell compares with the rest of the column.
 struct FirstCells {
   std::size_t texts = 0;
-  std::size_t above_numbers = 0;  ///< A text of its own, and mostly numbers below.
-  std::size_t repeated = 0;       ///< A row that is no copy of the first has the same.
-  std::size_t outliers = 0;       ///< A number that none below comes near.
+  std::size_t above_numbers = 0;  ///< The first cell is a unique string in a mostly numeric column.
+  std::size_t repeated = 0;       ///< The first cell recurs in a row that differs from row 0.
+  std::size_t outliers = 0;       ///< The first cell is a number that few other cells are close to.
 };
 
-FirstCells look_at_first_cells(const Table& table, std::size_t copies) {
+FirstCells classify_first_cells(const Table& table, std::size_t copies) {
   FirstCells all;
   for (const Column& column : table.columns) {
     const Cell first = column.cells[0];
@@ -71,7 +71,7 @@ FirstCells look_at_first_cells(const Table& table, std::size_t copies) {
     };
     all.texts += first.is_text() ? 1 : 0;
     all.above_numbers += first.is_text() && same == copies && numbers > texts - same ? 1 : 0;
-    all.repeated += !first.is_gap() && same > copies ? 1 : 0;
+    all.repeated += !first.is_missing() && same > copies ? 1 : 0;
     if (first.is_number()) {
       const auto near = std::count_if(++column.cells.begin(), column.cells.end(), is_near);
       all.outliers += 10 * static_cast<std::size_t>(near) < numbers ? 1 : 0;
@@ -80,7 +80,7 @@ FirstCells look_at_first_cells(const Table& table, std::size_t copies) {
   return all;
 }
 
-/// Whether rows ascend as a rule, as windows of a growing series do.
+/// Returns whether most rows ascend from left to right, like windows of a growing time series.
 bool most_rows_ascend(const Table& table) {
   std::size_t count = 0;
   for (std::size_t row = 1; row < table.rows(); ++row) {
@@ -89,7 +89,8 @@ bool most_rows_ascend(const Table& table) {
   return 2 * count >= table.rows();
 }
 
-/// The evidence of ascending numbers: the 0, 1, 2 of pandas, years, or the wavelengths of spectra.
+/// Rates a first row of ascending numbers as a header: pandas' default 0, 1, 2, years or
+/// wavelengths.
 HeaderEvidence evidence_of_series(const std::vector<double>& numbers,
                                   const FirstCells& first,
                                   const Table& table) {
@@ -117,9 +118,9 @@ HeaderEvidence evidence_of_series(const std::vector<double>& numbers,
              : HeaderEvidence::kNone;
 }
 
-/// The fields of the first row that could be names: they begin as a word does, and stand below it
-/// in its `copies` alone.
-Fields words_of_its_own(const Table& table, const Fields& first_row, std::size_t copies) {
+/// Returns the fields of the first row that could be column names. They do not start like a number,
+/// and occur in their column only in the `copies` rows that equal the first row.
+Fields name_like_fields(const Table& table, const Fields& first_row, std::size_t copies) {
   constexpr std::string_view kSigns = "<>=~+-.?0123456789";
   Fields words;
   for (std::size_t n = 0; n < std::min(first_row.size(), table.columns.size()); ++n) {
@@ -132,8 +133,8 @@ Fields words_of_its_own(const Table& table, const Fields& first_row, std::size_t
   return words;
 }
 
-/// Whether the first cell is a number that no column is called: one with a sign, a fraction or many
-/// digits, or one that lies among those below it.
+/// Returns whether the first cell is a number that is implausible as a column name: negative,
+/// fractional, above 9999, or within the range of the rest of the column.
 bool begins_with_value(const Column& column) {
   const Cell first = column.cells[0];
   if (!first.is_number()) {
@@ -148,48 +149,49 @@ bool begins_with_value(const Column& column) {
          (has_other(std::less_equal()) && has_other(std::greater_equal()));
 }
 
-/// Whether the first row, which has texts above numbers, is more likely one of data with marks for
-/// faults. Such a row is no series of years or the like. It has no words, or the same ones again
-/// and again, or a value and no more words than numbers.
-bool is_like_rows_below(const Table& table, const Fields& first_row) {
+/// Returns whether a first row with text above numeric columns is more likely data with error
+/// markers ("err", "<0.1") than a header. That is the case if its name-like fields are absent or
+/// repetitive, or if it has a data-like number and no more names than numbers. A series such as
+/// years always counts as a header.
+bool looks_like_data_row(const Table& table, const Fields& first_row) {
   const std::size_t copies = copies_of_first_row(table).size();
   const std::vector<double> numbers = numbers_of_row(table, 0);
   if (table.rows() > 1 && ascends(numbers) &&
-      evidence_of_series(numbers, look_at_first_cells(table, copies), table) !=
+      evidence_of_series(numbers, classify_first_cells(table, copies), table) !=
           HeaderEvidence::kNone) {
     return false;
   }
-  const Fields words = words_of_its_own(table, first_row, copies);
+  const Fields words = name_like_fields(table, first_row, copies);
   return 3 * std::set(words.begin(), words.end()).size() <= 2 * words.size() ||
          (words.size() <= numbers.size() && std::ranges::any_of(table.columns, begins_with_value));
 }
 
-/// Whether `row` is two or more of `names` and else only gaps, as where the label is left out.
-/// Numbers may be values, so they count from three on, in their order, and not as 0, 1, 2 and so
-/// on.
-bool is_some_of(const Fields& row, std::span<const std::string> names) {
+/// Returns whether the non-empty fields of `row` are two or more of `names`, as in a header without
+/// the label column. Numeric names could be data, so an all-numeric row needs at least three, in
+/// the expected order, and must not simply count up from 0 or 1.
+bool is_subset_of_names(const Fields& row, std::span<const std::string> names) {
   std::map<std::string_view, std::size_t> unused;
-  for (std::size_t place = 0; place < names.size(); ++place) {
-    unused.emplace(names[place], place);
+  for (std::size_t index = 0; index < names.size(); ++index) {
+    unused.emplace(names[index], index);
   }
-  std::vector<std::size_t> places;
+  std::vector<std::size_t> positions;
   bool has_word = false;
   bool counts = true;
   for (const std::string& field : row) {
     if (field.empty()) {
       continue;
     }
-    const auto name = unused.extract(in_utf8(field));
+    const auto name = unused.extract(to_utf8(field));
     if (name.empty()) {
       return false;
     }
-    has_word = has_word || !spells_number(field);
-    counts = counts &&
-             (field == std::to_string(places.size()) || field == std::to_string(places.size() + 1));
-    places.push_back(name.mapped());
+    has_word = has_word || !is_numeric_field(field);
+    counts = counts && (field == std::to_string(positions.size()) ||
+                        field == std::to_string(positions.size() + 1));
+    positions.push_back(name.mapped());
   }
-  return has_word ? places.size() > 1
-                  : places.size() > 2 && std::ranges::is_sorted(places) && !counts;
+  return has_word ? positions.size() > 1
+                  : positions.size() > 2 && std::ranges::is_sorted(positions) && !counts;
 }
 
 }  // namespace
@@ -201,7 +203,7 @@ std::string columns_text(std::size_t columns) {
 std::vector<Column> numbered_columns(std::size_t count, const std::string& file) {
   if (count > kColumnsMax) {
     throw invalid_input(file + ": has more than " + columns_text(kColumnsMax) +
-                        "; are its rows and columns swapped?");
+                        "; check whether the table is transposed");
   }
   std::vector<Column> columns(count);
   for (std::size_t n = 0; n < count; ++n) {
@@ -213,12 +215,12 @@ std::vector<Column> numbered_columns(std::size_t count, const std::string& file)
 void set_names(Table& table, const Fields& names, const std::string& file) {
   std::set<std::string> taken;
   for (const std::string& name : names) {
-    if (!name.empty() && !taken.insert(in_utf8(name)).second) {
-      throw invalid_input(file + ": two columns are called " + formats::in_quotes(in_utf8(name)));
+    if (!name.empty() && !taken.insert(to_utf8(name)).second) {
+      throw invalid_input(file + ": duplicate column name " + formats::in_quotes(to_utf8(name)));
     }
   }
   for (std::size_t n = 0; n < names.size(); ++n) {
-    std::string name = in_utf8(names[n]);
+    std::string name = to_utf8(names[n]);
     if (name.empty()) {
       name = n == 0 ? "row" : std::to_string(n + 1);
       while (taken.contains(name)) {
@@ -227,7 +229,7 @@ void set_names(Table& table, const Fields& names, const std::string& file) {
     }
     table.columns[n].name = std::move(name);
   }
-  table.has_names = true;
+  table.has_header = true;
 }
 
 HeaderEvidence header_evidence(const Table& table) {
@@ -240,7 +242,7 @@ HeaderEvidence header_evidence(const Table& table) {
     return HeaderEvidence::kNone;
   }
   const std::size_t copies = copies_of_first_row(table).size();
-  const FirstCells first = look_at_first_cells(table, copies);
+  const FirstCells first = classify_first_cells(table, copies);
   if (first.above_numbers > 0 && first.above_numbers >= numbers.size() &&
       first.above_numbers >= first.repeated) {
     return HeaderEvidence::kStrong;
@@ -248,48 +250,51 @@ HeaderEvidence header_evidence(const Table& table) {
   if (is_series) {
     return evidence_of_series(numbers, first, table);
   }
-  // A name may be among its own values, as "married" is, but not many are.
+  // Allow a few column names, such as "married", to also occur as values of their column.
   return numbers.empty() && 4 * first.repeated < first.texts && (copies == 1 || first.texts > 2)
              ? HeaderEvidence::kWeak
              : HeaderEvidence::kNone;
 }
 
-bool repeats_one_word(const Fields& row) {
+bool repeats_one_value(const Fields& row) {
   Fields words = row;
   std::erase(words, "");
   return words.size() > 1 && std::ranges::count(words, words.front()) == std::ssize(words);
 }
 
-bool begins_with_names(const Table& table,
-                       const Fields& first_row,
-                       std::span<const std::string> wanted) {
+bool first_row_is_header(const Table& table,
+                         const Fields& first_row,
+                         std::span<const std::string> expected) {
   if (first_row.empty() || table.rows() == 0) {
     return false;
   }
   std::set<std::string> fields;
   for (const std::string& field : first_row) {
-    fields.insert(in_utf8(field));
+    fields.insert(to_utf8(field));
   }
-  const auto found = std::count_if(
-      wanted.begin(), wanted.end(), [&](const std::string& name) { return fields.contains(name); });
-  const bool wants_words = !std::all_of(wanted.begin(), wanted.end(), spells_number);
-  if (wants_words && (found == std::ssize(wanted) || is_some_of(first_row, wanted))) {
+  const auto found = std::count_if(expected.begin(), expected.end(), [&](const std::string& name) {
+    return fields.contains(name);
+  });
+  const bool expects_text_names = !std::all_of(expected.begin(), expected.end(), is_numeric_field);
+  if (expects_text_names &&
+      (found == std::ssize(expected) || is_subset_of_names(first_row, expected))) {
     return true;
   }
-  if (!wanted.empty() && repeats_one_word(first_row)) {
+  if (!expected.empty() && repeats_one_value(first_row)) {
     return false;
   }
   const HeaderEvidence evidence = header_evidence(table);
-  if (evidence == HeaderEvidence::kStrong && !wanted.empty() && (!wants_words || found == 0) &&
-      is_like_rows_below(table, first_row)) {
-    return false;  // It has none of the names that the model knows.
+  if (evidence == HeaderEvidence::kStrong && !expected.empty() &&
+      (!expects_text_names || found == 0) && looks_like_data_row(table, first_row)) {
+    return false;  // The row contains none of the model's column names.
   }
-  if (evidence != HeaderEvidence::kWeak || wanted.empty()) {
+  if (evidence != HeaderEvidence::kWeak || expected.empty()) {
     return evidence != HeaderEvidence::kNone;
   }
-  // Of columns that are called by their number none is called 0.
-  return found > 0 && (wants_words || std::count(wanted.begin(), wanted.end(), "0") > 0 ||
-                       table.rows() > kLongSeries);
+  // Generated names start at "1", so an expected "0" must come from a real header.
+  return found > 0 &&
+         (expects_text_names || std::count(expected.begin(), expected.end(), "0") > 0 ||
+          table.rows() > kLongSeries);
 }
 
 void remove_header(Table& table) {
@@ -298,8 +303,8 @@ void remove_header(Table& table) {
   std::vector<std::size_t> rows =
       may_be_row ? std::vector<std::size_t>{0} : copies_of_first_row(table);
   if (rows.size() > 1) {
-    table.notes.push_back("rows that repeat the names of the columns: " +
-                          std::to_string(rows.size() - 1) + "; they are left out");
+    table.notes.push_back("skipped " + std::to_string(rows.size() - 1) + " repeated header " +
+                          (rows.size() == 2 ? "row" : "rows"));
   }
   for (std::size_t& end : table.file_ends) {
     end -= static_cast<std::size_t>(std::lower_bound(rows.begin(), rows.end(), end) - rows.begin());

@@ -1,4 +1,4 @@
-// The names of columns, and whether a table's first row has them.
+// Column naming and header row detection.
 #pragma once
 
 #include <cstddef>
@@ -11,36 +11,40 @@
 
 namespace gradmill::table {
 
-/// "1 column", "2 columns".
+/// Formats a column count for messages: "1 column", "2 columns".
 [[nodiscard]] std::string columns_text(std::size_t columns);
 
-/// Empty columns that are called by their number. Throws Error(kInvalidInput) beyond kColumnsMax.
+/// Creates `count` empty columns named "1", "2", ... Throws Error(kInvalidInput), naming `file`, if
+/// `count` exceeds kColumnsMax.
 [[nodiscard]] std::vector<Column> numbered_columns(std::size_t count, const std::string& file);
 
-/// Gives each column its name. Without one the first is called "row", since pandas and R write the
-/// names of rows so, and others keep their number. Throws Error(kInvalidInput) if two are the same.
+/// Sets the table's column names. An unnamed first column is called "row", because pandas and R
+/// write their row index that way; other unnamed columns use their 1-based position. Throws
+/// Error(kInvalidInput), naming `file`, on duplicate names.
 void set_names(Table& table, const Fields& names, const std::string& file);
 
-/// How much a first row reads like names.
+/// The strength of the evidence that a table's first row is a header.
 enum class HeaderEvidence {
   kNone,
-  kWeak,    ///< Texts that no other row has, or a few numbers that count up.
-  kStrong,  ///< Texts above numbers, years, or many numbers in even steps.
+  kWeak,    ///< The row has strings found in no other row, or a few consecutive integers.
+  kStrong,  ///< The row has strings above numeric columns, years, or many evenly spaced numbers.
 };
 
-/// The evidence by all rows of the table, in whatever order they stand below the first.
+/// Rates how much the first row looks like a header by comparing it with all other rows. The result
+/// does not depend on the order of the other rows.
 [[nodiscard]] HeaderEvidence header_evidence(const Table& table);
 
-/// Whether all fields that are not empty are the same, as a sign for a gap is and names are not.
-[[nodiscard]] bool repeats_one_word(const Fields& row);
+/// Returns whether `row` has at least two non-empty fields and they are all equal. Such a row
+/// probably holds missing-value markers and cannot be a header.
+[[nodiscard]] bool repeats_one_value(const Fields& row);
 
-/// Whether the first row, which is written as `first_row`, has names; see read_table() for
-/// `wanted`.
-[[nodiscard]] bool begins_with_names(const Table& table,
-                                     const Fields& first_row,
-                                     std::span<const std::string> wanted);
+/// Decides whether the first row of `table` is a header. `first_row` holds that row's raw fields,
+/// and `expected` the column names that the caller expects, if any (see read_table()).
+[[nodiscard]] bool first_row_is_header(const Table& table,
+                                       const Fields& first_row,
+                                       std::span<const std::string> expected);
 
-/// Removes the first row, and its copies, which come of joining files with cat.
+/// Removes the header row and any repetitions of it, which arise from concatenating files.
 void remove_header(Table& table);
 
 }  // namespace gradmill::table

@@ -1,4 +1,5 @@
-// Numbers as programs write them. Reading a large table is little else, so that this is inline.
+// Fast parser for numbers without thousands separators or units. It is inline because it dominates
+// the time to read a large table.
 #pragma once
 
 #include <algorithm>
@@ -14,22 +15,24 @@
 
 namespace gradmill::table {
 
-/// A number at the front of a text.
+/// The result of parsing a number at the start of a buffer.
 struct PlainNumber {
-  const char* end = nullptr;  ///< Null if there is none.
-  double value = 0;           ///< Finite, and never -0.
-  /// 0: no decimal sign; 1: a sure one; 2: one that might group digits, as in 1.234.
+  const char* end = nullptr;  ///< One past the last parsed character; null if parsing failed.
+  double value = 0;           ///< The parsed value. Always finite and never -0.
+  /// The kind of decimal separator: 0 if absent, 1 if unambiguous, 2 if it could also be a
+  /// thousands separator, as in 1.234.
   unsigned sign = 0;
 };
 
-/// The nearest double for any digits and exponent: std::from_chars is fast_float since GCC 12.
+/// Parses a number with many digits or a large exponent to the nearest double. This fallback uses
+/// std::from_chars, which is based on fast_float since GCC 12.
 inline PlainNumber read_long_number(const char* at, const char* end, char decimal) {
   std::array<char, 32> copy{};
   const char* from = at;
   if (decimal == ',') {
     const std::ptrdiff_t size = std::min(end - at, std::ssize(copy));
     std::copy_n(at, size, copy.data());
-    // A point groups digits here, and is no part of a plain number.
+    // With a decimal comma, a point is a thousands separator and ends the plain number.
     char* const sign = std::find_if(
         copy.data(), &copy.back(), [](char byte) { return byte == ',' || byte == '.'; });
     *sign = *sign == ',' ? '.' : '\0';
@@ -41,8 +44,8 @@ inline PlainNumber read_long_number(const char* at, const char* end, char decima
   return {result.ec == std::errc{} ? at + (result.ptr - from) : nullptr, value + 0.0};
 }
 
-/// Eight bytes that are read at once, without a branch on how many digits they begin with: Lemire,
-/// Number Parsing at a Gigabyte per Second, 2021.
+/// Parses up to eight leading digits without branches, using SWAR (SIMD within a register). Eight
+/// bytes must be readable. See Lemire, "Number Parsing at a Gigabyte per Second", 2021.
 class EightBytes {
  public:
   explicit EightBytes(const char* at) {
@@ -51,14 +54,14 @@ class EightBytes {
     values_ ^= 0x3030'3030'3030'3030;
   }
 
-  /// How many stand at the front.
+  /// Returns the number of leading decimal digits, from 0 to 8.
   [[nodiscard, gnu::always_inline]] unsigned digits() const {
     const std::uint64_t above_nine =
         ((values_ + 0x7676'7676'7676'7676) | values_) & 0x8080'8080'8080'8080;
     return static_cast<unsigned>(std::countr_zero(above_nine)) / 8;
   }
 
-  /// Of so many digits, at least one. Pairs are joined, then fours, then all.
+  /// Returns the integer value of the first `count` digits, where 1 <= `count` <= digits().
   [[nodiscard, gnu::always_inline]] std::uint32_t number(unsigned count) const {
     std::uint64_t parts = values_ << (64 - 8 * count);
     parts = (parts * 10 + (parts >> 8U)) & 0x00FF'00FF'00FF'00FF;
@@ -70,13 +73,14 @@ class EightBytes {
   std::uint64_t values_ = 0;
 };
 
-/// All of them are exact.
+/// The powers of ten that a double represents exactly.
 inline constexpr auto kPowersOfTen =
     std::to_array<double>({1,    1e1,  1e2,  1e3,  1e4,  1e5,  1e6,  1e7,  1e8,  1e9,  1e10, 1e11,
                            1e12, 1e13, 1e14, 1e15, 1e16, 1e17, 1e18, 1e19, 1e20, 1e21, 1e22});
 
-/// The double nearest to `digits` / 10^`places`, or 0 if this cannot tell. Both are exact in the 64
-/// bits of x87, and to round twice does harm only if the first result is halfway between doubles.
+/// Returns the double nearest to `digits` / 10^`places`, or 0 if the caller must use the fallback
+/// parser. Both operands are exact in x87 extended precision, so double rounding can only be wrong
+/// when the extended quotient lies exactly halfway between two doubles.
 [[gnu::always_inline]] inline double long_quotient(std::uint64_t digits, std::ptrdiff_t places) {
   if (std::numeric_limits<long double>::digits != 64 || places < 0 ||
       places >= std::ssize(kPowersOfTen)) {
@@ -89,9 +93,10 @@ inline constexpr auto kPowersOfTen =
   return significand % 2048 == 1024 ? 0 : static_cast<double>(quotient);
 }
 
-/// Takes an exponent with a sign and two digits, as printf writes it; 0 if there is no such one.
+/// Parses a printf-style exponent with a sign and two digits ("e+05") and advances `at` past it.
+/// Returns 0 and leaves `at` unchanged if there is no such exponent.
 [[gnu::always_inline]] inline int take_short_exponent(const char*& at) {
-  // The comma lies between the signs, and no branch could foresee which of them comes.
+  // In ASCII ',' lies between '+' and '-', which yields the sign without an unpredictable branch.
   const int sign = *at == 'e' || *at == 'E' ? ',' - at[1] : 0;
   if (sign * sign != 1 || !is_digit(at[2]) || !is_digit(at[3]) || is_digit(at[4])) {
     return 0;
@@ -101,22 +106,22 @@ inline constexpr auto kPowersOfTen =
   return sign * size;
 }
 
-/// Reads sign, digits, decimals and exponent, and leaves it to the caller whether the field ends
-/// there. A zero byte must stand at `end`.
+/// Parses a number with an optional minus sign, fraction and exponent from the start of [at, end).
+/// The caller must check that the field ends after the number. `*end` must be a NUL byte.
 [[gnu::always_inline]] inline PlainNumber read_plain_number(const char* at,
                                                             const char* end,
                                                             char decimal) {
   constexpr int kDigitsOfDouble = std::numeric_limits<double>::digits10;
   constexpr int kDigitsMax = std::numeric_limits<std::uint64_t>::digits10;
-  const auto minus = static_cast<std::int64_t>(*at == '-');  // No branch could foresee it.
+  const auto minus = static_cast<std::int64_t>(*at == '-');  // Avoids an unpredictable branch.
   const char* scan = at + minus;
   std::uint64_t digits = 0;
-  if (is_digit(*scan)) {  // Nor whether a second digit follows.
+  if (is_digit(*scan)) {  // The optional second digit is also handled without a branch.
     const auto second = static_cast<std::uint64_t>(scan[1] - '0');
-    const auto is_there = static_cast<std::uint64_t>(second < 10);
+    const auto has_second = static_cast<std::uint64_t>(second < 10);
     digits = static_cast<std::uint64_t>(*scan - '0');
-    digits += is_there * (9 * digits + second);
-    scan += 1 + is_there;
+    digits += has_second * (9 * digits + second);
+    scan += 1 + has_second;
   }
   while (is_digit(*scan)) {
     digits = digits * 10 + static_cast<std::uint64_t>(*scan++ - '0');
@@ -152,8 +157,8 @@ inline constexpr auto kPowersOfTen =
     number.sign = sign;
     return number;
   }
-  // Both parts of the quotient are exact, so that it is the nearest double: Clinger, How to Read
-  // Floating Point Numbers Accurately, 1990.
+  // Both operands are exact, so the quotient is correctly rounded. See Clinger, "How to Read
+  // Floating Point Numbers Accurately", 1990.
   const auto whole = static_cast<double>(static_cast<std::int64_t>(digits) * (1 - 2 * minus));
   return {scan, places == 0 ? whole : whole / kPowersOfTen[static_cast<std::size_t>(places)], sign};
 }

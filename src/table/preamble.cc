@@ -11,7 +11,7 @@ namespace {
 
 constexpr std::size_t kTitleRowsMax = 10;
 
-/// Takes the first line off the text, with the empty ones below it.
+/// Removes and returns the first line of `text`, together with any empty lines that follow it.
 std::string_view take_line(std::string_view& text) {
   const std::string_view line =
       text.substr(0, text.find_first_not_of("\r\n", text.find_first_of("\r\n")));
@@ -25,13 +25,13 @@ Fields fields_of_line(std::string_view line, const Dialect& dialect) {
   return take_row(rest, dialect);
 }
 
-/// Whether a field is neither a number nor a gap.
+/// Returns whether a field is neither a number nor a missing value.
 bool is_name(const std::string& field) {
   TextPool texts;
-  return cell_of(field, ',', texts).is_text();
+  return parse_cell(field, ',', texts).is_text();
 }
 
-/// A spreadsheet fills the row of a title with empty fields.
+/// Returns whether `row` could be a title. Spreadsheets pad title rows with empty fields.
 bool may_be_title(const Fields& row, std::size_t columns) {
   const auto empty = static_cast<std::size_t>(std::count(row.begin(), row.end(), ""));
   const std::size_t filled = row.size() - empty;
@@ -39,21 +39,22 @@ bool may_be_title(const Fields& row, std::size_t columns) {
                                           (filled == 1 || row.size() + 1 < columns)));
 }
 
-/// scikit-learn's files begin with the numbers of rows and features, and the names of the classes.
-bool gives_shape(const Fields& row, std::size_t columns) {
-  return row.size() > 3 && spells_number(row[0]) && row[1] == std::to_string(columns - 1) &&
-         std::none_of(row.begin() + 2, row.end(), spells_number);
+/// Detects the first line of scikit-learn's bundled data: row count, feature count and class names.
+bool is_sklearn_shape_row(const Fields& row, std::size_t columns) {
+  return row.size() > 3 && is_numeric_field(row[0]) && row[1] == std::to_string(columns - 1) &&
+         std::none_of(row.begin() + 2, row.end(), is_numeric_field);
 }
 
-/// Takes a title off the text. It takes names above numbers to tell one from rows that lack fields.
+/// Removes a title from `text` and returns its first field. A title must be followed by a header
+/// and numeric data; otherwise it cannot be distinguished from a row with too few fields.
 std::string take_title(std::string_view& text, const Dialect& dialect, std::size_t columns) {
   std::string_view rest = text;
   Fields row = take_row(rest, dialect);
-  if (gives_shape(row, columns)) {
-    // Empty fields may be the gaps of a row, unless names follow.
+  if (is_sklearn_shape_row(row, columns)) {
+    // Unless a header follows, a line with empty fields may be a data row with missing values.
     const Fields next = take_row(rest, dialect);
     const bool has_classes = std::all_of(row.begin() + 2, row.end(), is_name);
-    const bool fits = has_classes ? std::all_of(next.begin(), next.end(), spells_number)
+    const bool fits = has_classes ? std::all_of(next.begin(), next.end(), is_numeric_field)
                                   : std::all_of(next.begin(), next.end(), is_name);
     return fits && !next.empty() ? take_row(text, dialect).front() : "";
   }
@@ -66,33 +67,33 @@ std::string take_title(std::string_view& text, const Dialect& dialect, std::size
   }
   const Fields next = take_row(rest, dialect);
   if (row.size() != columns || !std::all_of(row.begin() + 1, row.end(), is_name) ||
-      std::none_of(next.begin(), next.end(), spells_number)) {
+      std::none_of(next.begin(), next.end(), is_numeric_field)) {
     return "";
   }
   text = below;
   return title;
 }
 
-bool is_row_of_gaps(const Fields& row, std::size_t columns) {
+bool is_empty_row(const Fields& row, std::size_t columns) {
   return columns > 1 && row == Fields(columns);
 }
 
-/// Between tabs such rows look like blank lines.
-std::size_t rows_of_gaps_in(std::string_view blank, const Dialect& dialect, std::size_t columns) {
+/// Counts the all-missing rows among blank lines. In a tab-delimited file such rows look blank.
+std::size_t count_empty_rows(std::string_view blank, const Dialect& dialect, std::size_t columns) {
   std::size_t rows = 0;
   while (!blank.empty()) {
-    rows += is_row_of_gaps(fields_of_line(take_line(blank), dialect), columns) ? 1 : 0;
+    rows += is_empty_row(fields_of_line(take_line(blank), dialect), columns) ? 1 : 0;
   }
   return rows;
 }
 
-/// Takes them off the text, unless it has no other row, and returns their number.
-std::size_t take_rows_of_gaps(std::string_view& text, const Dialect& dialect, std::size_t columns) {
+/// Removes leading all-missing rows and returns their count. Does nothing if no other row follows.
+std::size_t take_empty_rows(std::string_view& text, const Dialect& dialect, std::size_t columns) {
   std::string_view rest = text;
   std::string_view below = text;
   std::size_t rows = 0;
   Fields row;
-  for (; is_row_of_gaps(row = take_row(rest, dialect), columns); ++rows) {
+  for (; is_empty_row(row = take_row(rest, dialect), columns); ++rows) {
     below = rest;
   }
   text = row.empty() ? text : below;
@@ -101,8 +102,8 @@ std::size_t take_rows_of_gaps(std::string_view& text, const Dialect& dialect, st
 
 }  // namespace
 
-Preamble preamble_of(std::string_view sample) {
-  // Blank lines go, but not the tab that stands for an unnamed first column.
+Preamble parse_preamble(std::string_view sample) {
+  // Skip blank lines, but keep a leading tab, which marks an unnamed first column.
   const std::size_t blank = sample.find_last_of("\r\n", sample.find_first_not_of(" \t\r\n"));
   const std::size_t start = blank == std::string_view::npos ? 0 : blank + 1;
   std::string_view text = sample.substr(start);
@@ -119,12 +120,12 @@ Preamble preamble_of(std::string_view sample) {
     rows = text;
   }
   Preamble preamble;
-  preamble.dialect = dialect_of(rows, delimiter);
-  const std::size_t columns = usual_width(rows, preamble.dialect);
+  preamble.dialect = detect_dialect(rows, delimiter);
+  const std::size_t columns = detect_column_count(rows, preamble.dialect);
   while (text.starts_with('#')) {
     std::string_view below = text;
     const std::string_view line = take_line(below);
-    // Rows may begin with #ff0000, and a column may be called #.
+    // Not every '#' starts a comment: a value may be #ff0000, and a column may be named #.
     if (!line.starts_with("# ") && fields_of_line(line, preamble.dialect).size() == columns) {
       break;
     }
@@ -139,10 +140,11 @@ Preamble preamble_of(std::string_view sample) {
     preamble.names.clear();
   }
   preamble.may_have_rows = preamble.may_have_rows || (columns == 1 && start > 0);
-  const std::size_t gap_rows = rows_of_gaps_in(sample.substr(0, start), preamble.dialect, columns) +
-                               take_rows_of_gaps(text, preamble.dialect, columns);
+  const std::size_t empty_rows =
+      count_empty_rows(sample.substr(0, start), preamble.dialect, columns) +
+      take_empty_rows(text, preamble.dialect, columns);
   preamble.title = take_title(text, preamble.dialect, columns);
-  preamble.gap_rows = preamble.title.empty() ? gap_rows : 0;
+  preamble.empty_rows = preamble.title.empty() ? empty_rows : 0;
   preamble.bytes = sample.size() - text.size();
   return preamble;
 }

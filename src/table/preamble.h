@@ -1,4 +1,4 @@
-// What stands above a table in its file.
+// Detects the lines that precede the table in a text file.
 #pragma once
 
 #include <cstddef>
@@ -10,20 +10,22 @@
 
 namespace gradmill::table {
 
-/// Excel's line `sep=;`, comments that begin with #, and the title of a report.
+/// The lines before a table: Excel's `sep=;` hint, `#` comments, blank lines and a report title.
 struct Preamble {
-  std::size_t bytes = 0;
-  Dialect dialect;  ///< Of the table below.
+  std::size_t bytes = 0;  ///< Length of the preamble, which is the offset of the table.
+  Dialect dialect;        ///< The dialect of the table that follows.
   bool has_comments = false;
-  /// It ends with a comment that is as wide as a row, or has blank lines above a single column.
+  /// Whether skipped lines might be data: the last comment has as many fields as a row, or blank
+  /// lines precede a single-column table.
   bool may_have_rows = false;
-  std::size_t gap_rows = 0;  ///< Rows of gaps alone. They are of the table unless names follow.
-  std::string title;         ///< Its first field, if there is one.
-  /// The last comment, if it has a field for each column, as the header of numpy.savetxt has.
+  /// Number of skipped rows whose fields are all empty. They are data unless a header follows.
+  std::size_t empty_rows = 0;
+  std::string title;  ///< The first field of the title; empty if there is no title.
+  /// Column names from the last comment line, as written by numpy.savetxt; empty if there are none.
   std::vector<std::string> names;
 };
 
-/// `sample` is the beginning of a file, and may end amid a row.
-[[nodiscard]] Preamble preamble_of(std::string_view sample);
+/// Parses the preamble from `sample`, the start of a file, which may end mid-row.
+[[nodiscard]] Preamble parse_preamble(std::string_view sample);
 
 }  // namespace gradmill::table

@@ -6,7 +6,7 @@ namespace gradmill::table {
 namespace {
 
 struct Lines {
-  std::uint64_t all = 0;  // but the empty ones
+  std::uint64_t all = 0;  // Excludes empty lines.
   std::uint64_t like_rows = 0;
 };
 
@@ -16,7 +16,7 @@ Lines lines_of(std::string_view text, std::size_t columns, char delimiter) {
     const std::string_view one = text.substr(0, text.find_first_of("\r\n"));
     text.remove_prefix(std::min(text.size(), one.size() + 1));
     lines.all += one.empty() ? 0 : 1;
-    lines.like_rows += fields_in(one, delimiter) == columns ? 1 : 0;
+    lines.like_rows += count_fields(one, delimiter) == columns ? 1 : 0;
   }
   return lines;
 }
@@ -36,7 +36,7 @@ std::string_view first_line_of(std::string_view text) {
   return text.substr(0, end + (text.substr(end).starts_with("\r\n") ? 2 : 1));
 }
 
-std::size_t fields_in(std::string_view line, char delimiter) {
+std::size_t count_fields(std::string_view line, char delimiter) {
   if (delimiter != ' ') {
     return static_cast<std::size_t>(std::ranges::count(line, delimiter)) + 1;
   }
@@ -50,7 +50,7 @@ std::size_t fields_in(std::string_view line, char delimiter) {
   return words;
 }
 
-bool goes_on_with_rows(std::string_view row, std::size_t columns, char delimiter) {
+bool continues_with_rows(std::string_view row, std::size_t columns, char delimiter) {
   row.remove_prefix(std::min(row.size(), first_line_of(row).size()));
   return lines_of(row, columns, delimiter).like_rows > 1;
 }
@@ -60,7 +60,7 @@ void QuotedLines::add(std::string_view row,
                       std::size_t columns,
                       char delimiter) {
   if (columns < 2) {
-    return;  // Any line is like a row.
+    return;  // With one column, every line looks like a row.
   }
   const auto [lines, like_rows] = lines_of(row, columns, delimiter);
   ++rows_;
@@ -72,16 +72,16 @@ void QuotedLines::add(std::string_view row,
   }
 }
 
-std::optional<std::string> QuotedLines::doubt() const {
+std::optional<std::string> QuotedLines::warning() const {
   const std::uint64_t pairs = pairs_.like_rows / 2;
   const Suspects& suspects = pairs > 2 && 4 * pairs > 3 * rows_ ? pairs_ : longer_;
   if (suspects.like_rows == 0) {
     return std::nullopt;
   }
   return std::to_string(suspects.like_rows) +
-         " lines that look like rows are parts of cells, since line " +
+         " lines that look like rows were merged by a quote on line " +
          std::to_string(suspects.first_line) +
-         " opens a quote; if they are rows, put that field in quotes and double its own";
+         "; if they are separate rows, quote that field and double the quotes inside it";
 }
 
 }  // namespace gradmill::table

@@ -1,4 +1,4 @@
-// Rows of several lines, and whether a stray quote has made them of several rows.
+// Detects unescaped quotes that merge several CSV rows into one multi-line row.
 #pragma once
 
 #include <cstddef>
@@ -9,35 +9,37 @@
 
 namespace gradmill::table {
 
-/// With its end, which may be "\r\n".
+/// Returns the first line of `text`, including its terminator (LF, CRLF or CR).
 [[nodiscard]] std::string_view first_line_of(std::string_view text);
 
-/// How many fields a line has if quotes mean nothing. A run of blanks is one delimiter.
-[[nodiscard]] std::size_t fields_in(std::string_view line, char delimiter);
+/// Counts the fields in `line`, ignoring quoting. If `delimiter` is a space, a run of spaces and
+/// tabs counts as one delimiter.
+[[nodiscard]] std::size_t count_fields(std::string_view line, char delimiter);
 
-/// Whether two or more of the lines after the first one of `row` would be rows of `columns` fields
-/// by themselves.
-[[nodiscard]] bool goes_on_with_rows(std::string_view row, std::size_t columns, char delimiter);
+/// Returns whether at least two continuation lines of the multi-line `row` have exactly `columns`
+/// fields, and so look like separate rows.
+[[nodiscard]] bool continues_with_rows(std::string_view row, std::size_t columns, char delimiter);
 
-/// Looks at the rows of a file that have ends of lines in quotes. Texts have those, but so do two
-/// stray quotes, which make one cell of all rows between them. A single-threaded value.
+/// Collects evidence that a file's multi-line rows are accidental. Quoted text may contain line
+/// breaks, but two stray quotes also merge all rows between them into one cell. Not thread-safe.
 class QuotedLines {
  public:
-  /// `row` is as written, and begins in `line` of a table of `columns` columns.
+  /// Records the raw text of a multi-line row that starts on line number `line`. `columns` is the
+  /// table's column count.
   void add(std::string_view row, std::uint64_t line, std::size_t columns, char delimiter);
-  /// A line for the user if one of them has three lines or more, most of which would be rows of the
-  /// table by themselves, or if nearly all of them, and not just a few, are two such lines of
-  /// which the first has a quote for a field, as a ditto mark is.
-  [[nodiscard]] std::optional<std::string> doubt() const;
+  /// Returns a warning if rows appear to have been merged, or nullopt otherwise. It warns if a row
+  /// spans three or more lines that mostly look like separate rows, or if most multi-line rows (and
+  /// at least three) are two such lines joined by a lone quote used as a ditto mark.
+  [[nodiscard]] std::optional<std::string> warning() const;
 
  private:
   struct Suspects {
     std::uint64_t first_line = 0;
-    std::uint64_t like_rows = 0;  // lines in all of them
+    std::uint64_t like_rows = 0;  // Total number of lines that look like separate rows.
   };
 
   std::uint64_t rows_ = 0;
-  Suspects pairs_;  // A text of two lines is like two rows too often by chance.
+  Suspects pairs_;  // Counted separately: two lines of text often resemble two rows by chance.
   Suspects longer_;
 };
 

@@ -18,12 +18,13 @@
 namespace gradmill::table {
 namespace {
 
-/// The files with one of these endings, before that of gzip, but for what lies beside data.
+/// Selects the files that end in one of `endings`, optionally followed by .gz. Skips hidden, README
+/// and LICENSE files.
 std::vector<std::string> files_ending(const std::vector<std::string>& files,
                                       std::initializer_list<std::string_view> endings) {
   std::vector<std::string> found;
   for (const std::string& file : files) {
-    const std::filesystem::path path = in_lower_case(file);
+    const std::filesystem::path path = to_lower_ascii(file);
     const std::string name = path.extension() == ".gz" ? path.stem() : path.filename();
     const auto ends_with = [&](std::string_view ending) { return name.ends_with(ending); };
     if (!name.starts_with('.') && !name.starts_with("readme.") && !name.starts_with("license.") &&
@@ -34,11 +35,11 @@ std::vector<std::string> files_ending(const std::vector<std::string>& files,
   return found;
 }
 
-/// Files of labels are left out, since they are read with their features.
+/// Selects the array files. Label files are skipped because they are read with their features.
 std::vector<std::string> array_files(const std::vector<std::string>& files) {
   std::vector<std::string> arrays = files_ending(files, {".npy", ".npz", "idx3-ubyte"});
   for (const std::string& file : files) {
-    std::erase(arrays, labels_file_of(file).value_or(""));
+    std::erase(arrays, find_label_file(file).value_or(""));
   }
   return arrays;
 }
@@ -46,8 +47,8 @@ std::vector<std::string> array_files(const std::vector<std::string>& files) {
 FileTable read_file_table(ByteInput input,
                           const std::string& path,
                           bool needs_labels,
-                          DecimalSign sign) {
-  if (!begins_as_arrays(input.start())) {
+                          DecimalSeparator sign) {
+  if (!is_array_file(input.start())) {
     return read_text_table(input, sign);
   }
   FileTable file;
@@ -56,7 +57,8 @@ FileTable read_file_table(ByteInput input,
   return file;
 }
 
-/// Also standard input that is a file: opened again, it would go on where it stands.
+/// Returns whether `file` can be read only once. This includes redirected standard input, which
+/// would resume at its current offset if reopened.
 bool is_pipe(const std::string& file) {
   std::error_code failure;
   return file == "-" || file == "/dev/stdin" || file.starts_with("/dev/fd/") ||
@@ -64,15 +66,15 @@ bool is_pipe(const std::string& file) {
 }
 
 void check_is_text(ByteInput& input) {
-  if (begins_as_arrays(input.start())) {
+  if (is_array_file(input.start())) {
     throw invalid_input(input.name() +
-                        ": has arrays, which only the command line reads; save it as CSV");
+                        ": array files are only supported on the command line; save it as CSV");
   }
 }
 
 }  // namespace
 
-std::vector<std::string> files_of(const std::string& path) {
+std::vector<std::string> list_table_files(const std::string& path) {
   namespace fs = std::filesystem;
   std::error_code failure;
   if (!fs::is_directory(path, failure)) {
@@ -81,7 +83,7 @@ std::vector<std::string> files_of(const std::string& path) {
   std::vector<std::string> all;
   for (fs::directory_iterator entry(path, failure), end; !failure && entry != end;
        entry.increment(failure)) {
-    // Who unpacks a file often keeps the packed one, and means its rows once.
+    // If both data.csv and data.csv.gz exist, read the rows only once.
     const bool is_copy = entry->path().extension() == ".gz" &&
                          fs::exists(fs::path(entry->path()).replace_extension(), failure);
     if (!is_copy) {
@@ -97,35 +99,36 @@ std::vector<std::string> files_of(const std::string& path) {
   }
   if (files.empty()) {
     throw invalid_input(plain_line(path) +
-                        ": has no file that ends with .csv, .tsv, .txt, .data, " +
+                        ": contains no table files; expected .csv, .tsv, .txt, .data, " +
                         ".dat, .npy, .npz or idx3-ubyte");
   }
   for (const std::string& file : files) {
-    if (!fs::is_regular_file(file, failure)) {  // To go without its rows would be another model.
-      throw invalid_input(plain_line(file) + ": is no regular file, or a link to none");
+    if (!fs::is_regular_file(file, failure)) {  // Skipping it would silently change the model.
+      throw invalid_input(plain_line(file) + ": is not a regular file, or is a broken link");
     }
   }
   std::sort(files.begin(), files.end(), formats::natural_less);
   return files;
 }
 
-Table read_table(std::span<const std::string> files, std::span<const std::string> wanted) {
+Table read_table(std::span<const std::string> files, std::span<const std::string> expected) {
   std::vector<FileTable> tables;
   for (const std::string& file : files) {
-    tables.push_back(read_file_table(ByteInput(file), file, wanted.empty(), DecimalSign::kVoted));
+    tables.push_back(
+        read_file_table(ByteInput(file), file, expected.empty(), DecimalSeparator::kDetect));
   }
-  return join_files(std::move(tables), wanted);
+  return join_files(std::move(tables), expected);
 }
 
-Table RereadFiles::read(std::span<const DecimalSign> signs) {
+Table RereadableFiles::read(std::span<const DecimalSeparator> separators) {
   std::vector<FileTable> tables;
   for (std::size_t n = 0; n < files_.size(); ++n) {
-    tables.push_back(read_file_table(open(n), files_[n], wanted_.empty(), signs[n]));
+    tables.push_back(read_file_table(open(n), files_[n], expected_.empty(), separators[n]));
   }
-  return join_files(std::move(tables), wanted_);
+  return join_files(std::move(tables), expected_);
 }
 
-ByteInput RereadFiles::open(std::size_t file) {
+ByteInput RereadableFiles::open(std::size_t file) {
   if (!pipes_.contains(file)) {
     ByteInput input(files_[file]);
     if (!is_pipe(files_[file])) {
@@ -140,43 +143,46 @@ ByteInput RereadFiles::open(std::size_t file) {
   return {pipes_.at(file).start(), pipes_.at(file).name()};
 }
 
-Table table_of_text(std::string_view text,
-                    const std::string& name,
-                    std::span<const std::string> wanted) {
+Table parse_table(std::string_view text,
+                  const std::string& name,
+                  std::span<const std::string> expected) {
   std::vector<FileTable> tables;
-  tables.push_back(read_file_table(ByteInput(text, name), "", wanted.empty(), DecimalSign::kVoted));
-  return join_files(std::move(tables), wanted);
+  tables.push_back(
+      read_file_table(ByteInput(text, name), "", expected.empty(), DecimalSeparator::kDetect));
+  return join_files(std::move(tables), expected);
 }
 
-Table read_received_table(ByteInput input, std::span<const std::string> wanted, DecimalSign sign) {
+Table read_untrusted_table(ByteInput input,
+                           std::span<const std::string> expected,
+                           DecimalSeparator sign) {
   check_is_text(input);
   std::vector<FileTable> tables;
   tables.push_back(read_text_table(input, sign));
-  return join_files(std::move(tables), wanted);
+  return join_files(std::move(tables), expected);
 }
 
-Table read_received_table(ByteInput input,
-                          std::span<const std::string> wanted,
-                          WrittenRows& written,
-                          DecimalSign sign) {
+Table read_untrusted_table(ByteInput input,
+                           std::span<const std::string> expected,
+                           RawRows& raw,
+                           DecimalSeparator sign) {
   check_is_text(input);
   std::vector<FileTable> tables;
-  Table& all = tables.emplace_back(read_text_table(input, written, sign)).table;
+  Table& all = tables.emplace_back(read_text_table(input, raw, sign)).table;
   const std::size_t width = all.columns.size();
-  all.origins.resize(all.rows());  // They tell which rows turn out to be names.
+  all.origins.resize(all.rows());  // Tracks which rows are removed as headers.
   std::iota(all.origins.begin(), all.origins.end(), 0U);
-  Table table = join_files(std::move(tables), wanted);
+  Table table = join_files(std::move(tables), expected);
   if (table.origins.front() > 0) {
-    written.names = written.fields_of(0);
+    raw.names = raw.fields_of(0);
   }
-  written.names.resize(width);
-  // The rows without an origin are those of gaps, with which the table begins.
-  std::vector<std::size_t> starts(table.rows() - table.origins.size(), written.text.size());
-  written.text.append(width - 1, written.dialect.delimiter).push_back('\n');
+  raw.names.resize(width);
+  // Rows without an origin are the restored all-missing rows at the start of the table.
+  std::vector<std::size_t> starts(table.rows() - table.origins.size(), raw.text.size());
+  raw.text.append(width - 1, raw.dialect.delimiter).push_back('\n');
   for (const std::uint32_t row : std::exchange(table.origins, {})) {
-    starts.push_back(written.starts[row]);
+    starts.push_back(raw.starts[row]);
   }
-  written.starts = std::move(starts);
+  raw.starts = std::move(starts);
   return table;
 }
 

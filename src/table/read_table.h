@@ -1,4 +1,4 @@
-// Tables from files.
+// Entry points for reading tables from files, directories, standard input and memory.
 #pragma once
 
 #include <cstddef>
@@ -9,64 +9,66 @@
 #include <vector>
 
 #include "table/byte_input.h"
+#include "table/raw_rows.h"
 #include "table/table.h"
-#include "table/written_rows.h"
 
 namespace gradmill::table {
 
-/// The files that make a table: the one of this name, "-" for standard input, or those of a folder
-/// that end as tables do, in the order in which people number them. Throws Error(kInvalidInput) if
-/// a folder has none.
-[[nodiscard]] std::vector<std::string> files_of(const std::string& path);
+/// Expands `path` to a list of table files. A directory yields its files with a supported extension
+/// in natural order (part2 before part10); any other path, including "-", is returned as is. Throws
+/// Error(kInvalidInput) if a directory is unreadable or contains no table files.
+[[nodiscard]] std::vector<std::string> list_table_files(const std::string& path);
 
-/// The rows of all files, one after the other, in the dialect of each. The first row of a file is
-/// that of the names if it reads like that: what these are goes by all rows. Files with names may
-/// have the columns in any order. Throws Error(kInvalidInput) with one line that names the file and
-/// what is wrong with it.
+/// Reads `files` ("-" is standard input) and concatenates their rows. The format, dialect and
+/// header of each file are detected automatically. Files with headers may order their columns
+/// differently.
 ///
-/// Of a few rows nobody can tell whether the first one has names. Who knows names of columns that
-/// the table should have gives them as `wanted`: numbers alone, if there were no names.
+/// Header detection is unreliable on very few rows, so callers that know the column names, such as
+/// those of a trained model, should pass them as `expected` ("1", "2", ... for a headerless table).
+/// Throws Error(kInvalidInput) with a one-line message that names the file and the problem.
 [[nodiscard]] Table read_table(std::span<const std::string> files,
-                               std::span<const std::string> wanted = {});
+                               std::span<const std::string> expected = {});
 
-/// Files that are read more than once, as by read_table() and with its errors. Not thread-safe.
-class RereadFiles {
+/// Reads the same files repeatedly, so that callers can try different decimal separators. Piped
+/// input is buffered in memory. Throws the same errors as read_table(). Not thread-safe.
+class RereadableFiles {
  public:
-  /// A pipe is kept in memory if it has no more than this.
+  /// Maximum number of bytes of a pipe to buffer for rereading.
   static constexpr std::size_t kPipeBytesMax = std::size_t{64} << 20U;
 
-  /// Both must outlive it.
-  RereadFiles(std::span<const std::string> files, std::span<const std::string> wanted)
-      : files_(files), wanted_(wanted) {}
+  /// Takes the same arguments as read_table(). Both spans must outlive this object.
+  RereadableFiles(std::span<const std::string> files, std::span<const std::string> expected)
+      : files_(files), expected_(expected) {}
 
-  /// All of them, each with its sign.
-  [[nodiscard]] Table read(std::span<const DecimalSign> signs);
-  /// False once a pipe has been too long to keep.
+  /// Reads all files into one table. `separators` selects the decimal separator of each file.
+  [[nodiscard]] Table read(std::span<const DecimalSeparator> separators);
+  /// Returns whether read() may be called again, which is false if a pipe was too large to buffer.
   [[nodiscard]] bool can_be_read_again() const { return can_be_read_again_; }
 
  private:
   [[nodiscard]] ByteInput open(std::size_t file);
 
   std::span<const std::string> files_;
-  std::span<const std::string> wanted_;
-  std::map<std::size_t, ByteInput> pipes_;  // Each has all of its bytes as its start.
+  std::span<const std::string> expected_;
+  std::map<std::size_t, ByteInput> pipes_;  // Fully buffered pipes, by file index.
   bool can_be_read_again_ = true;
 };
 
-/// As read_table() of one file with this content, which is not packed. Messages call it `name`.
-[[nodiscard]] Table table_of_text(std::string_view text,
-                                  const std::string& name,
-                                  std::span<const std::string> wanted = {});
+/// Parses a table from the uncompressed file contents `text`, like read_table(). `name` is the file
+/// name to use in messages.
+[[nodiscard]] Table parse_table(std::string_view text,
+                                const std::string& name,
+                                std::span<const std::string> expected = {});
 
-/// As read_table() of one file that came from elsewhere. It must be text, since nothing bounds what
-/// the arrays of an archive unpack to.
-[[nodiscard]] Table read_received_table(ByteInput input,
-                                        std::span<const std::string> wanted = {},
-                                        DecimalSign sign = DecimalSign::kVoted);
-/// The same, and tells how each of its rows is written.
-[[nodiscard]] Table read_received_table(ByteInput input,
-                                        std::span<const std::string> wanted,
-                                        WrittenRows& written,
-                                        DecimalSign sign = DecimalSign::kVoted);
+/// Reads a table from untrusted input, such as an upload, like read_table(). Rejects array formats
+/// because the decompressed size of an .npz archive is unbounded.
+[[nodiscard]] Table read_untrusted_table(ByteInput input,
+                                         std::span<const std::string> expected = {},
+                                         DecimalSeparator sign = DecimalSeparator::kDetect);
+/// Reads a table from untrusted input and also stores the original text of each row in `raw`.
+[[nodiscard]] Table read_untrusted_table(ByteInput input,
+                                         std::span<const std::string> expected,
+                                         RawRows& raw,
+                                         DecimalSeparator sign = DecimalSeparator::kDetect);
 
 }  // namespace gradmill::table

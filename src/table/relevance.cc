@@ -8,39 +8,39 @@
 namespace gradmill::table {
 namespace {
 
-/// Enough rows in each for its counts to mean something.
+/// Chooses the number of bins so that each has enough rows for the chi-squared test.
 std::size_t quantile_count(std::size_t rows) { return std::clamp<std::size_t>(rows / 100, 3, 6); }
 
-/// For each of the ascending cells its group, from 0. A group ends once it has `least` cells, but
-/// never between equal ones.
-std::vector<std::uint32_t> groups_of(std::span<const Cell> cells, std::size_t least) {
+/// Assigns sorted cells to consecutive zero-based groups. A group ends once it has `min_size`
+/// cells, but equal cells are never split.
+std::vector<std::uint32_t> groups_of(std::span<const Cell> cells, std::size_t min_size) {
   std::vector<std::uint32_t> groups(cells.size());
   for (std::size_t n = 1, first = 0; n < cells.size(); ++n) {
-    const bool begins = cells[n] != cells[n - 1] && n - first >= least;
+    const bool begins = cells[n] != cells[n - 1] && n - first >= min_size;
     first = begins ? n : first;
     groups[n] = groups[n - 1] + (begins ? 1 : 0);
   }
   return groups;
 }
 
-/// `counts` has the rows of each pair of a quantile and one of `labels` groups. Returns chi-squared
-/// and its degrees of freedom.
+/// Returns the chi-squared statistic and degrees of freedom of the row-major contingency table
+/// `counts`, whose shape is [bins, labels].
 std::pair<double, double> chi_squared(std::span<const double> counts, std::size_t labels) {
-  std::vector<double> of_quantile(counts.size() / labels);
-  std::vector<double> of_label(labels);
+  std::vector<double> bin_totals(counts.size() / labels);
+  std::vector<double> label_totals(labels);
   double all = 0;
   for (std::size_t n = 0; n < counts.size(); ++n) {
-    of_quantile[n / labels] += counts[n];
-    of_label[n % labels] += counts[n];
+    bin_totals[n / labels] += counts[n];
+    label_totals[n % labels] += counts[n];
     all += counts[n];
   }
   double sum = 0;
   for (std::size_t n = 0; n < counts.size(); ++n) {
-    const double expected = of_quantile[n / labels] * of_label[n % labels] / all;
+    const double expected = bin_totals[n / labels] * label_totals[n % labels] / all;
     sum += expected > 0 ? (counts[n] - expected) * (counts[n] - expected) / expected : 0;
   }
   const auto filled =
-      std::count_if(of_quantile.begin(), of_quantile.end(), [](double rows) { return rows > 0; });
+      std::count_if(bin_totals.begin(), bin_totals.end(), [](double rows) { return rows > 0; });
   return {sum, static_cast<double>(filled - 1) * static_cast<double>(labels - 1)};
 }
 
@@ -56,16 +56,16 @@ LabelGroups label_groups(const Table& table,
   return {rows, groups_of(labels, schema.task == Task::kClassification ? 1 : 1 + rows.size() / 3)};
 }
 
-double relevance_of(const Column& column, const LabelGroups& labels) {
-  const std::size_t width = labels.of_row.back() + std::size_t{1};
+double relevance_score(const Column& column, const LabelGroups& labels) {
+  const std::size_t width = labels.group_of_row.back() + std::size_t{1};
   const std::size_t quantiles = quantile_count(labels.rows.size());
   std::vector<double> counts((quantiles + 1) * width);
   std::vector<std::pair<double, std::uint32_t>> numbers;
   for (std::size_t n = 0; n < labels.rows.size(); ++n) {
     if (const Cell cell = column.cells[labels.rows[n]]; cell.is_number()) {
-      numbers.emplace_back(cell.number() + 0.0, labels.of_row[n]);  // -0 becomes 0.
+      numbers.emplace_back(cell.number() + 0.0, labels.group_of_row[n]);  // -0 becomes 0.
     } else {
-      ++counts[quantiles * width + labels.of_row[n]];
+      ++counts[quantiles * width + labels.group_of_row[n]];
     }
   }
   std::sort(numbers.begin(), numbers.end());
@@ -78,8 +78,9 @@ double relevance_of(const Column& column, const LabelGroups& labels) {
   for (std::size_t n = 0; n < numbers.size(); ++n) {
     ++counts[groups[n] * width + numbers[n].second];
   }
-  const auto [sum, freedom] = chi_squared(counts, width);
-  return freedom > 0 ? (sum - freedom) / std::sqrt(2 * freedom) : 0;
+  const auto [sum, degrees_of_freedom] = chi_squared(counts, width);
+  return degrees_of_freedom > 0 ? (sum - degrees_of_freedom) / std::sqrt(2 * degrees_of_freedom)
+                                : 0;
 }
 
 }  // namespace gradmill::table

@@ -1,4 +1,4 @@
-// What a column alone tells of the label.
+// Univariate feature relevance: how strongly a single column is associated with the label.
 #pragma once
 
 #include <cstdint>
@@ -10,20 +10,21 @@
 
 namespace gradmill::table {
 
-/// Rows that are ordered by their label, in runs with the same class or with similar amounts.
+/// Rows sorted by label and grouped by class or, for regression, by quantile of the target.
 struct LabelGroups {
   std::span<const std::uint32_t> rows;
-  std::vector<std::uint32_t> of_row;  ///< From 0, for each of `rows`.
+  std::vector<std::uint32_t> group_of_row;  ///< The zero-based group index of each entry of `rows`.
 };
 
-/// `rows` are as rows_in_order() gives them, and must outlive the result.
+/// Groups rows by their label. `rows` must be sorted by label, as by canonical_row_order(), and
+/// must outlive the result.
 [[nodiscard]] LabelGroups label_groups(const Table& table,
                                        const Schema& schema,
                                        std::span<const std::uint32_t> rows);
 
-/// Pearson's chi-squared of the groups against quantiles of the column's numbers, in standard
-/// deviations above what chance gives: about 0 for noise. Cells that are no numbers are one more
-/// quantile.
-[[nodiscard]] double relevance_of(const Column& column, const LabelGroups& labels);
+/// Scores a column's association with the label using Pearson's chi-squared test of its quantile
+/// bins against the label groups. Non-numeric cells form one extra bin. Returns the z-score
+/// (chi2 - df) / sqrt(2 df), which is close to 0 for a column that is pure noise.
+[[nodiscard]] double relevance_score(const Column& column, const LabelGroups& labels);
 
 }  // namespace gradmill::table

@@ -16,7 +16,7 @@ std::uint64_t mixed(std::uint64_t value) {
   return value ^ (value >> 31U);
 }
 
-/// Adds the column to the key of each row.
+/// Mixes the column's values into the hash of each row.
 void add_to_keys(const Column& column, std::vector<std::uint64_t>& keys) {
   for (std::size_t row = 0; row < keys.size(); ++row) {
     const Cell cell = column.cells[row];
@@ -26,7 +26,7 @@ void add_to_keys(const Column& column, std::vector<std::uint64_t>& keys) {
   }
 }
 
-/// Of two cells of a column, neither a gap: numbers by size, then texts.
+/// Three-way comparison of two non-missing cells. Numbers sort before strings.
 int compared(const Column& column, Cell a, Cell b) {
   if (a.is_text() != b.is_text()) {
     return a.is_text() ? 1 : -1;
@@ -37,7 +37,7 @@ int compared(const Column& column, Cell a, Cell b) {
   return a.number() < b.number() ? -1 : a.number() > b.number() ? 1 : 0;
 }
 
-/// A row beside what it is sorted by, so that a comparison unpacks no cell and misses no cache.
+/// A row index stored with its sort keys, so that comparisons avoid decoding and cache misses.
 struct KeyedRow {
   Cell target;
   std::uint64_t key = 0;
@@ -46,24 +46,24 @@ struct KeyedRow {
 
 }  // namespace
 
-std::vector<std::uint32_t> rows_in_order(const Table& table, const Schema& schema) {
+std::vector<std::uint32_t> canonical_row_order(const Table& table, const Schema& schema) {
   std::vector<std::uint64_t> keys(table.rows());
   for (std::size_t n = 0; n < table.columns.size(); ++n) {
     if (schema.columns[n].is_used || schema.weight == n) {
       add_to_keys(table.columns[n], keys);
     }
   }
-  const auto has_gap = [&](std::uint32_t row) {
+  const auto has_missing_label = [&](std::uint32_t row) {
     return std::any_of(schema.targets.begin(), schema.targets.end(), [&](std::size_t target) {
       const Cell cell = table.columns[target].cells[row];
-      return schema.task == Task::kRegression ? !cell.is_number() : cell.is_gap();
+      return schema.task == Task::kRegression ? !cell.is_number() : cell.is_missing();
     });
   };
   const Column& target = table.columns[schema.targets.front()];
   std::vector<KeyedRow> keyed;
   keyed.reserve(keys.size());
   for (std::uint32_t row = 0; row < keys.size(); ++row) {
-    if (!has_gap(row) && target.cells[row] != schema.total &&
+    if (!has_missing_label(row) && target.cells[row] != schema.total &&
         (!schema.weight || table.columns[*schema.weight].cells[row].number() > 0)) {
       keyed.push_back({target.cells[row], keys[row], row});
     }
@@ -79,7 +79,7 @@ std::vector<std::uint32_t> rows_in_order(const Table& table, const Schema& schem
   return rows;
 }
 
-std::vector<std::uint64_t> row_keys(const Table& table, const std::vector<std::string>& names) {
+std::vector<std::uint64_t> row_hashes(const Table& table, const std::vector<std::string>& names) {
   std::map<std::string_view, const Column*> by_name;
   for (const Column& column : table.columns) {
     by_name.emplace(column.name, &column);

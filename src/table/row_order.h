@@ -1,4 +1,4 @@
-// An order of a table's rows that only their contents decide.
+// A canonical row order that depends only on the contents of the rows.
 #pragma once
 
 #include <cstdint>
@@ -9,13 +9,16 @@
 
 namespace gradmill::table {
 
-/// The rows that have all targets and count at all, by these and then by what else stands in them:
-/// so the same rows make the same model, in one file or in many, sorted or shuffled. Every n-th of
-/// them is a sample in which each class has its share.
-[[nodiscard]] std::vector<std::uint32_t> rows_in_order(const Table& table, const Schema& schema);
+/// Returns the indices of the usable rows, sorted by label and then by a hash of their contents.
+/// Omits rows with a missing label or zero weight, and a totals row.
+///
+/// This order makes training independent of how the input was sorted or split into files. Taking
+/// every n-th row yields a stratified sample.
+[[nodiscard]] std::vector<std::uint32_t> canonical_row_order(const Table& table,
+                                                             const Schema& schema);
 
-/// Of each row of the table, 64 bits that stand for what it has in the columns of these names.
-[[nodiscard]] std::vector<std::uint64_t> row_keys(const Table& table,
-                                                  const std::vector<std::string>& names);
+/// Returns a 64-bit hash of each row's values in the named columns. Unknown names are ignored.
+[[nodiscard]] std::vector<std::uint64_t> row_hashes(const Table& table,
+                                                    const std::vector<std::string>& names);
 
 }  // namespace gradmill::table

@@ -10,13 +10,13 @@
 #include "base/plain_text.h"
 #include "formats/text.h"
 #include "table/date_text.h"
-#include "table/suspicions.h"
+#include "table/diagnostics.h"
 #include "table/text_input.h"
 
 namespace gradmill::table {
 namespace {
 
-std::string names_in_words(const Table& table) {
+std::string format_column_names(const Table& table) {
   constexpr std::size_t kNamed = 12;
   const std::size_t all = table.columns.size();
   std::string text;
@@ -26,7 +26,7 @@ std::string names_in_words(const Table& table) {
   return text + (all > kNamed ? ", and " + std::to_string(all - kNamed) + " more" : "");
 }
 
-/// The column that is called so, or else has this number.
+/// Looks up a column by name, then by 1-based position. The error message starts with `option`.
 std::size_t find_column(const Table& table, const std::string& name, const char* option) {
   for (std::size_t n = 0; n < table.columns.size(); ++n) {
     if (table.columns[n].name == name) {
@@ -38,10 +38,11 @@ std::size_t find_column(const Table& table, const std::string& name, const char*
     return *number - 1;
   }
   throw invalid_input(std::string(option) + ": the table has no column " +
-                      formats::in_quotes(name) + "; it has " + names_in_words(table));
+                      formats::in_quotes(name) +
+                      "; available columns: " + format_column_names(table));
 }
 
-std::vector<std::string> parts_of(const std::string& list) {
+std::vector<std::string> split_at_commas(const std::string& list) {
   std::vector<std::string> parts;
   std::size_t begin = 0;
   for (std::size_t comma = 0; comma != std::string::npos; begin = comma + 1) {
@@ -51,10 +52,11 @@ std::vector<std::string> parts_of(const std::string& list) {
   return parts;
 }
 
-/// Finds out what a table is, a step after the other.
-class SchemaFinder {
+/// Holds the state shared by the steps of schema inference.
+class SchemaInference {
  public:
-  SchemaFinder(const Table& table, const SchemaWishes& wishes) : table_(table), wishes_(wishes) {}
+  SchemaInference(const Table& table, const SchemaOptions& options)
+      : table_(table), options_(options) {}
 
   Schema find() {
     schema_.rows = table_.rows();
@@ -66,25 +68,25 @@ class SchemaFinder {
     find_weight();
     choose_features();
     check_categories(schema_);
-    add_suspicions(table_, outlines_, label_counts_, schema_);
-    if (wishes_.keeps_numbers) {
-      add_far_features(table_, outlines_, schema_);
+    add_data_warnings(table_, column_stats_, label_counts_, schema_);
+    if (options_.keeps_numeric_columns) {
+      warn_about_feature_outliers(table_, column_stats_, schema_);
     }
     return std::move(schema_);
   }
 
  private:
-  /// Of each column, the type that --as gives it.
-  [[nodiscard]] std::vector<std::optional<ColumnType>> wished_types() const {
+  /// Returns each column's type override from --as, if any.
+  [[nodiscard]] std::vector<std::optional<ColumnType>> type_overrides() const {
     std::vector<std::optional<ColumnType>> types(table_.columns.size());
-    for (const auto& [name, type] : wishes_.types) {
+    for (const auto& [name, type] : options_.types) {
       const std::size_t n = find_column(table_, name, "--as");
       const ValueCounts counts = count_values(table_.columns[n]);
       if (type == ColumnType::kNumber && 2 * counts.numbers < counts.values.size()) {
         const Cell text = counts.values.back().value;
         throw invalid_input("--as: column " + formats::in_quotes(name) + " has " +
-                            formats::in_quotes(table_.columns[n].in_words(text)) +
-                            ", which is no number");
+                            formats::in_quotes(table_.columns[n].format_cell(text)) +
+                            ", which is not a number");
       }
       types[n] = type;
     }
@@ -92,118 +94,121 @@ class SchemaFinder {
   }
 
   void summarize() {
-    const std::vector<std::optional<ColumnType>> types = wished_types();
+    const std::vector<std::optional<ColumnType>> types = type_overrides();
     for (std::size_t n = 0; n < table_.columns.size(); ++n) {
       const Column& column = table_.columns[n];
       const ValueCounts counts = count_values(column);
       schema_.columns.push_back(
-          summary_of(column, counts, types[n].value_or(type_of(column, counts))));
-      outlines_.push_back(outline_of(counts));
+          summarize_column(column, counts, types[n].value_or(infer_column_type(column, counts))));
+      column_stats_.push_back(compute_value_stats(counts));
     }
   }
 
   void find_targets() {
-    if (wishes_.label.empty()) {
-      schema_.targets = {usual_target()};
+    if (options_.label.empty()) {
+      schema_.targets = {default_target()};
       return;
     }
     for (const Column& column : table_.columns) {
-      if (column.name == wishes_.label) {  // Perhaps with a comma in it.
-        schema_.targets = {find_column(table_, wishes_.label, "--label")};
+      if (column.name == options_.label) {  // Match before splitting: a name may contain commas.
+        schema_.targets = {find_column(table_, options_.label, "--label")};
         return;
       }
     }
-    for (const std::string& part : parts_of(wishes_.label)) {
+    for (const std::string& part : split_at_commas(options_.label)) {
       const std::size_t target = part == "first"  ? 0
                                  : part == "last" ? table_.columns.size() - 1
                                                   : find_column(table_, part, "--label");
       if (std::count(schema_.targets.begin(), schema_.targets.end(), target) > 0) {
-        throw invalid_input("--label: column " + formats::in_quotes(part) + " is there twice");
+        throw invalid_input("--label: column " + formats::in_quotes(part) + " is listed twice");
       }
       schema_.targets.push_back(target);
     }
   }
 
-  /// A column called as labels are, else the last.
-  std::size_t usual_target() {
+  /// Picks a column with a conventional label name, or otherwise the last column. The web UI
+  /// recognises both notes by their prefix "the label is".
+  std::size_t default_target() {
     for (const std::string_view usual : {"label", "class", "target", "y"}) {
       for (std::size_t n = 0; n < table_.columns.size(); ++n) {
-        if (in_lower_case(table_.columns[n].name) == usual) {
+        if (to_lower_ascii(table_.columns[n].name) == usual) {
           schema_.notes.push_back("the label is column " +
                                   formats::in_quotes(table_.columns[n].name) +
-                                  ", by its name; --label NAME takes another one");
+                                  ", based on its name; use --label NAME to choose another");
           return n;
         }
       }
     }
     schema_.notes.push_back("the label is the last column, " +
                             formats::in_quotes(table_.columns.back().name) +
-                            "; --label NAME takes another one");
+                            "; use --label NAME to choose another");
     return table_.columns.size() - 1;
   }
 
-  /// Whether a column is rather an amount than a class: its values are numbers, and some of them
-  /// have a real fraction, or there are more than a hundred, or than half as many as rows.
-  [[nodiscard]] bool is_amount(const ValueCounts& counts) const {
-    constexpr std::uint64_t kClassesMost = 100;
-    // Stray words make no classes of amounts: their rows are left out.
-    const bool has_words = counts.numbers == 0 || counts.numbers < counts.values.size();
-    if (has_words && !has_measurements(counts)) {
+  /// Returns whether a label column implies regression. It must be numeric and have fractional
+  /// values, more than 100 distinct values, or more distinct values than half its labelled rows.
+  [[nodiscard]] bool is_regression_target(const ValueCounts& counts) const {
+    constexpr std::uint64_t kMaxClasses = 100;
+    // A few non-numeric values do not turn the task into classification; their rows are skipped.
+    const bool has_text = counts.numbers == 0 || counts.numbers < counts.values.size();
+    if (has_text && !has_measurements(counts)) {
       return false;
     }
-    return !has_whole_numbers(counts) || counts.numbers > kClassesMost ||
-           2 * counts.numbers > schema_.rows - counts.gaps;
+    return !has_only_integers(counts) || counts.numbers > kMaxClasses ||
+           2 * counts.numbers > schema_.rows - counts.missing;
   }
 
   void find_task() {
     const std::size_t target = schema_.targets.front();
-    const bool has_amounts = schema_.targets.size() > 1 || is_amount(label_counts_);
-    schema_.task = wishes_.task.value_or(has_amounts ? Task::kRegression : Task::kClassification);
+    const bool is_regression = schema_.targets.size() > 1 || is_regression_target(label_counts_);
+    schema_.task =
+        options_.task.value_or(is_regression ? Task::kRegression : Task::kClassification);
     if (schema_.task == Task::kRegression) {
       for (const std::size_t n : schema_.targets) {
-        check_amounts(n);
+        check_numeric_target(n);
       }
       return;
     }
     if (schema_.targets.size() > 1) {
-      throw invalid_input("--label: several columns can be learnt as amounts alone");
+      throw invalid_input("--label: multiple label columns are only supported for regression");
     }
     for (const ValueCount& one : label_counts_.values) {
-      schema_.classes.push_back({table_.columns[target].in_words(one.value), one.rows});
+      schema_.classes.push_back({table_.columns[target].format_cell(one.value), one.rows});
     }
   }
 
-  void check_amounts(std::size_t n) const {
-    const ValueOutline& outline = outlines_[n];
-    if (outline.numbers < outline.values && !has_measurements(count_values(table_.columns[n]))) {
+  void check_numeric_target(std::size_t n) const {
+    const ValueStats& stats = column_stats_[n];
+    if (stats.numbers < stats.values && !has_measurements(count_values(table_.columns[n]))) {
       throw invalid_input("column " + formats::in_quotes(table_.columns[n].name) + " has " +
-                          formats::in_quotes(table_.columns[n].in_words(outline.last)) +
-                          ", which is no number and so no amount");
+                          formats::in_quotes(table_.columns[n].format_cell(stats.last)) +
+                          ", which is not a number; regression requires a numeric label");
     }
   }
 
   void find_weight() {
-    if (wishes_.weight.empty()) {
+    if (options_.weight.empty()) {
       return;
     }
-    const std::size_t n = find_column(table_, wishes_.weight, "--weight");
+    const std::size_t n = find_column(table_, options_.weight, "--weight");
     const Cells& cells = table_.columns[n].cells;
     const auto wrong = std::find_if(cells.begin(), cells.end(), [](Cell cell) {
       return !cell.is_number() || cell.number() < 0;
     });
     if (wrong != cells.end()) {
-      throw invalid_input("--weight: column " + formats::in_quotes(wishes_.weight) + " has " +
-                          formats::in_quotes(table_.columns[n].in_words(*wrong)) + " in row " +
-                          std::to_string(wrong.row() + 1) + "; a weight is a number from 0 on");
+      throw invalid_input("--weight: column " + formats::in_quotes(options_.weight) + " has " +
+                          formats::in_quotes(table_.columns[n].format_cell(*wrong)) + " in row " +
+                          std::to_string(wrong.row() + 1) +
+                          "; weights must be non-negative numbers");
     }
     schema_.weight = n;
-    schema_.notes.push_back("rows count as column " + formats::in_quotes(table_.columns[n].name) +
-                            " says");
+    schema_.notes.push_back("rows are weighted by column " +
+                            formats::in_quotes(table_.columns[n].name));
   }
 
   void choose_features() {
     std::vector<bool> is_ignored(table_.columns.size());
-    for (const std::string& name : wishes_.ignored) {
+    for (const std::string& name : options_.ignored) {
       is_ignored[find_column(table_, name, "--ignore")] = true;
     }
     if (schema_.weight) {
@@ -213,74 +218,75 @@ class SchemaFinder {
     for (std::size_t n = 0; n < table_.columns.size(); ++n) {
       ColumnSummary& column = schema_.columns[n];
       const bool is_target = std::count(schema_.targets.begin(), schema_.targets.end(), n) > 0;
-      const bool is_kept = wishes_.keeps_numbers && !table_.has_names && outlines_[n].gaps == 0 &&
-                           outlines_[n].numbers == outlines_[n].values;
+      const bool is_kept = options_.keeps_numeric_columns && !table_.has_header &&
+                           column_stats_[n].missing == 0 &&
+                           column_stats_[n].numbers == column_stats_[n].values;
       column.is_used = is_target || (!is_ignored[n] && (is_feature(column.type) || is_kept));
       if (column.is_used && !is_target && column.type == ColumnType::kIdentifier) {
         schema_.warnings.push_back("column " + formats::in_quotes(column.name) +
-                                   " seems to count the rows; --ignore " +
-                                   as_argument(column.name) + " leaves it out");
+                                   " looks like a row number; use --ignore " +
+                                   as_argument(column.name) + " to exclude it");
       }
       has_features = has_features || (column.is_used && !is_target);
       if (!column.is_used && !is_ignored[n]) {
-        note_left_out(column);
+        note_ignored(column);
       }
     }
     if (!has_features) {
-      throw invalid_input("no column is left to learn from, beside the label" +
-                          (last_left_out_.empty() ? "" : "; " + last_left_out_));
+      throw invalid_input("the table has no usable feature columns" +
+                          (last_ignored_note_.empty() ? "" : "; " + last_ignored_note_));
     }
   }
 
-  void note_left_out(const ColumnSummary& column) {
-    const char* const why = column.type == ColumnType::kConstant ? "it is the same in all rows"
-                            : column.type == ColumnType::kText
-                                ? "hardly two rows have the same text"
-                            : column.least.empty()          ? "hardly two rows have the same code"
-                            : column.values == schema_.rows ? "it counts the rows"
-                                                            : "it names the rows";
-    const bool has_way = column.type != ColumnType::kConstant;
-    last_left_out_ = "column " + formats::in_quotes(column.name) + " is left out: " + why;
-    if (has_way) {
-      last_left_out_ += "; --as " + as_argument(column.name) +
-                        (column.least.empty() ? "=category" : "=number") + " keeps it";
+  void note_ignored(const ColumnSummary& column) {
+    const char* const why = column.type == ColumnType::kConstant ? "it is constant"
+                            : column.type == ColumnType::kText   ? "it looks like free text"
+                            : column.minimum.empty()             ? "its values are mostly unique"
+                            : column.values == schema_.rows      ? "it looks like a row number"
+                                                                 : "it looks like a row ID";
+    const bool can_override = column.type != ColumnType::kConstant;
+    last_ignored_note_ = "column " + formats::in_quotes(column.name) + " is ignored: " + why;
+    if (can_override) {
+      last_ignored_note_ += "; use --as " + as_argument(column.name) +
+                            (column.minimum.empty() ? "=category" : "=number") + " to keep it";
     }
-    // The margins of images are constant by the dozen.
+    // Image data has dozens of constant border pixels, so list only the first few.
     constexpr std::size_t kConstantsNamed = 3;
-    if (has_way || ++constants_ <= kConstantsNamed) {
-      schema_.notes.push_back(last_left_out_);
+    if (can_override || ++constants_ <= kConstantsNamed) {
+      schema_.notes.push_back(last_ignored_note_);
     } else if (constants_ == kConstantsNamed + 1) {
-      schema_.notes.emplace_back("more columns are the same in all rows, and are left out, too");
+      schema_.notes.emplace_back("further constant columns are also ignored");
     }
   }
 
   const Table& table_;
-  const SchemaWishes& wishes_;
-  std::vector<ValueOutline> outlines_;
-  ValueCounts label_counts_;  // of the first target
+  const SchemaOptions& options_;
+  std::vector<ValueStats> column_stats_;
+  ValueCounts label_counts_;  // Counts of the first label column.
   Schema schema_;
-  std::string last_left_out_;  // the note of it
-  std::size_t constants_ = 0;  // that are left out
+  std::string last_ignored_note_;  // The note about the most recently ignored column.
+  std::size_t constants_ = 0;      // Number of constant columns ignored so far.
 };
 
 }  // namespace
 
-Schema schema_of(const Table& table, const SchemaWishes& wishes) {
-  return SchemaFinder(table, wishes).find();
+Schema infer_schema(const Table& table, const SchemaOptions& options) {
+  return SchemaInference(table, options).find();
 }
 
-void blank_strays_among_dates(Table& table, const Schema& schema) {
+void set_invalid_dates_missing(Table& table, const Schema& schema) {
   for (std::size_t n = 0; n < table.columns.size(); ++n) {
     const ColumnSummary& summary = schema.columns[n];
-    if (summary.type != ColumnType::kDate || summary.stray.empty() || !schema.is_feature(n)) {
+    if (summary.type != ColumnType::kDate || summary.invalid_example.empty() ||
+        !schema.is_feature(n)) {
       continue;
     }
     Column& column = table.columns[n];
     std::vector<Cell> cells(column.cells.begin(), column.cells.end());
-    const auto is_stray = [&](Cell cell) {
-      return !seconds_of(column.in_words(cell), summary.date_format);
+    const auto is_invalid = [&](Cell cell) {
+      return !parse_date_seconds(column.format_cell(cell), summary.date_format);
     };
-    std::replace_if(cells.begin(), cells.end(), is_stray, Cell());
+    std::replace_if(cells.begin(), cells.end(), is_invalid, Cell());
     column.cells = Cells(cells);
   }
 }

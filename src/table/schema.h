@@ -1,4 +1,4 @@
-// What a table is: what its columns hold, and which of them is to be learnt.
+// Schema inference: column types, label and feature selection, and the learning task.
 #pragma once
 
 #include <algorithm>
@@ -19,43 +19,47 @@ namespace gradmill::table {
 enum class Task { kClassification, kRegression };
 inline constexpr std::array<std::string_view, 2> kTaskNames = {"classification", "regression"};
 
-/// What the user says about a table; the rest is found out.
-struct SchemaWishes {
-  /// Columns that are to be learnt, with commas between them: by name, by number from 1, `first`,
-  /// or `last`. Empty: one called label, class, target or y, else the last.
+/// User overrides for schema inference. Anything left unset is inferred from the data.
+struct SchemaOptions {
+  /// Comma-separated label columns, each a name, a 1-based position, `first` or `last`. The default
+  /// is a column named label, class, target or y, or otherwise the last column.
   std::string label;
-  std::vector<std::string> ignored;         ///< Columns, by name or number.
-  std::map<std::string, ColumnType> types;  ///< By the columns' name or number.
+  std::vector<std::string> ignored;         ///< Columns to exclude, by name or 1-based position.
+  std::map<std::string, ColumnType> types;  ///< Column type overrides, by name or 1-based position.
   std::optional<Task> task;
-  std::string weight{};  ///< The column that says how much each row counts; empty: all alike.
-  /// Columns of numbers without a name are features even if they are constant or count the rows,
-  /// for whoever describes a network by the columns of the files. No outlier is bent for him.
-  bool keeps_numbers = false;
+  std::string weight{};  ///< The sample weight column; if empty, all rows have equal weight.
+  /// Whether to keep constant and row-number columns of a headerless numeric table as features, so
+  /// that an explicitly configured network has one input per column. Also enables a warning about
+  /// feature outliers, because such a network's inputs are not clipped.
+  bool keeps_numeric_columns = false;
 };
 
+/// The inferred structure of a table, with the diagnostics to show to the user.
 struct Schema {
   std::uint64_t rows = 0;
-  std::vector<ColumnSummary> columns;  ///< As in the table.
-  std::vector<std::size_t> targets;    ///< The columns to be learnt; one in classification.
+  std::vector<ColumnSummary> columns;  ///< One summary per column, in table order.
+  std::vector<std::size_t> targets;    ///< Label column indices; exactly one for classification.
   Task task = Task::kClassification;
-  std::vector<ValueRows> classes;       ///< In the order of their indices; none in regression.
-  std::vector<std::string> notes;       ///< What was decided, and how to have it otherwise.
-  std::vector<std::string> warnings;    ///< What looks wrong, and what to do about it.
-  std::optional<std::size_t> weight{};  ///< The column of the rows' weights: numbers from 0 on.
-  /// The first target of a row that adds up the others, and is left out; else a gap.
+  /// Labels and counts by class index; empty for regression.
+  std::vector<ValueFrequency> classes;
+  std::vector<std::string> notes;       ///< Messages on automatic choices and how to override them.
+  std::vector<std::string> warnings;    ///< Messages on likely data problems and how to fix them.
+  std::optional<std::size_t> weight{};  ///< Index of the column of non-negative sample weights.
+  /// The first label value of a spreadsheet-style totals row, which is excluded from training. A
+  /// missing cell means that there is no such row.
   Cell total{};
 
-  /// Whether the model learns from this column.
+  /// Returns whether the column with this index is a model input.
   [[nodiscard]] bool is_feature(std::size_t column) const {
     return columns[column].is_used && std::count(targets.begin(), targets.end(), column) == 0;
   }
 };
 
-/// Throws Error(kInvalidInput) if the wishes name a column that is not there, or if no column is
-/// left to learn from.
-[[nodiscard]] Schema schema_of(const Table& table, const SchemaWishes& wishes);
+/// Infers the schema of `table`. Throws Error(kInvalidInput) if an option names an unknown column
+/// or contradicts the data, if a column has too many categories, or if no feature column remains.
+[[nodiscard]] Schema infer_schema(const Table& table, const SchemaOptions& options);
 
-/// Makes gaps of what is no date in columns of dates, as the warnings of the table's schema say.
-void blank_strays_among_dates(Table& table, const Schema& schema);
+/// Replaces unparsable values in the date feature columns of `table` with missing values.
+void set_invalid_dates_missing(Table& table, const Schema& schema);
 
 }  // namespace gradmill::table

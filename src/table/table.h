@@ -1,4 +1,4 @@
-// Tables as people have them: columns with a name, of numbers, texts and gaps.
+// An in-memory columnar table of numbers, strings and missing values.
 #pragma once
 
 #include <cstddef>
@@ -14,43 +14,45 @@
 
 namespace gradmill::table {
 
-/// The sign that the numbers of a file vote for, or a given one. That holds only for a file that
-/// leaves a choice, as Table::other_sign_costs tells.
-enum class DecimalSign : std::uint8_t { kVoted, kPoint, kComma };
+/// Selects the decimal separator for reading a file: automatic detection, point or comma. An
+/// explicit choice applies only if the file is ambiguous (see Table::decimal_override_cost).
+enum class DecimalSeparator : std::uint8_t { kDetect, kPoint, kComma };
 
 struct Column {
   std::string name;
-  Cells cells;     ///< One a row.
-  TextPool texts;  ///< Of the cells; some may be in none.
+  Cells cells;     ///< One cell per row.
+  TextPool texts;  ///< The strings that text cells refer to. May contain unused strings.
 
-  /// What stands in the cell, as people write it: a number in its shortest form, "" for a gap. So
-  /// 1, 1.0 and 01 are one label.
-  [[nodiscard]] std::string in_words(Cell cell) const { return texts.in_words(cell); }
-  /// These rows alone, in this order.
+  /// Formats a cell of this column. A missing value gives "", and numbers use a canonical form, so
+  /// the fields 1, 1.0 and 01 give the same label.
+  [[nodiscard]] std::string format_cell(Cell cell) const { return texts.format_cell(cell); }
+  /// Returns a new column that contains the given rows in the given order.
   [[nodiscard]] Column part(std::span<const std::uint32_t> rows) const;
 };
 
 struct Table {
   std::vector<Column> columns;
-  bool has_names = false;  ///< From the files; else columns are called by their number, from 1.
-  /// Of each file that it was read from: the rows up to its end.
+  bool has_header = false;  ///< Whether the input had a header. If not, names are "1", "2", ...
+  /// For each input file, the index one past its last row in this table.
   std::vector<std::size_t> file_ends = {};
-  std::vector<std::string> notes = {};  ///< What reading left out or guessed, a line each.
-  /// Of a part of a table: where its rows were in the whole, which is how messages count them.
+  /// One-line messages on what the reader skipped or assumed.
+  std::vector<std::string> notes = {};
+  /// If this table is a subset of another, the original index of each row, for use in messages.
   std::vector<std::uint32_t> origins = {};
-  bool has_dates_as_seconds = false;  ///< As Encoder::decode() gives them; no file has.
-  /// The other decimal sign is worth a look only if it could mend more cells of a file than this;
-  /// none: it cannot be meant.
-  std::optional<std::size_t> other_sign_costs = {};
+  /// Whether date columns hold seconds instead of text, as in the output of Encoder::decode().
+  bool has_dates_as_seconds = false;
+  /// Rereading with the other decimal separator is justified only if it makes more than this many
+  /// cells of a file plausible. nullopt means that the detected separator is not in doubt.
+  std::optional<std::size_t> decimal_override_cost = {};
 
   [[nodiscard]] std::size_t rows() const {
     return columns.empty() ? 0 : columns.front().cells.size();
   }
 };
 
-/// A table for each list of rows. The whole is given up a column at a time, so that no more than
-/// one is there twice.
-[[nodiscard]] std::vector<Table> split_up(Table whole,
-                                          std::vector<std::vector<std::uint32_t>> rows);
+/// Splits `whole` into one table per list of row indices. Each source column is freed as soon as it
+/// has been copied, so at most one column is duplicated in memory.
+[[nodiscard]] std::vector<Table> split_table(Table whole,
+                                             std::vector<std::vector<std::uint32_t>> rows);
 
 }  // namespace gradmill::table

@@ -15,29 +15,29 @@
 namespace gradmill::table {
 namespace {
 
-/// How other files begin that people take for tables, and what to do about them.
-struct Foreign {
+/// The magic bytes of an unsupported file format, with a description and advice for the user.
+struct UnsupportedFormat {
   std::string_view start;
   const char* what;
   const char* advice;
 };
 constexpr const char* kSaveAsCsv = "save the table as CSV";
-constexpr const char* kUnpackFirst = "unpack it first, or pack it with gzip";
+constexpr const char* kDecompressFirst = "decompress it first, or use gzip";
 
-constexpr auto kForeign = std::to_array<Foreign>({
-    {"PK\x03\x04", "a spreadsheet, or another zip archive", kSaveAsCsv},
-    {"\xD0\xCF\x11\xE0", "a spreadsheet of an old Excel", kSaveAsCsv},
+constexpr auto kUnsupportedFormats = std::to_array<UnsupportedFormat>({
+    {"PK\x03\x04", "a spreadsheet or other zip archive", kSaveAsCsv},
+    {"\xD0\xCF\x11\xE0", "a legacy Excel spreadsheet", kSaveAsCsv},
     {"PAR1\x15", "a Parquet file", kSaveAsCsv},
     {"ARROW1", "an Arrow file", kSaveAsCsv},
     {"\x89HDF", "an HDF5 file", kSaveAsCsv},
     {"SQLite format 3", "an SQLite database", kSaveAsCsv},
     {"%PDF", "a PDF", kSaveAsCsv},
-    {"\x89PNG", "a picture", kSaveAsCsv},
-    {"\xFF\xD8\xFF", "a picture", kSaveAsCsv},
-    {"\x80\x04\x95", "a pickle of Python", kSaveAsCsv},
-    {"\x80\x05\x95", "a pickle of Python", kSaveAsCsv},
-    {"RDX3\n", "a workspace of R", kSaveAsCsv},
-    {"MATLAB 5.0", "a file of MATLAB", kSaveAsCsv},
+    {"\x89PNG", "a PNG image", kSaveAsCsv},
+    {"\xFF\xD8\xFF", "a JPEG image", kSaveAsCsv},
+    {"\x80\x04\x95", "a Python pickle", kSaveAsCsv},
+    {"\x80\x05\x95", "a Python pickle", kSaveAsCsv},
+    {"RDX3\n", "an R workspace", kSaveAsCsv},
+    {"MATLAB 5.0", "a MATLAB file", kSaveAsCsv},
     {"{\"", "JSON", kSaveAsCsv},
     {"{\n", "JSON", kSaveAsCsv},
     {"[{", "JSON", kSaveAsCsv},
@@ -46,17 +46,17 @@ constexpr auto kForeign = std::to_array<Foreign>({
     {"<!DOCTYPE", "a web page", "download the raw file"},
     {"<!doctype", "a web page", "download the raw file"},
     {"<html", "a web page", "download the raw file"},
-    {"version https://git-lfs", "a pointer of Git LFS", "git lfs pull fetches the file"},
-    {"BZh", "packed with bzip2", kUnpackFirst},
+    {"version https://git-lfs", "a Git LFS pointer", "run git lfs pull to fetch the file"},
+    {"BZh", "compressed with bzip2", kDecompressFirst},
     {std::string_view("\xFD"
                       "7zXZ"),
-     "packed with xz",
-     kUnpackFirst},
-    {"\x28\xB5\x2F\xFD", "packed with zstd", kUnpackFirst},
+     "compressed with xz",
+     kDecompressFirst},
+    {"\x28\xB5\x2F\xFD", "compressed with zstd", kDecompressFirst},
 });
 
-/// Whether there are more control characters than the odd one that gets into a text, or zero bytes
-/// as in the header of a database's file.
+/// Detects binary data by frequent control characters, or by NUL bytes in the first line, which are
+/// typical of database file headers.
 bool is_binary(std::string_view start) {
   const std::string_view sample = start.substr(0, 4096);
   const auto controls = std::count_if(sample.begin(), sample.end(), [](unsigned char byte) {
@@ -68,14 +68,14 @@ bool is_binary(std::string_view start) {
 
 bool is_arff(std::string_view start) {
   return (start.starts_with('%') || start.starts_with('@')) &&
-         in_lower_case(std::string(start)).find("\n@attribute") != std::string::npos;
+         to_lower_ascii(std::string(start)).find("\n@attribute") != std::string::npos;
 }
 
 enum class Encoding { kUtf8, kUtf16Little, kUtf16Big };
 
-/// By the byte-order mark, which is taken off; UTF-16 also without one, since every other byte of
-/// numbers is 0 in it.
-Encoding encoding_of(std::string& start) {
+/// Detects the encoding from the byte-order mark and removes the mark. UTF-16 without a mark is
+/// recognised by the alternating NUL bytes of ASCII characters.
+Encoding detect_encoding(std::string& start) {
   for (const auto& [mark, encoding] :
        {std::pair(std::string_view("\xEF\xBB\xBF"), Encoding::kUtf8),
         std::pair(std::string_view("\xFF\xFE"), Encoding::kUtf16Little),
@@ -100,43 +100,44 @@ Encoding encoding_of(std::string& start) {
 
 }  // namespace
 
-/// A conversion of the C library's.
+/// RAII wrapper for an iconv(3) conversion to UTF-8.
 class Converter {
  public:
   explicit Converter(const char* from) : handle_(::iconv_open("UTF-8", from)) {}
   Converter(const Converter&) = delete;
   Converter& operator=(const Converter&) = delete;
   ~Converter() {
-    if (is_there()) {
+    if (is_ok()) {
       ::iconv_close(handle_);
     }
   }
 
-  /// Appends what `bytes` mean, and leaves there what is cut off. False if they mean nothing.
+  /// Appends the converted `bytes` to `text`, leaving an incomplete final character in `bytes`.
+  /// Returns false if the input is invalid or the encoding is unavailable.
   bool convert(std::string& bytes, std::string& text) const {
-    std::array<char, 4096> piece{};
+    std::array<char, 4096> chunk{};
     char* from = bytes.data();
     std::size_t left = bytes.size();
-    while (left > 0 && is_there()) {
-      char* to = piece.data();
-      std::size_t room = piece.size();
-      const std::size_t result = ::iconv(handle_, &from, &left, &to, &room);
-      const int fault = result == static_cast<std::size_t>(-1) ? errno : 0;
-      text.append(piece.data(), piece.size() - room);
-      if (fault == EILSEQ) {
+    while (left > 0 && is_ok()) {
+      char* to = chunk.data();
+      std::size_t available = chunk.size();
+      const std::size_t result = ::iconv(handle_, &from, &left, &to, &available);
+      const int error_code = result == static_cast<std::size_t>(-1) ? errno : 0;
+      text.append(chunk.data(), chunk.size() - available);
+      if (error_code == EILSEQ) {
         return false;
       }
-      if (fault == EINVAL) {
+      if (error_code == EINVAL) {
         break;
       }
     }
     bytes.erase(0, bytes.size() - left);
-    return is_there();
+    return is_ok();
   }
 
  private:
-  [[nodiscard]] bool is_there() const {
-    return handle_ != iconv_t(-1);  // NOLINT(performance-no-int-to-ptr): as iconv(3) has it
+  [[nodiscard]] bool is_ok() const {
+    return handle_ != iconv_t(-1);  // NOLINT(performance-no-int-to-ptr): iconv's error value
   }
 
   iconv_t handle_;
@@ -147,7 +148,8 @@ class TextInput::Utf16 {
   explicit Utf16(Encoding encoding)
       : converter_(encoding == Encoding::kUtf16Little ? "UTF-16LE" : "UTF-16BE") {}
 
-  /// Appends the text of `bytes`, which follow those of the last call.
+  /// Converts the next chunk of the stream and appends it to `text`. Returns false if it is
+  /// invalid.
   bool convert(const std::string& bytes, std::string& text) {
     rest_ += bytes;
     return converter_.convert(rest_, text);
@@ -155,31 +157,31 @@ class TextInput::Utf16 {
 
  private:
   Converter converter_;
-  std::string rest_;  // half a character
+  std::string rest_;  // An incomplete character from the end of the previous chunk.
 };
 
 TextInput::TextInput(ByteInput& bytes) : bytes_(bytes) {
   std::string start;
   bytes_.read(start);
   if (is_arff(start)) {
-    throw invalid_input(bytes_.name() + ": is an ARFF file of Weka; " + kSaveAsCsv);
+    throw invalid_input(bytes_.name() + ": is a Weka ARFF file; " + kSaveAsCsv);
   }
-  for (const Foreign& foreign : kForeign) {
-    if (start.starts_with(foreign.start)) {
-      throw invalid_input(bytes_.name() + ": is " + foreign.what + "; " + foreign.advice);
+  for (const UnsupportedFormat& format : kUnsupportedFormats) {
+    if (start.starts_with(format.start)) {
+      throw invalid_input(bytes_.name() + ": is " + format.what + "; " + format.advice);
     }
   }
-  const Encoding encoding = encoding_of(start);
+  const Encoding encoding = detect_encoding(start);
   if (encoding == Encoding::kUtf8) {
     first_ = std::move(start);
   } else {
     utf16_ = std::make_unique<Utf16>(encoding);
     if (!utf16_->convert(start, first_)) {
-      throw invalid_input(bytes_.name() + ": is no text");
+      throw invalid_input(bytes_.name() + ": is not valid UTF-16 text; save it as UTF-8");
     }
   }
   if (is_binary(first_)) {
-    throw invalid_input(bytes_.name() + ": is no text but a binary file; " + kSaveAsCsv);
+    throw invalid_input(bytes_.name() + ": is a binary file; " + kSaveAsCsv);
   }
 }
 
@@ -187,7 +189,7 @@ TextInput::~TextInput() = default;
 
 bool TextInput::read(std::string& text) {
   const std::size_t before = text.size();
-  if (read_piece(text)) {
+  if (read_chunk(text)) {
     last_ = text.size() > before ? text.back() : last_;
     return true;
   }
@@ -198,7 +200,7 @@ bool TextInput::read(std::string& text) {
   return true;
 }
 
-bool TextInput::read_piece(std::string& text) {
+bool TextInput::read_chunk(std::string& text) {
   if (!first_.empty()) {
     text += std::exchange(first_, {});
     return true;
@@ -207,14 +209,14 @@ bool TextInput::read_piece(std::string& text) {
     return bytes_.read(text);
   }
   std::string bytes;
-  const bool is_there = bytes_.read(bytes);
+  const bool is_ok = bytes_.read(bytes);
   if (!utf16_->convert(bytes, text)) {
-    throw invalid_input(bytes_.name() + ": begins as UTF-16 text and goes on as something else");
+    throw invalid_input(bytes_.name() + ": is not valid UTF-16 text; save it as UTF-8");
   }
-  return is_there;
+  return is_ok;
 }
 
-std::string in_utf8(std::string text) {
+std::string to_utf8(std::string text) {
   if (is_utf8(text)) {
     return text;
   }
@@ -223,7 +225,7 @@ std::string in_utf8(std::string text) {
   return windows.convert(text, converted) ? converted : plain_line(text);
 }
 
-std::string utf32_in_utf8(std::string text, bool is_big_endian) {
+std::string utf32_to_utf8(std::string text, bool is_big_endian) {
   static const thread_local Converter little("UTF-32LE");
   static const thread_local Converter big("UTF-32BE");
   std::string converted;
@@ -231,7 +233,7 @@ std::string utf32_in_utf8(std::string text, bool is_big_endian) {
   return converted;
 }
 
-std::string in_lower_case(std::string text) {
+std::string to_lower_ascii(std::string text) {
   for (char& byte : text) {
     byte = byte >= 'A' && byte <= 'Z' ? static_cast<char>(byte - 'A' + 'a') : byte;
   }

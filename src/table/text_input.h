@@ -1,4 +1,4 @@
-// The text of tables, in whatever encoding.
+// Character encoding detection and conversion for text tables.
 #pragma once
 
 #include <cstddef>
@@ -9,41 +9,39 @@
 
 namespace gradmill::table {
 
-/// The text of a file, a piece at a time: in UTF-8 if it is UTF-16, and without its byte-order
-/// mark.
+/// Reads a text file in chunks, removing a byte-order mark and converting UTF-16 to UTF-8. Not
+/// thread-safe.
 class TextInput {
  public:
-  /// `bytes` must outlive this. Throws Error(kInvalidInput) if they begin as something else than
-  /// the text of a table, such as a spreadsheet.
+  /// Detects the encoding of `bytes`, which must outlive this object. Throws Error(kInvalidInput)
+  /// if the input is binary or in an unsupported format such as XLSX, Parquet or JSON.
   explicit TextInput(ByteInput& bytes);
   TextInput(const TextInput&) = delete;
   TextInput& operator=(const TextInput&) = delete;
   ~TextInput();
 
-  /// Appends the next piece, some MiB at most. Returns whether there was one. All together end with
-  /// the end of a line. Throws Error(kInvalidInput) if the file cannot be read or ends amid its
-  /// packed data.
+  /// Appends the next chunk to `text`, adding a final newline if the file lacks one. Returns false
+  /// at end of file. Throws Error(kInvalidInput) on an I/O error or invalid gzip or UTF-16 data.
   bool read(std::string& text);
 
  private:
   class Utf16;
 
-  bool read_piece(std::string& text);
+  bool read_chunk(std::string& text);
 
   ByteInput& bytes_;
-  std::unique_ptr<Utf16> utf16_;  // null for UTF-8
-  std::string first_;             // of the text: read to know what the file is
-  char last_ = '\n';              // that was read
+  std::unique_ptr<Utf16> utf16_;  // Null unless the input is UTF-16.
+  std::string first_;             // The first chunk, read early for format detection.
+  char last_ = '\n';              // The last character returned by read().
 };
 
-/// `text` as it is if that is UTF-8; else as what its bytes mean in Windows-1252, in which old
-/// programs write.
-[[nodiscard]] std::string in_utf8(std::string text);
+/// Returns `text` unchanged if it is valid UTF-8, and otherwise converts it from Windows-1252.
+[[nodiscard]] std::string to_utf8(std::string text);
 
-/// As much of the text as is UTF-32, in which NumPy keeps strings.
-[[nodiscard]] std::string utf32_in_utf8(std::string text, bool is_big_endian);
+/// Converts UTF-32, NumPy's string encoding, to UTF-8. Stops at the first invalid code point.
+[[nodiscard]] std::string utf32_to_utf8(std::string text, bool is_big_endian);
 
-/// Changes the letters of ASCII alone, whatever the locale.
-[[nodiscard]] std::string in_lower_case(std::string text);
+/// Converts ASCII letters to lower case, independently of the locale.
+[[nodiscard]] std::string to_lower_ascii(std::string text);
 
 }  // namespace gradmill::table

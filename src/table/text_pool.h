@@ -1,4 +1,4 @@
-// The texts of a column.
+// String interning for the text cells of a column.
 #pragma once
 
 #include <cstddef>
@@ -13,48 +13,56 @@
 
 namespace gradmill::table {
 
-/// Texts, each once, by their place in the order in which they came. Of many long ones only the
-/// beginning stays in memory, and the rest waits on disk: whether a column of remarks is of any use
-/// is known only at its end. Throws as SpillFile::read(). Threads may share one that none changes.
+/// A pool of distinct strings, indexed in insertion order.
+///
+/// Once the pool is large, long strings keep only a prefix in memory and spill the rest to a
+/// temporary file. This limits the memory of free-text columns, which can only be recognised after
+/// all rows are read. Reading a spilled string can throw (see SpillFile::read()). Concurrent reads
+/// are safe; writes need exclusive access.
 class TextPool {
  public:
-  /// More than any date has.
-  static constexpr std::size_t kBeginningBytes = 48;
+  /// Length of the string prefix that always stays in memory. It is long enough for any date.
+  static constexpr std::size_t kPrefixBytes = 48;
 
-  [[nodiscard]] std::uint32_t place_of(std::string_view text);
-  [[nodiscard]] std::string operator[](std::uint32_t place) const;
-  /// The first kBeginningBytes, without a look at the disk. Valid until a text is added.
-  [[nodiscard]] std::string_view beginning(std::uint32_t place) const {
-    return held(place).substr(0, kBeginningBytes);
+  /// Returns the index of `text`, adding it to the pool if it is new.
+  [[nodiscard]] std::uint32_t intern(std::string_view text);
+  /// Returns the full string with the given index, reading it from disk if necessary.
+  [[nodiscard]] std::string operator[](std::uint32_t index) const;
+  /// Returns up to kPrefixBytes leading bytes of a string without disk access. Adding a string
+  /// invalidates the view.
+  [[nodiscard]] std::string_view prefix(std::uint32_t index) const {
+    return stored_bytes(index).substr(0, kPrefixBytes);
   }
-  /// Of the whole text, as checksum() gives it.
-  [[nodiscard]] std::uint64_t key(std::uint32_t place) const { return entries_[place].key; }
-  /// As std::string::compare() of the two texts.
+  /// Returns the checksum() of the full string, which is the same in every process.
+  [[nodiscard]] std::uint64_t key(std::uint32_t index) const { return entries_[index].key; }
+  /// Compares the strings with indices `a` and `b`, like std::string::compare().
   [[nodiscard]] int compare(std::uint32_t a, std::uint32_t b) const;
   [[nodiscard]] std::size_t size() const { return entries_.size(); }
-  /// As Column::in_words(), of a cell whose text is here.
-  [[nodiscard]] std::string in_words(Cell cell) const;
+  /// Formats a cell as "" (missing), a number in canonical form, or its string from this pool.
+  [[nodiscard]] std::string format_cell(Cell cell) const;
 
  private:
   struct Entry {
     std::uint64_t key;
-    std::uint64_t end : 63;        ///< Of its part of bytes_.
-    std::uint64_t is_spilled : 1;  ///< That part is its beginning, and then the Extent of the rest.
+    std::uint64_t end : 63;  ///< End offset of the entry's data in bytes_.
+    /// If set, bytes_ holds a prefix and the file Extent of the rest.
+    std::uint64_t is_spilled : 1;
   };
   struct Extent {
     std::uint64_t offset = 0;
     std::uint64_t bytes = 0;
   };
 
-  [[nodiscard]] std::string_view held(std::uint32_t place) const;
+  [[nodiscard]] std::string_view stored_bytes(std::uint32_t index) const;
   void grow_slots();
-  /// Puts the rest of a text on disk, if that is worth it and works.
+  /// Stores the prefix of `text` in memory and the rest on disk. Returns false and stores nothing
+  /// if the pool or the string is small, or if the write fails.
   [[nodiscard]] bool spill(std::string_view text);
 
   std::string bytes_;
   std::vector<Entry> entries_;
-  std::vector<std::uint32_t> hashes_;  // of each entry, for its slot: anybody can choose keys
-  std::vector<std::uint32_t> slots_;   // a hash table with linear probing, of places from 1
+  std::vector<std::uint32_t> hashes_;  // Keyed hash of each entry, to resist hash flooding.
+  std::vector<std::uint32_t> slots_;   // Linear-probing hash table of entry index + 1; 0 is empty.
   std::shared_ptr<SpillFile> file_;
 };
 

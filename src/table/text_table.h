@@ -1,17 +1,18 @@
-// Tables from CSV and its kin.
+// Streaming reader for CSV and other delimited text.
 #pragma once
 
 #include "table/byte_input.h"
 #include "table/file_table.h"
-#include "table/written_rows.h"
+#include "table/raw_rows.h"
 
 namespace gradmill::table {
 
-/// Reads all rows, with no more memory than their cells and a piece of the text take. Throws
-/// Error(kInvalidInput) with one line that names the file and what is wrong with it. Reads them
-/// twice if the first rows have another decimal sign than most.
-[[nodiscard]] FileTable read_text_table(ByteInput& bytes, DecimalSign sign);
-/// The same, and keeps each row of the result in `written`, with any names that are no row of it.
-[[nodiscard]] FileTable read_text_table(ByteInput& bytes, WrittenRows& written, DecimalSign sign);
+/// Parses a delimited text file, holding only the parsed cells and the current chunk in memory.
+/// Rereads the input if the first rows suggested the wrong decimal separator. Throws
+/// Error(kInvalidInput) with a one-line message that names the file and the problem.
+[[nodiscard]] FileTable read_text_table(ByteInput& bytes, DecimalSeparator sign);
+/// Parses a delimited text file and also stores in `raw` the original text of each row, plus
+/// any column names that are not a row of the result, such as names from a comment.
+[[nodiscard]] FileTable read_text_table(ByteInput& bytes, RawRows& raw, DecimalSeparator sign);
 
 }  // namespace gradmill::table

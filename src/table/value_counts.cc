@@ -11,25 +11,25 @@
 namespace gradmill::table {
 namespace {
 
-/// The bits of a number, changed so that they ascend as the numbers do.
+/// Maps a number to an unsigned key that sorts in the same order.
 std::uint64_t sort_key_of(Cell cell) {
   const auto bits = std::bit_cast<std::int64_t>(cell);
   return static_cast<std::uint64_t>(bits ^ (bits >> 63U | INT64_MIN));
 }
 
-/// A radix sort, several times as fast as comparisons on a million numbers.
+/// LSD radix sort, which is several times faster than a comparison sort on a million numbers.
 void sort_numbers(std::vector<Cell>& numbers) {
   constexpr unsigned kBits = 11;
   constexpr std::size_t kDigits = std::size_t{1} << kBits;
   std::vector<Cell> sorted(numbers.size());
   for (unsigned shift = 0; shift < 64; shift += kBits) {
-    std::vector<std::size_t> places(kDigits);
+    std::vector<std::size_t> positions(kDigits);
     for (const Cell cell : numbers) {
-      ++places[(sort_key_of(cell) >> shift) % kDigits];
+      ++positions[(sort_key_of(cell) >> shift) % kDigits];
     }
-    std::exclusive_scan(places.begin(), places.end(), places.begin(), std::size_t{0});
+    std::exclusive_scan(positions.begin(), positions.end(), positions.begin(), std::size_t{0});
     for (const Cell cell : numbers) {
-      sorted[places[(sort_key_of(cell) >> shift) % kDigits]++] = cell;
+      sorted[positions[(sort_key_of(cell) >> shift) % kDigits]++] = cell;
     }
     numbers.swap(sorted);
   }
@@ -55,7 +55,8 @@ std::vector<ValueCount> count_by_sorting(const Cells& cells) {
   return counts;
 }
 
-/// Nothing if the different numbers fill more than half of `slots_max`, a power of two.
+/// Counts numbers in a hash table of at most `slots_max` slots, a power of two. Returns nullopt if
+/// the table becomes more than half full.
 std::optional<std::vector<ValueCount>> count_by_hashing(const Cells& cells, std::size_t slots_max) {
   const SecretHash hash;
   std::vector<ValueCount> slots(std::bit_ceil(std::min(2 * cells.size() + 2, slots_max)));
@@ -82,7 +83,7 @@ std::optional<std::vector<ValueCount>> count_by_hashing(const Cells& cells, std:
   return slots;
 }
 
-/// Most columns have few different numbers. Even the larger hash table fits the cache.
+/// Tries cache-sized hash tables before sorting, because most columns have few distinct numbers.
 std::vector<ValueCount> count_numbers(const Cells& cells) {
   for (const std::size_t slots : {1024U, 32'768U}) {
     if (auto few = count_by_hashing(cells, slots)) {
@@ -103,7 +104,7 @@ ValueCounts count_values(const Column& column) {
     if (cell.is_text()) {
       ++rows_of_text[cell.text()];
     } else {
-      ++counts.gaps;
+      ++counts.missing;
     }
   }
   counts.values.reserve(counts.numbers + rows_of_text.size());
@@ -121,17 +122,18 @@ ValueCounts count_values(const Column& column) {
               constexpr std::size_t kFew = 1000;
               return counts.values.size() <= kFew
                          ? texts.compare(one, other) < 0
-                         : std::pair(texts.beginning(one), texts.key(one)) <
-                               std::pair(texts.beginning(other), texts.key(other));
+                         : std::pair(texts.prefix(one), texts.key(one)) <
+                               std::pair(texts.prefix(other), texts.key(other));
             });
   return counts;
 }
 
-std::vector<std::string_view> texts_in(const Column& column, const ValueCounts& counts) {
+std::vector<std::string_view> distinct_text_prefixes(const Column& column,
+                                                     const ValueCounts& counts) {
   std::vector<std::string_view> texts;
   texts.reserve(counts.values.size() - counts.numbers);
   for (std::size_t n = counts.numbers; n < counts.values.size(); ++n) {
-    texts.push_back(column.texts.beginning(counts.values[n].value.text()));
+    texts.push_back(column.texts.prefix(counts.values[n].value.text()));
   }
   return texts;
 }

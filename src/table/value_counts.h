@@ -1,4 +1,4 @@
-// The values of a column, and how often each is there.
+// Counts the occurrences of each distinct value in a column.
 #pragma once
 
 #include <cstdint>
@@ -14,18 +14,20 @@ struct ValueCount {
 };
 
 struct ValueCounts {
-  /// Each value once: numbers by size, then texts as dictionaries of bytes have them. So the order
-  /// does not depend on that of the rows. Among over a thousand, texts with the same
-  /// TextPool::beginning() go by their checksums, which spares the disk.
+  /// The distinct values, sorted independently of row order: numbers ascending, then strings
+  /// bytewise. With more than 1000 values, strings that share their in-memory prefix are ordered by
+  /// checksum to avoid disk reads.
   std::vector<ValueCount> values;
-  std::uint64_t numbers = 0;  ///< Of the values: the first ones.
-  std::uint64_t gaps = 0;     ///< Rows without a value.
+  std::uint64_t numbers = 0;  ///< Number of distinct numeric values, which come first in `values`.
+  std::uint64_t missing = 0;  ///< Number of rows with a missing value.
 };
 
+/// Returns the distinct values of `column` with their frequencies.
 [[nodiscard]] ValueCounts count_values(const Column& column);
 
-/// The beginnings of the texts among the values, in their order; see TextPool::beginning().
-[[nodiscard]] std::vector<std::string_view> texts_in(const Column& column,
-                                                     const ValueCounts& counts);
+/// Returns the distinct strings in `counts`, in order, each truncated to TextPool::kPrefixBytes.
+/// The views point into `column`.
+[[nodiscard]] std::vector<std::string_view> distinct_text_prefixes(const Column& column,
+                                                                   const ValueCounts& counts);
 
 }  // namespace gradmill::table

@@ -58,7 +58,7 @@ SetFaultsRequest to_wire(const gradmill::FaultTarget& target,
 
 gradmill::FaultTarget fault_target_from(const SetFaultsRequest& request) {
   gradmill::FaultTarget to;
-  to.scope = enum_from(request.scope, kScopes, "the scope of the faults");
+  to.scope = enum_from(request.scope, kScopes, "the fault scope");
   if (to.scope == gradmill::FaultScope::kNode) {
     to.node = address_from(request.host, request.port);
   }

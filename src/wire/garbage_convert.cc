@@ -17,11 +17,12 @@ std::optional<gradmill::Retention> retention_from(const CollectGarbageRequest& r
     return std::nullopt;
   }
   if (request.keep_jobs == -1 || request.keep_for_ms == -1) {
-    throw invalid_input("the retention rule has either both of its parts or none");
+    throw invalid_input(
+        "a retention rule must set both the number of jobs and the retention period, or neither");
   }
   return gradmill::Retention{
       .jobs = unsigned_from<std::uint32_t>(request.keep_jobs, "the number of jobs to keep"),
-      .age = milliseconds_from(request.keep_for_ms, "the time to keep jobs for")};
+      .age = milliseconds_from(request.keep_for_ms, "the retention period")};
 }
 
 }  // namespace gradmill::wire

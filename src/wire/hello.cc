@@ -27,7 +27,7 @@ std::string other_kind(const HelloResponse& response, Role::type wanted) {
     return "";
   }
   const std::string kind = kind_of(response.role);
-  return (kind.empty() ? "is no " : "is a " + kind + ", not a ") + kind_of(wanted);
+  return (kind.empty() ? "is not a " : "is a " + kind + ", not a ") + kind_of(wanted);
 }
 
 void HelloGate::open(HelloResponse& response, const HelloRequest& request, Role::type role) {

@@ -34,7 +34,7 @@ constexpr EnumTable<ml::ServerOptimizer, ServerOptimizer::type, 3> kServerOptimi
 ServerRule server_rule_to_wire(const ml::ServerRule& rule) {
   ServerRule to;
   to.optimizer = to_wire(rule.optimizer, kServerOptimizers);
-  to.eta = rule.eta;
+  to.eta = rule.learning_rate;
   to.momentum = rule.momentum;
   return to;
 }
@@ -42,7 +42,7 @@ ServerRule server_rule_to_wire(const ml::ServerRule& rule) {
 ml::ServerRule server_rule_from(const ServerRule& rule) {
   ml::ServerRule to;
   to.optimizer = enum_from(rule.optimizer, kServerOptimizers, "the server optimizer");
-  to.eta = rule.eta;
+  to.learning_rate = rule.eta;
   to.momentum = rule.momentum;
   check_server_rule(to);
   return to;
@@ -79,11 +79,10 @@ gradmill::TrainingPlan training_from(const TrainingPlan& plan) {
   to.rule = rule_from(plan.rule);
   to.server = server_rule_from(plan.server);
   to.rounds = unsigned_from<std::uint32_t>(plan.rounds, "the number of rounds");
-  to.validate_every =
-      unsigned_from<std::uint32_t>(plan.validate_every, "the rounds between validations");
-  to.early_stop = unsigned_from<std::uint32_t>(plan.early_stop, "the rounds until an early stop");
+  to.validate_every = unsigned_from<std::uint32_t>(plan.validate_every, "the validation interval");
+  to.early_stop = unsigned_from<std::uint32_t>(plan.early_stop, "the early stopping patience");
   to.quorum = unsigned_from<std::uint32_t>(plan.quorum, "the quorum");
-  to.round_deadline = milliseconds_from(plan.round_deadline_ms, "the deadline of a round");
+  to.round_deadline = milliseconds_from(plan.round_deadline_ms, "the round deadline");
   to.validation = blobs_from(plan.validation, "a validation shard");
   to.keep_best = plan.keep_best;
   to.metric = plan.metric;
@@ -114,7 +113,7 @@ JobSpecification to_wire(const gradmill::JobSpecification& specification) {
 
 gradmill::JobSpecification specification_from(const JobSpecification& specification) {
   if (specification.__isset.training == specification.__isset.prediction) {
-    throw invalid_input("a job needs the plan of one kind: training or prediction");
+    throw invalid_input("a job must have exactly one plan: training or prediction");
   }
   gradmill::JobSpecification to;
   to.shards = blobs_from(specification.shards, "a shard");

@@ -135,7 +135,8 @@ class Writer {
   double number() {
     const auto value = read<double>(&TProtocol::readDouble);
     if (!std::isfinite(value)) {
-      throw Error(ErrorCode::kUnreachable, "the answer's field " + field_->name + " is no number");
+      throw Error(ErrorCode::kUnreachable,
+                  "the response field " + field_->name + " is not a finite number");
     }
     return value;
   }
@@ -146,7 +147,7 @@ class Writer {
     if (found == words.end() && value != 0) {
       throw Error(
           ErrorCode::kUnreachable,
-          "the answer's field " + field_->name + " has the unknown value " + std::to_string(value));
+          "the response field " + field_->name + " has the unknown value " + std::to_string(value));
     }
     return found == words.end() ? ordered_json() : ordered_json(found->second);
   }
@@ -190,7 +191,7 @@ class Reader {
                  const StructDescription& structure,
                  const std::string& path) {
     if (!given.is_object()) {
-      refuse(path, "is no object");
+      refuse(path, "must be an object");
     }
     to_.writeStructBegin(structure.name.c_str());
     for (const auto& [name, member] : given.items()) {
@@ -223,7 +224,7 @@ class Reader {
     switch (type.kind) {
       case Kind::kBool:
         if (!given.is_boolean()) {
-          refuse(path, "is neither true nor false");
+          refuse(path, "must be true or false");
         }
         to_.writeBool(given.get<bool>());
         return;
@@ -232,7 +233,7 @@ class Reader {
         return;
       case Kind::kDouble:
         if (!given.is_number()) {
-          refuse(path, "is no number");
+          refuse(path, "must be a number");
         }
         to_.writeDouble(given.get<double>());
         return;
@@ -261,7 +262,7 @@ class Reader {
 
   static const std::string& text(const ordered_json& given, const std::string& path) {
     if (!given.is_string()) {
-      refuse(path, "is no text");
+      refuse(path, "must be a string");
     }
     return given.get_ref<const std::string&>();
   }
@@ -271,8 +272,9 @@ class Reader {
     const bool is_too_large =
         given.is_number_unsigned() && given.get<std::uint64_t>() > static_cast<std::uint64_t>(most);
     if (!given.is_number_integer() || is_too_large || given.get<std::int64_t>() < -most - 1) {
-      refuse(path,
-             "is no integer from " + std::to_string(-most - 1) + " to " + std::to_string(most));
+      refuse(
+          path,
+          "must be an integer from " + std::to_string(-most - 1) + " to " + std::to_string(most));
     }
     const auto value = given.get<std::int64_t>();
     if (bits == 8) {
@@ -289,7 +291,7 @@ class Reader {
   static std::string bytes(const std::string& text, const std::string& path) {
     std::string bytes;
     if (text.size() % 2 != 0 || text.find_first_not_of(kDigits) != std::string::npos) {
-      refuse(path, "is not spelled in pairs of hexadecimal digits, 0 to 9 and a to f");
+      refuse(path, "must be pairs of hexadecimal digits (0-9, a-f)");
     }
     for (std::size_t n = 0; n < text.size(); n += 2) {
       bytes += static_cast<char>(16 * kDigits.find(text[n]) + kDigits.find(text[n + 1]));
@@ -301,7 +303,7 @@ class Reader {
     const std::optional<std::int64_t> ms =
         given.is_null() ? std::optional<std::int64_t>(0) : utc_time_from(text(given, path));
     if (!ms) {
-      refuse(path, "is no time like 2030-01-31T12:00:00Z");
+      refuse(path, "must be a timestamp such as 2030-01-31T12:00:00Z");
     }
     to_.writeI64(*ms);
   }
@@ -316,12 +318,12 @@ class Reader {
       }
       all += (all.empty() ? "" : ", ") + word;
     }
-    refuse(path, "is none of: " + all);
+    refuse(path, "must be one of: " + all);
   }
 
   void list(const ordered_json& given, const TypeDescription& element, const std::string& path) {
     if (!given.is_array()) {
-      refuse(path, "is no list");
+      refuse(path, "must be an array");
     }
     to_.writeListBegin(mark_of(element), static_cast<std::uint32_t>(given.size()));
     for (std::size_t n = 0; n < given.size(); ++n) {
@@ -332,7 +334,7 @@ class Reader {
 
   void map(const ordered_json& given, const TypeDescription& element, const std::string& path) {
     if (!given.is_object()) {
-      refuse(path, "is no object");
+      refuse(path, "must be an object");
     }
     to_.writeMapBegin(apache::thrift::protocol::T_STRING,
                       mark_of(element),

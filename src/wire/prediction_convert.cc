@@ -44,7 +44,7 @@ void fill_rows(Rows& to, std::span<const RawRows> parts) {
 
 RawRows rows_from(const Rows& rows) {
   const RawRows to = {
-      .elements = enum_from(rows.elements, kElementTypes, "the type of the rows' elements"),
+      .elements = enum_from(rows.elements, kElementTypes, "the element type of the rows"),
       .rows = unsigned_from<std::uint32_t>(rows.rows, "the number of rows"),
       .features = unsigned_from<std::uint32_t>(rows.features, "the number of features"),
       .values = rows.values};
@@ -66,7 +66,7 @@ PredictRowsResponse to_wire(Predictions&& predictions) {
 Predictions predictions_from(PredictRowsResponse&& response) {
   return {.classes = std::move(response.classes),
           .values = std::move(response.values),
-          .compute_ns = nanoseconds_from(response.compute_ns, "the time of the computation"),
+          .compute_ns = nanoseconds_from(response.compute_ns, "the compute time"),
           .model_kept = !response.not_kept};
 }
 
@@ -88,8 +88,8 @@ ModelPredictions predictions_from(PredictResponse&& response) {
   to.version = unsigned_from<std::uint32_t>(response.version, "the version");
   to.rows.classes = std::move(response.classes);
   to.rows.values = std::move(response.values);
-  to.rows.compute_ns = nanoseconds_from(response.compute_ns, "the time of the computation");
-  to.queue_ns = nanoseconds_from(response.queue_ns, "the time in the queue");
+  to.rows.compute_ns = nanoseconds_from(response.compute_ns, "the compute time");
+  to.queue_ns = nanoseconds_from(response.queue_ns, "the queue time");
   to.file = digest_or_none(response.file, "the model file");
   return to;
 }
@@ -114,7 +114,7 @@ ServedModel served_model_from(ServedModelResponse&& response) {
   to.version = unsigned_from<std::uint32_t>(response.version, "the version");
   to.features = unsigned_from<std::uint32_t>(response.features, "the number of features");
   to.labels = std::move(response.labels);
-  to.layout = {unsigned_from<std::uint32_t>(response.amounts, "the number of amounts"),
+  to.layout = {unsigned_from<std::uint32_t>(response.amounts, "the number of regression targets"),
                unsigned_from<std::uint32_t>(response.probabilities, "the number of probabilities")};
   to.has_encoder = response.has_encoder;
   to.is_stand_in = response.stand_in;
@@ -145,9 +145,9 @@ gradmill::PredictionPlan plan_from(const PredictionPlan& plan) {
   to.model.features = unsigned_from<std::uint32_t>(plan.features, "the number of features");
   to.model.labels = plan.labels;
   to.model.layout = {
-      unsigned_from<std::uint32_t>(plan.amounts, "the number of amounts"),
+      unsigned_from<std::uint32_t>(plan.amounts, "the number of regression targets"),
       unsigned_from<std::uint32_t>(plan.probabilities, "the number of probabilities")};
-  to.batch_rows = unsigned_from<std::uint32_t>(plan.batch_rows, "the rows of a batch");
+  to.batch_rows = unsigned_from<std::uint32_t>(plan.batch_rows, "the batch size");
   to.labelled = plan.labelled;
   check_prediction_plan(to);
   return to;
@@ -165,7 +165,7 @@ std::optional<std::string> version_meant_by(const std::string& reference,
 std::uint32_t rows_max_from(std::int32_t rows_max) {
   const auto rows = unsigned_from<std::uint32_t>(rows_max, "the number of rows");
   if (rows == 0) {
-    throw invalid_input("no rows are asked for");
+    throw invalid_input("at least one row must be requested");
   }
   return std::min(rows, kPredictionRowsMax);
 }
@@ -185,7 +185,7 @@ JobPredictions job_predictions_from(JobPredictionsResponse&& response,
                                     const JobPredictionsRequest& request,
                                     const gradmill::ServedModel& model) {
   if (response.first_row != request.first_row) {
-    throw invalid_input("predictions of other rows than were asked for");
+    throw invalid_input("the predictions are not for the requested rows");
   }
   if (response.rows < 0 || response.rows > request.rows_max) {
     throw invalid_input("the number of rows is out of range");
@@ -196,7 +196,7 @@ JobPredictions job_predictions_from(JobPredictionsResponse&& response,
   to.predictions.classes = std::move(response.classes);
   to.predictions.values = std::move(response.values);
   to.ended = response.ended;
-  to.submitted_ms = time_from(response.submitted, "the time of submission");
+  to.submitted_ms = time_from(response.submitted, "the submission time");
   check_predictions(to.predictions.view(model.layout), to.rows, model);
   return to;
 }

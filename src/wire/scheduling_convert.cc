@@ -15,7 +15,7 @@ constexpr EnumTable<gradmill::SchedulingMode, SchedulingMode::type, 2> kModes = 
 SchedulingMode::type to_wire(gradmill::SchedulingMode mode) { return to_wire(mode, kModes); }
 
 gradmill::SchedulingMode scheduling_from(SchedulingMode::type mode) {
-  return enum_from(mode, kModes, "the mode of scheduling");
+  return enum_from(mode, kModes, "the scheduling mode");
 }
 
 }  // namespace gradmill::wire

@@ -3,9 +3,9 @@
 namespace gradmill::wire {
 namespace {
 
-std::vector<ValueCount> counts_of(const std::vector<table::ValueRows>& values) {
+std::vector<ValueCount> counts_of(const std::vector<table::ValueFrequency>& values) {
   std::vector<ValueCount> counts;
-  for (const table::ValueRows& one : values) {
+  for (const table::ValueFrequency& one : values) {
     counts.emplace_back().value = one.value;
     counts.back().rows = static_cast<std::int64_t>(one.rows);
   }
@@ -28,19 +28,19 @@ TableSchema to_wire(const table::Schema& schema) {
     one.name = column.name;
     one.type = table::kColumnTypeNames[static_cast<std::size_t>(column.type)];
     one.used = column.is_used;
-    one.gaps = static_cast<std::int64_t>(column.gaps);
+    one.gaps = static_cast<std::int64_t>(column.missing);
     one.values = static_cast<std::int64_t>(column.values);
-    one.least = column.least;
-    one.largest = column.largest;
-    one.commonest = counts_of(column.commonest);
+    one.least = column.minimum;
+    one.largest = column.maximum;
+    one.commonest = counts_of(column.most_frequent);
   }
   report.notes = schema.notes;
   report.warnings = schema.warnings;
   return report;
 }
 
-table::SchemaWishes wishes_from(const ColumnWishes& columns) {
-  table::SchemaWishes wishes;
+table::SchemaOptions wishes_from(const ColumnWishes& columns) {
+  table::SchemaOptions wishes;
   wishes.label = columns.label;
   wishes.ignored = columns.ignore;
   wishes.weight = columns.weight;

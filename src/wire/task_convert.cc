@@ -41,13 +41,13 @@ gradmill::TaskId task_from(const TaskId& task) {
   return {.job = task.job_id,
           .round = unsigned_from<std::uint32_t>(task.round, "the round"),
           .shard = unsigned_from<std::uint32_t>(task.shard, "the shard"),
-          .offer = unsigned_from<std::uint64_t>(task.offer, "the offer")};
+          .offer = unsigned_from<std::uint64_t>(task.offer, "the task attempt")};
 }
 
 std::uint32_t rounds_from(const RunTaskRequest& request) {
   const auto rounds = unsigned_from<std::uint32_t>(request.rounds, "the number of rounds");
   if (request.task.round < 1 || request.task.round > request.rounds) {
-    throw invalid_input("the round of the task is none of its job's");
+    throw invalid_input("the task's round is out of range");
   }
   return rounds;
 }

@@ -52,8 +52,8 @@ std::map<std::string, double> numbers_to_wire(const ml::TrainingRule& rule) {
   static const ml::TrainingRule untouched;
   std::map<std::string, double> to;
   for (const ml::Hyperparameter& one : ml::hyperparameters()) {
-    if (one.in(rule) != one.in(untouched)) {
-      to.emplace(one.name, one.in(rule));
+    if (one.get(rule) != one.get(untouched)) {
+      to.emplace(one.name, one.get(rule));
     }
   }
   return to;
@@ -62,7 +62,7 @@ std::map<std::string, double> numbers_to_wire(const ml::TrainingRule& rule) {
 const ml::Hyperparameter& hyperparameter_from(const std::string& name) {
   const ml::Hyperparameter* const found = ml::find_hyperparameter(name);
   if (found == nullptr) {
-    throw invalid_input("this program does not know the hyper-parameter " + quoted_name(name) +
+    throw invalid_input("unknown hyperparameter " + quoted_name(name) +
                         "; use the same release on both sides");
   }
   return *found;
@@ -72,7 +72,7 @@ const ml::Hyperparameter& hyperparameter_from(const std::string& name) {
 
 std::optional<double> error_from(bool given, double value) {
   if (given && !(value >= 0 && std::isfinite(value))) {
-    throw invalid_input("a validation error is none");
+    throw invalid_input("a validation error is negative or not finite");
   }
   return given ? std::optional(value) : std::nullopt;
 }
@@ -84,7 +84,7 @@ std::string to_wire(const gradmill::Digest& digest) {
 gradmill::Digest digest_from(const std::string& bytes, const char* field) {
   gradmill::Digest digest;
   if (bytes.size() != gradmill::Digest::kBytes) {
-    throw invalid_input(std::string(field) + " is no digest");
+    throw invalid_input(std::string(field) + " is not a valid digest");
   }
   std::memcpy(digest.bytes.data(), bytes.data(), bytes.size());
   return digest;
@@ -174,7 +174,7 @@ Address address_from(const std::string& host, std::int32_t port) {
     return static_cast<unsigned char>(c) > 0x20 && static_cast<unsigned char>(c) < 0x7F;
   });
   if (host.empty() || host.size() > kHostMax || !printable) {
-    throw invalid_input("the node's host is missing, too long or no name");
+    throw invalid_input("the node's host is missing, too long or invalid");
   }
   const auto number = unsigned_from<std::uint16_t>(port, "the node's port");
   if (number == 0) {
@@ -188,7 +188,7 @@ const std::string& call_from(const std::string& call_id) {
   const bool is_plain = std::all_of(
       call_id.begin(), call_id.end(), [](char one) { return one > ' ' && one < '\x7f'; });
   if (call_id.size() > kBytesMax || !is_plain) {
-    throw invalid_input("the id of a call has at most 64 characters of ASCII, and no spaces");
+    throw invalid_input("the call id must be at most 64 ASCII characters, without spaces");
   }
   return call_id;
 }
@@ -202,7 +202,7 @@ void fill_piece(GetBlobResponse& response, const GetBlobRequest& request, const 
   constexpr std::int32_t kPieceMax = 4 << 20;
   const auto offset = unsigned_from<std::uint64_t>(request.offset, "the offset");
   if (offset > blob.ref.bytes || request.bytes_max < 1) {
-    throw invalid_input("the piece lies outside of the blob");
+    throw invalid_input("the requested chunk is outside the blob");
   }
   response.digest = request.blob.digest;
   response.offset = request.offset;
@@ -213,8 +213,8 @@ void fill_piece(GetBlobResponse& response, const GetBlobRequest& request, const 
 void check_version(std::int32_t theirs, const std::string& peer) {
   const std::int32_t ours = g_common_constants.PROTOCOL_VERSION;
   if (theirs != ours) {
-    throw invalid_input(peer + " speaks protocol version " + std::to_string(theirs) +
-                        ", this program version " + std::to_string(ours) +
+    throw invalid_input(peer + " uses protocol version " + std::to_string(theirs) +
+                        ", but this program uses version " + std::to_string(ours) +
                         "; use the same release on both sides");
   }
 }

@@ -6,7 +6,8 @@ namespace gradmill {
 namespace {
 
 TEST(CheckDeathTest, NamesTheBrokenCondition) {
-  EXPECT_DEATH(GRADMILL_CHECK(1 + 1 == 3), "bug: 1 \\+ 1 == 3 does not hold at .*check_test.cc:");
+  EXPECT_DEATH(GRADMILL_CHECK(1 + 1 == 3),
+               "internal error: check 1 \\+ 1 == 3 failed at .*check_test.cc:");
 }
 
 TEST(Check, EvaluatesItsConditionOnce) {

@@ -124,7 +124,7 @@ TEST_F(DurableFile, GoesNowhereThatAnotherUserHasChosenInAFolderOfAll) {
     if (::geteuid() != 0 || ::lchown(name.c_str(), kNobody, kNobody) != 0) {
       GTEST_SKIP() << "only root can give files away";
     }
-    EXPECT_THAT(fault_of_writing(name), StartsWith("another user has put it"));
+    EXPECT_THAT(fault_of_writing(name), StartsWith("it belongs to another user"));
     EXPECT_TRUE(error_of([&] { write(name, "new"); })) << name;
   }
   EXPECT_EQ(content(at("thesis")), "old");
@@ -156,7 +156,7 @@ TEST_F(DurableFile, TakesThePlaceOfFilesAlone) {
   for (const std::string& name : {at("fifo"), at("loop"), std::string("/dev/null")}) {
     const auto error = error_of([&] { write(name, "new"); });
     ASSERT_TRUE(error) << name;
-    EXPECT_EQ(error->what(), name + ": cannot be written: it is no regular file");
+    EXPECT_EQ(error->what(), name + ": cannot be written: it is not a regular file");
   }
   EXPECT_EQ(files(), 2);
 }
@@ -364,7 +364,7 @@ TEST_F(DurableFile, ReplacesNoFileByWayOfItsDescriptor) {
   write_file_durably(at("log"), {&text, 1});
   const Descriptor log(::open(at("log").c_str(), O_WRONLY | O_APPEND | O_CLOEXEC));
   const std::string name = "/dev/fd/" + std::to_string(log.get());
-  EXPECT_EQ(fault_of_writing(name), "it is no regular file");
+  EXPECT_EQ(fault_of_writing(name), "it is not a regular file");
   EXPECT_TRUE(error_of([&] { write_file_durably(name, {}); }));
   EXPECT_EQ(read_file(at("log"), 10), text);
 }
@@ -387,7 +387,7 @@ TEST_F(DurableFile, IsNotReadWhenTooLarge) {
   const auto error = error_of([&] { static_cast<void>(read_file(at("file"), 4)); });
   ASSERT_TRUE(error);
   EXPECT_EQ(error->code(), ErrorCode::kInvalidInput);
-  EXPECT_EQ(error->what(), at("file") + ": has 5 bytes; at most 4 are read");
+  EXPECT_EQ(error->what(), at("file") + ": has 5 bytes; the limit is 4 bytes");
 }
 
 TEST_F(DurableFile, IsInvalidInputWhenMissing) {

@@ -42,7 +42,7 @@ TEST(NumberRange, SaysWhatItHas) {
   EXPECT_EQ(kFraction.in_words(), "a number of at least 0 and below 1");
   EXPECT_EQ((NumberRange{.least = 1, .most = 1000}.in_words()), "a number from 1 to 1000");
   EXPECT_EQ((NumberRange{.least = 1, .most = 1e9, .whole = true}.in_words()),
-            "a whole number from 1 to 1000000000");
+            "an integer from 1 to 1000000000");
 }
 
 }  // namespace

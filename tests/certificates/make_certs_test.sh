@@ -17,17 +17,17 @@ refused() {
   [[ $said == "make-certs: "*"$text"* && $said != *$'\n'* ]] || fail "$*: $said"
 }
 
-refused 'cannot make coordinator; is each --host a name or an address?' "$folder/certs" --host 256.1.1.1
+refused 'cannot create coordinator; is each --host a name or an address?' "$folder/certs" --host 256.1.1.1
 [ ! -e "$folder/certs" ] || fail "left behind: $(ls "$folder/certs")"
 "$make_certs" "$folder/certs" --host 10.0.0.1 >/dev/null
 before=$(ls "$folder/certs")
-refused 'cannot make other' "$folder/certs" --name other --host 256.1.1.1
-refused 'is there already' "$folder/certs"
+refused 'cannot create other' "$folder/certs" --name other --host 256.1.1.1
+refused 'already exists' "$folder/certs"
 [ "$(ls "$folder/certs")" = "$before" ] || fail "changed: $(ls "$folder/certs")"
 
 mkdir "$folder/linked"
 ln -s "$folder/elsewhere" "$folder/linked/ca.key"
-refused 'is there already' "$folder/linked"
+refused 'already exists' "$folder/linked"
 [ ! -e "$folder/elsewhere" ] || fail 'a key is written where a link leads'
 
 for mask in 022 077; do

@@ -10,7 +10,7 @@
 
 #include "base/error.h"
 #include "client/fake_coordinator.h"
-#include "client/request/verb.h"
+#include "client/request/command.h"
 
 namespace gradmill::client {
 namespace {
@@ -18,7 +18,7 @@ namespace {
 using program::Completion;
 using Words = std::vector<std::string>;
 
-Completion asked(const Words& before, const std::string& cursor) {
+Completion complete(const Words& before, const std::string& cursor) {
   Words words = {std::string(program::kCompleteOption) + cursor};
   words.insert(words.end(), before.begin(), before.end());
   try {
@@ -29,34 +29,37 @@ Completion asked(const Words& before, const std::string& cursor) {
   throw std::logic_error("no completion");
 }
 
-/// The fixed values, that begin so.
+/// Returns the static candidates that start with `cursor`.
 Words values(const Words& before, const std::string& cursor = "") {
-  const Completion completion = asked(before, cursor);
+  const Completion completion = complete(before, cursor);
   Words fitting;
   std::copy_if(completion.values.begin(),
                completion.values.end(),
                std::back_inserter(fitting),
-               [&](const std::string& value) { return value.starts_with(completion.beginning); });
+               [&](const std::string& value) { return value.starts_with(completion.typed); });
   return fitting;
 }
 
-/// Names that the coordinator knows.
+/// Returns the candidates that come from the coordinator.
 Words known(FakeCoordinator& link, Words before, const std::string& cursor = "") {
   before.insert(before.begin(), {"--coordinator", "h:1"});
-  const Completion completion = asked(before, cursor);
-  EXPECT_TRUE(is_known_to_coordinator(completion));
-  return known_values(completion, link.client());
+  const Completion completion = complete(before, cursor);
+  EXPECT_TRUE(completion_needs_coordinator(completion));
+  return fetch_completions(completion, link.client());
 }
 
-/// Nouns and verbs of every command, as completion tells them.
+/// Enumerates all commands through completion, except `help`, which completes the other commands.
 std::vector<Words> commands() {
   std::vector<Words> all;
   std::vector<Words> open = {{}};
   while (!open.empty()) {
     const Words words = open.back();
     open.pop_back();
-    const Completion next = asked(words, "");
-    if (words.empty() || next.wanted == "<verb>") {
+    const Completion next = complete(words, "");
+    if (words == Words{"help"}) {
+      continue;
+    }
+    if (words.empty() || next.argument == "<command>") {
       for (const std::string& value : next.values) {
         open.push_back(words);
         open.back().push_back(value);
@@ -68,9 +71,13 @@ std::vector<Words> commands() {
   return all;
 }
 
-TEST(ClientCompletion, NounsThenVerbsThenWhatTheVerbTakes) {
+TEST(ClientCompletion, CompletesCommandsSubcommandsAndArguments) {
   EXPECT_EQ(values({}, "jo"), Words{"job"});
   EXPECT_EQ(values({}, "--early"), Words{"--early-stop"});
+  EXPECT_EQ(values({"help"}, "tr"), Words{"train"});
+  EXPECT_EQ(values({"help", "job"}, "pa"), Words{"pause"});
+  EXPECT_EQ(values({"train"}, "--et"), Words());
+  EXPECT_EQ(complete({"train", "--lr"}, "").argument, "--learning-rate");
   EXPECT_EQ(values({"node"}), (Words{"list", "stats", "join", "leave"}));
   EXPECT_EQ(values({"job", "--coordinator", "h:1"}, "pa"), Words{"pause"});
   EXPECT_EQ(values({"job", "submit"}), (Words{"train", "predict"}));
@@ -79,9 +86,9 @@ TEST(ClientCompletion, NounsThenVerbsThenWhatTheVerbTakes) {
   EXPECT_EQ(values({"job", "submit", "train", "--preset"}), (Words{"auto", "fast", "accurate"}));
   EXPECT_EQ(values({"job", "submit", "train"}, "--server-optimizer=m"), Words{"momentum"});
   EXPECT_EQ(values({"fault", "set", "all"}), (Words{"low", "mid", "high"}));
-  EXPECT_TRUE(asked({"model", "import"}, "").is_file);
-  EXPECT_TRUE(asked({"h", "9000"}, "").is_file);
-  EXPECT_TRUE(asked({"predict", "m", "--file"}, "").is_file);
+  EXPECT_TRUE(complete({"model", "import"}, "").is_file);
+  EXPECT_TRUE(complete({"h", "9000"}, "").is_file);
+  EXPECT_TRUE(complete({"predict", "m", "--file"}, "").is_file);
 }
 
 TEST(ClientCompletion, EveryCommandHasFormatsAndTheOtherCommonOptions) {
@@ -99,14 +106,14 @@ TEST(ClientCompletion, EveryCommandHasFormatsAndTheOtherCommonOptions) {
   }
 }
 
-TEST(ClientCompletion, EveryCommandHasHelpAndRefusesAnUnknownOption) {
+TEST(ClientCompletion, EveryCommandHasHelpAndRejectsUnknownOptions) {
   for (const Words& command : commands()) {
     Words words = command;
     words.emplace_back("--help");
     testing::internal::CaptureStdout();
     EXPECT_FALSE(parse_request(words).has_value());
     const std::string help = testing::internal::GetCapturedStdout();
-    EXPECT_EQ(help.rfind("usage: client ", 0), 0U) << help;
+    EXPECT_EQ(help.rfind("usage: gradmill ", 0), 0U) << help;
     EXPECT_NE(help.find(command.back()), std::string::npos) << help;
     words.back() = "--no-such-option";
     try {
@@ -114,9 +121,9 @@ TEST(ClientCompletion, EveryCommandHasHelpAndRefusesAnUnknownOption) {
       ADD_FAILURE() << command.back() << " takes --no-such-option";
     } catch (const Error& error) {
       EXPECT_EQ(error.code(), ErrorCode::kInvalidInput);
-      EXPECT_EQ(
-          std::string(error.what()).rfind("unrecognised option '--no-such-option'; see client ", 0),
-          0U)
+      EXPECT_EQ(std::string(error.what())
+                    .rfind("unrecognised option '--no-such-option'; see gradmill ", 0),
+                0U)
           << error.what();
     }
   }
@@ -125,25 +132,26 @@ TEST(ClientCompletion, EveryCommandHasHelpAndRefusesAnUnknownOption) {
 TEST(ClientCompletion, EveryPositionalArgumentHasCandidates) {
   for (const Words& command : commands()) {
     Words words = command;
-    for (Completion next = asked(words, ""); !next.wanted.empty(); next = asked(words, "")) {
-      next.arguments = asked({"job", "list", "--coordinator", "h:1"}, "").arguments;
-      EXPECT_TRUE(next.is_file || !next.values.empty() || is_known_to_coordinator(next))
-          << command.front() << ' ' << command.back() << ": " << next.wanted
+    for (Completion next = complete(words, ""); !next.argument.empty();
+         next = complete(words, "")) {
+      next.arguments = complete({"job", "list", "--coordinator", "h:1"}, "").arguments;
+      EXPECT_TRUE(next.is_file || !next.values.empty() || completion_needs_coordinator(next))
+          << command.front() << ' ' << command.back() << ": " << next.argument
           << " has neither values() nor a source in commands/completion.cc";
       words.emplace_back("word");
     }
   }
 }
 
-// What stands behind a flag is no value of it, so nouns and verbs are found there.
-TEST(ClientCompletion, WordsBehindFlagsAreFound) {
+// The word after a flag is not its value, so it may be a command name.
+TEST(ClientCompletion, FindsCommandsAfterFlags) {
   for (const Words& command : commands()) {
     for (const std::string& option : values(command, "--")) {
       Words words = command;
       words.push_back(option);
-      const bool is_flag = asked(words, "--").wanted.empty();
-      EXPECT_EQ(plain_word({option, "job", "list"}), is_flag ? 1U : 2U)
-          << option << " belongs into the flags of request/verb.cc";
+      const bool is_flag = complete(words, "--").argument.empty();
+      EXPECT_EQ(find_positional({option, "job", "list"}), is_flag ? 1U : 2U)
+          << option << " must be listed in kFlags in request/command.cc";
     }
   }
 }
@@ -175,12 +183,12 @@ TEST(ClientCompletion, AsksTheCoordinatorForNames) {
   EXPECT_EQ(known(link, {"node", "leave"}), Words{"10.0.0.1:9001"});
 }
 
-TEST(ClientCompletion, WithoutACoordinatorNobodyIsAsked) {
+TEST(ClientCompletion, MakesNoCallWithoutACoordinator) {
   ::unsetenv("GRADMILL_COORDINATOR");  // NOLINT(concurrency-mt-unsafe): before any thread
-  EXPECT_FALSE(is_known_to_coordinator(asked({"job", "show"}, "")));
-  EXPECT_FALSE(is_known_to_coordinator(asked({"job", "list", "--coordinator", "h:1"}, "")));
+  EXPECT_FALSE(completion_needs_coordinator(complete({"job", "show"}, "")));
+  EXPECT_FALSE(completion_needs_coordinator(complete({"job", "list", "--coordinator", "h:1"}, "")));
   ::setenv("GRADMILL_COORDINATOR", "h:1", 1);  // NOLINT(concurrency-mt-unsafe)
-  EXPECT_TRUE(is_known_to_coordinator(asked({"job", "show"}, "")));
+  EXPECT_TRUE(completion_needs_coordinator(complete({"job", "show"}, "")));
   ::unsetenv("GRADMILL_COORDINATOR");  // NOLINT(concurrency-mt-unsafe)
 }
 

@@ -1,4 +1,4 @@
-// A coordinator that answers from a script.
+// A fake coordinator with scripted responses.
 #pragma once
 
 #include <chrono>
@@ -32,38 +32,38 @@
 
 namespace gradmill::client {
 
-/// The first of `answers`, which the last one stays.
+/// Pops the next scripted response. The last response is repeated forever.
 template <class T>
-T next_of(std::deque<T>& answers) {
-  T answer = answers.front();
-  if (answers.size() > 1) {
-    answers.pop_front();
+T next_of(std::deque<T>& responses) {
+  T answer = responses.front();
+  if (responses.size() > 1) {
+    responses.pop_front();
   }
   return answer;
 }
 
-/// What these words ask of a coordinator.
+/// Parses a command line after appending a dummy --coordinator.
 inline Request request_of(std::vector<std::string> words) {
   words.insert(words.end(), {"--coordinator", "h:1"});
   return parse_request(words).value();
 }
 
-/// What is told of a job by its id.
-struct ToldJob {
+/// The data that the fake returns from getJob().
+struct FakeJob {
   wire::JobStatus status;
   JobSpecification specification;
   std::vector<std::int64_t> shard_rows;
 };
 
-/// Keeps what it gets and answers what the test put into its members.
+/// Records requests and returns the responses that the test has stored in its public members.
 class FakeCoordinator final : public wire::CoordinatorServiceNull, public CallChannel {
  public:
-  /// Has a job and a model that can be told of.
+  /// Starts with a minimal valid job and model.
   FakeCoordinator() {
     details.specification.training().rounds = 1;
     details.specification.training().rule.topology.units = {2, 3};
     details.specification.training().rule.epochs = 1;
-    details.specification.training().rule.eta = 1;
+    details.specification.training().rule.learning_rate = 1;
     model_details.model = "m";
     model_details.version = 1;
     model_details.created = 1;
@@ -72,7 +72,7 @@ class FakeCoordinator final : public wire::CoordinatorServiceNull, public CallCh
     model_details.file_sha256.resize(Digest::kBytes);
     model_details.parameters_sha256.resize(Digest::kBytes);
   }
-  /// That calls this.
+  /// Returns a client that is connected to this fake.
   [[nodiscard]] CoordinatorClient& client() { return client_; }
 
   [[nodiscard]] bool reached() const override { return is_reached; }
@@ -110,7 +110,7 @@ class FakeCoordinator final : public wire::CoordinatorServiceNull, public CallCh
     }
     queries.push_back(request);
     before_end();
-    response = next_of(answers);
+    response = next_of(responses);
     std::erase_if(response.finished, [&](const wire::RoundReport& round) {
       return round.round <= request.rounds_known;
     });
@@ -264,7 +264,7 @@ class FakeCoordinator final : public wire::CoordinatorServiceNull, public CallCh
   void addNode(wire::AddNodeResponse& response, const wire::AddNodeRequest& request) override {
     calls.push_back("add " +
                     Address{request.host, static_cast<std::uint16_t>(request.port)}.text());
-    response.node = next_of(node_answers);
+    response.node = next_of(node_responses);
   }
 
   void removeNode(wire::RemoveNodeResponse& response,
@@ -273,7 +273,7 @@ class FakeCoordinator final : public wire::CoordinatorServiceNull, public CallCh
     calls.push_back("remove " +
                     Address{request.host, static_cast<std::uint16_t>(request.port)}.text() + ' ' +
                     std::to_string(request.wait_ms));
-    response.node = next_of(node_answers);
+    response.node = next_of(node_responses);
   }
 
   void getCoordinator(wire::CoordinatorStatus& response,
@@ -300,7 +300,8 @@ class FakeCoordinator final : public wire::CoordinatorServiceNull, public CallCh
     response = wire::to_wire(served);
   }
 
-  /// Says of each row its first feature, for sure; nothing of one where that is no class.
+  /// Predicts each row's first feature as its class, with probability 1. A row whose first feature
+  /// is not a valid class index gets no prediction.
   void predict(wire::PredictResponse& response, const wire::PredictRequest& request) override {
     const RawRows rows = wire::rows_from(request.rows);
     calls.push_back("predict " + request.model + ' ' + std::to_string(rows.rows) +
@@ -343,10 +344,10 @@ class FakeCoordinator final : public wire::CoordinatorServiceNull, public CallCh
     response.digest = request.blob.digest;
   }
 
-  std::vector<std::string> calls;  ///< Of most kinds, with their arguments.
-  std::set<std::string> call_ids;  ///< Of those that are made until all is done.
+  std::vector<std::string> calls;  ///< A log of most calls, with their arguments.
+  std::set<std::string> call_ids;  ///< The idempotency keys of polled commands.
   ServedModel served;
-  std::deque<Digest> files = {Digest{}};  ///< Of the models that predictions are of.
+  std::deque<Digest> files = {Digest{}};  ///< The model digests that predict() reports.
   std::function<void()> before_fetch = [] {};
   int submits = 0;
   std::string submitted_id;
@@ -359,25 +360,25 @@ class FakeCoordinator final : public wire::CoordinatorServiceNull, public CallCh
   wire::ModelStatisticsResponse statistics_of_model;
   JobSpecification specification;
   std::map<Digest, Blob> blobs;
-  bool gone = false;     ///< The job.
-  bool is_lost = false;  ///< The coordinator, once it has a job.
+  bool gone = false;     ///< Makes followJob() throw kNotFound.
+  bool is_lost = false;  ///< Makes followJob() throw kUnreachable.
   bool is_reached = true;
-  bool loses_submission = false;  ///< No submission is answered.
+  bool loses_submission = false;  ///< Makes submitJob() throw kUnreachable.
   std::vector<wire::FollowJobRequest> queries;
-  std::function<void()> before_end = [] {};  ///< Of a job that is followed.
-  std::deque<wire::JobStatus> answers;
+  std::function<void()> before_end = [] {};  ///< Called by followJob() before it responds.
+  std::deque<wire::JobStatus> responses;
   std::deque<wire::ControlJobResponse> controls;
   std::function<void()> before_control = [] {};
   std::vector<wire::JobSummary> summaries;
-  ToldJob details;
+  FakeJob details;
   wire::ExplainJobResponse explanation;
   SchedulingMode mode_set = SchedulingMode::kGlobal;
   std::deque<wire::JobLogsResponse> log;
   std::deque<JobPredictions> predicted;
-  int receipts = 0;  ///< For all predictions of a job.
+  int receipts = 0;  ///< How often the client acknowledged all of a job's predictions.
   wire::CollectGarbageResponse garbage;
   std::vector<wire::NodeStatus> all_nodes;
-  std::deque<wire::NodeStatus> node_answers;
+  std::deque<wire::NodeStatus> node_responses;
   wire::CoordinatorStatus coordinator_status;
   std::vector<wire::FaultReport> fault_reports;
   FaultTarget fault_target;

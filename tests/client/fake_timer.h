@@ -1,4 +1,4 @@
-// A clock that pauses move on, and nothing else.
+// A simulated clock for retry tests.
 #pragma once
 
 #include <chrono>
@@ -10,7 +10,7 @@
 
 namespace gradmill::client {
 
-/// Pauses take no time but move the clock.
+/// A timer whose pause() advances the clock and returns immediately.
 class FakeTimer final : public RetryTimer {
  public:
   std::chrono::steady_clock::time_point now() override { return now_; }

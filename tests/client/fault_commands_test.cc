@@ -59,7 +59,7 @@ class FaultCommandsTest : public testing::Test {
   std::atomic<bool> interrupted_ = false;
 };
 
-TEST_F(FaultCommandsTest, ListsWhatIsSetAndHowOftenItStruck) {
+TEST_F(FaultCommandsTest, ListsSettingsAndInjectionCounts) {
   link_.fault_reports = {broken(), refusing()};
   EXPECT_EQ(run(request_of({"fault", "list"})), 0);
   EXPECT_EQ(out_.str(),
@@ -89,7 +89,7 @@ TEST_F(FaultCommandsTest, ListsWhatIsSetAndHowOftenItStruck) {
                 {"server", "h:1"}, {"reason", "not_enabled"}, {"problem", "node h:1 cannot"}}));
 }
 
-TEST_F(FaultCommandsTest, SetSendsTheFaultsAndClearNone) {
+TEST_F(FaultCommandsTest, SetSendsSettingsAndClearSendsDefaults) {
   link_.fault_reports = {broken()};
   SetFaultsRequest set;
   set.target = {FaultScope::kNode, {"10.0.0.1", 9001}};
@@ -105,7 +105,7 @@ TEST_F(FaultCommandsTest, SetSendsTheFaultsAndClearNone) {
   EXPECT_EQ(link_.fault_settings, FaultSettings());
 }
 
-TEST_F(FaultCommandsTest, OneThatRefusesIsAnError) {
+TEST_F(FaultCommandsTest, ThrowsWhenSingleTargetFails) {
   link_.fault_reports = {refusing()};
   expect_error(SetFaultsRequest(), ErrorCode::kNotAllowed);
   expect_error(ClearFaultsRequest(), ErrorCode::kNotAllowed);
@@ -113,7 +113,7 @@ TEST_F(FaultCommandsTest, OneThatRefusesIsAnError) {
   expect_error(SetFaultsRequest(), ErrorCode::kUnreachable);
 }
 
-TEST_F(FaultCommandsTest, OfSeveralTheTableNamesThoseThatRefuse) {
+TEST_F(FaultCommandsTest, ListsFailuresAmongMultipleTargets) {
   link_.fault_reports = {broken(), refusing()};
   EXPECT_EQ(run(SetFaultsRequest()), 5);
   EXPECT_NE(out_.str().find("node h:1 cannot"), std::string::npos) << out_.str();

@@ -7,13 +7,13 @@
 #include <gtest/gtest.h>
 
 #include "base/error.h"
-#include "client/refused_words.h"
+#include "client/parse_error.h"
 
 namespace gradmill::client {
 namespace {
 
-/// Words of `client fault` with a coordinator.
-Words fault_verb(const Words& more) {
+/// Returns a `gradmill fault` command line that includes --coordinator.
+Words fault_args(const Words& more) {
   Words words = {"fault"};
   words.insert(words.end(), more.begin(), more.end());
   words.insert(words.end(), {"--coordinator", "host:9000"});
@@ -23,7 +23,7 @@ Words fault_verb(const Words& more) {
 SetFaultsRequest set(const Words& more) {
   Words words = {"set"};
   words.insert(words.end(), more.begin(), more.end());
-  return std::get<SetFaultsRequest>(parse_request(fault_verb(words)).value());
+  return std::get<SetFaultsRequest>(parse_request(fault_args(words)).value());
 }
 
 TEST(FaultRequest, ReadsEveryFault) {
@@ -50,7 +50,7 @@ TEST(FaultRequest, ReadsEveryFault) {
                            .crash_after = 6}));
 }
 
-TEST(FaultRequest, APresetDropsRequestsAndRepliesAndOtherOptionsWin) {
+TEST(FaultRequest, APresetSetsDropRatesThatOptionsOverride) {
   for (const auto& [name, share] :
        {std::pair("low", 0.03), std::pair("mid", 0.3), std::pair("high", 0.9)}) {
     const FaultSettings expected{.drop_requests = share, .drop_replies = share};
@@ -65,29 +65,31 @@ TEST(FaultRequest, TargetsAreANodeAllNodesOrTheCoordinator) {
   EXPECT_EQ(set({"all", "low"}).target.scope, FaultScope::kAllNodes);
   EXPECT_EQ(set({"coordinator", "low"}).target.scope, FaultScope::kCoordinator);
   const auto clear = [](const Words& words) {
-    return std::get<ClearFaultsRequest>(parse_request(fault_verb(words)).value()).target;
+    return std::get<ClearFaultsRequest>(parse_request(fault_args(words)).value()).target;
   };
   EXPECT_EQ(clear({"clear"}).scope, FaultScope::kAllNodes);
   EXPECT_EQ(clear({"clear", "h:1"}), (FaultTarget{FaultScope::kNode, {"h", 1}}));
   EXPECT_EQ(clear({"clear", "coordinator"}).scope, FaultScope::kCoordinator);
 }
 
-TEST(FaultRequest, NamesWhatIsWrong) {
+TEST(FaultRequest, ErrorsNameTheInvalidArgument) {
   const std::vector<std::pair<Words, std::string>> wrong = {
-      {{"break"}, "fault: 'break' is none of list, set, clear; see client fault --help"},
-      {{"set"}, "<node> is missing; see client fault set --help"},
+      {{"break"},
+       "fault: unknown subcommand 'break'; choose from list, set, clear; see gradmill fault "
+       "--help"},
+      {{"set"}, "<node> is required; see gradmill fault set --help"},
       {{"set", "all"},
-       "no fault is given; try client fault set NODE mid, or client fault clear NODE"},
+       "no fault specified; try gradmill fault set NODE mid, or gradmill fault clear NODE"},
       {{"set", "all", "--slow", "1"},
-       "no fault is given; try client fault set NODE mid, or client fault clear NODE"},
-      {{"set", "all", "mid", "--preset", "low"}, "--preset does not go with the preset 'mid'"},
+       "no fault specified; try gradmill fault set NODE mid, or gradmill fault clear NODE"},
+      {{"set", "all", "mid", "--preset", "low"}, "--preset cannot be used with the preset 'mid'"},
       {{"set", "coordinator", "--corrupt", "0.1"},
-       "--corrupt goes with nodes only, not with the coordinator"},
+       "--corrupt applies only to nodes, not to the coordinator"},
       {{"set", "coordinator", "--slow", "2"},
-       "--slow goes with nodes only, not with the coordinator"},
+       "--slow applies only to nodes, not to the coordinator"},
   };
   for (const auto& [words, message] : wrong) {
-    EXPECT_EQ(refusal(fault_verb(words)), message);
+    EXPECT_EQ(parse_error(fault_args(words)), message);
   }
   const std::vector<std::pair<Words, std::string>> named = {
       {{"set", "nobody", "mid"}, "<node>: 'nobody' is not HOST:PORT, all or coordinator"},
@@ -102,8 +104,8 @@ TEST(FaultRequest, NamesWhatIsWrong) {
       {{"set", "all", "--explode", "1"}, "--explode"},
   };
   for (const auto& [words, part] : named) {
-    EXPECT_NE(refusal(fault_verb(words)).find(part), std::string::npos)
-        << refusal(fault_verb(words));
+    EXPECT_NE(parse_error(fault_args(words)).find(part), std::string::npos)
+        << parse_error(fault_args(words));
   }
 }
 

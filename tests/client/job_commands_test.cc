@@ -36,7 +36,7 @@ wire::JobSummary summary(const std::string& id) {
   return job;
 }
 
-wire::ControlJobResponse stands(wire::JobState::type state, const std::string& asked) {
+wire::ControlJobResponse control_response(wire::JobState::type state, const std::string& asked) {
   wire::ControlJobResponse job;
   job.state = state;
   job.asked = asked;
@@ -54,7 +54,7 @@ class JobCommandsTest : public testing::Test {
     link_.calls.clear();
     return client::run(request, link_.client(), {out_, err_, 0, interrupted_});
   }
-  /// The code and message of the error.
+  /// Runs the request and returns the code and message of the error that it throws.
   std::pair<ErrorCode, std::string> failure(const Request& request) {
     try {
       static_cast<void>(run(request));
@@ -78,7 +78,7 @@ class JobCommandsTest : public testing::Test {
   std::atomic<bool> interrupted_ = false;
 };
 
-TEST_F(JobCommandsTest, ListsAreATableOrAnArray) {
+TEST_F(JobCommandsTest, ListPrintsTableOrJsonArray) {
   link_.summaries[0].priority = -5;
   link_.summaries[0].weight = 7;
   link_.summaries[1].state = wire::JobState::FAILED;
@@ -129,7 +129,7 @@ TEST_F(JobCommandsTest, ListsAreATableOrAnArray) {
   EXPECT_EQ(json()[0].at("exact"), true);
 }
 
-TEST_F(JobCommandsTest, AnEmptyListHasItsHeaderOrIsAnEmptyArray) {
+TEST_F(JobCommandsTest, EmptyListPrintsHeaderOrEmptyArray) {
   link_.summaries.clear();
   EXPECT_EQ(run({"job", "list", "--limit", "0"}), 0);
   EXPECT_EQ(link_.calls, std::vector<std::string>{"jobs 0"});
@@ -150,7 +150,7 @@ TEST_F(JobCommandsTest, SchedulingIsShownOrSet) {
   EXPECT_EQ(json().at("scheduling"), "local");
 }
 
-TEST_F(JobCommandsTest, AnExplanationIsARowANodeOrAnObject) {
+TEST_F(JobCommandsTest, ExplainPrintsEveryNode) {
   link_.explanation.state = wire::JobState::RUNNING;
   link_.explanation.scheduling = wire::SchedulingMode::LOCAL;
   link_.explanation.waiting = 2;
@@ -167,7 +167,7 @@ TEST_F(JobCommandsTest, AnExplanationIsARowANodeOrAnObject) {
   link_.explanation.nodes[1].message = "it belongs to job k (local scheduling)";
   EXPECT_EQ(run({"job", "show", "--explain", "j"}), 0);
   EXPECT_EQ(link_.calls, std::vector<std::string>{"explain j"});
-  EXPECT_NE(out_.str().find("job j: running, scheduling local, 2 tasks wait"), std::string::npos);
+  EXPECT_NE(out_.str().find("job j: running, scheduling local, 2 tasks queued"), std::string::npos);
   EXPECT_NE(out_.str().find("75 %  has 1 task at work"), std::string::npos) << out_.str();
   EXPECT_NE(out_.str().find("other_jobs_node: it belongs to job k"), std::string::npos);
   EXPECT_EQ(run({"job", "show", "--explain", "j", "--format", "json"}), 0);
@@ -183,10 +183,10 @@ TEST_F(JobCommandsTest, LatestIsTheNewestJob) {
   EXPECT_EQ(link_.calls, (std::vector<std::string>{"jobs 1", "job newest"}));
   link_.summaries.clear();
   EXPECT_EQ(failure(request_of({"job", "show", "latest"})),
-            std::pair(ErrorCode::kNotFound, std::string("there is no job yet")));
+            std::pair(ErrorCode::kNotFound, std::string("there are no jobs yet")));
 }
 
-TEST_F(JobCommandsTest, ShowsAJobWithWhatWasAskedOfIt) {
+TEST_F(JobCommandsTest, ShowPrintsStatusAndSpecification) {
   link_.details.status.job_id = "j";
   link_.details.status.state = wire::JobState::PAUSED;
   link_.details.status.asked = "pause";
@@ -197,14 +197,14 @@ TEST_F(JobCommandsTest, ShowsAJobWithWhatWasAskedOfIt) {
   link_.details.status.nodes[0].tasks = 5;
   JobSpecification& job = link_.details.specification;
   job.training().rule.topology.units = {16, 24, 26};
-  job.training().rule.eta = 0.5;
+  job.training().rule.learning_rate = 0.5;
   job.training().rule.epochs = 2;
   job.training().quorum = 3;
   job.training().round_deadline = std::chrono::milliseconds(1500);
   job.shards = {{sha256("one"), 1}};
   EXPECT_EQ(run({"job", "show", "j"}), 0);
   for (const char* const line : {"state:              paused\n",
-                                 "asked:              pause\n",
+                                 "requested:          pause\n",
                                  "topology:           16-24-26\n",
                                  "node:               h:1: 5 tasks, 0 refused, 0 failed\n",
                                  "eta:                0.5\n",
@@ -223,15 +223,16 @@ TEST_F(JobCommandsTest, ShowsAJobWithWhatWasAskedOfIt) {
   EXPECT_EQ(json().at("specification").at("training_sha256")[0], sha256("one").hex());
 }
 
-TEST_F(JobCommandsTest, CancelAndPauseWaitUntilAllNodesKnow) {
-  link_.controls = {stands(wire::JobState::RUNNING, "cancel"),
-                    stands(wire::JobState::CANCELLED, "cancel"),
-                    stands(wire::JobState::CANCELLED, "")};
+TEST_F(JobCommandsTest, CancelAndPauseWaitForAcknowledgement) {
+  link_.controls = {control_response(wire::JobState::RUNNING, "cancel"),
+                    control_response(wire::JobState::CANCELLED, "cancel"),
+                    control_response(wire::JobState::CANCELLED, "")};
   EXPECT_EQ(run(control(JobCommand::kCancel)), 0);
   EXPECT_EQ(link_.calls, std::vector<std::string>(3, "control j 0 1000"));
   EXPECT_EQ(link_.call_ids.size(), 1U);
   EXPECT_EQ(out_.str(), "job j: cancelled\n");
-  link_.controls = {stands(wire::JobState::RUNNING, "pause"), stands(wire::JobState::PAUSED, "")};
+  link_.controls = {control_response(wire::JobState::RUNNING, "pause"),
+                    control_response(wire::JobState::PAUSED, "")};
   ControlJobRequest pause = control(JobCommand::kPause);
   pause.format = Format::kJson;
   EXPECT_EQ(run(pause), 0);
@@ -240,14 +241,14 @@ TEST_F(JobCommandsTest, CancelAndPauseWaitUntilAllNodesKnow) {
 }
 
 TEST_F(JobCommandsTest, ResumeIsOneCall) {
-  link_.controls = {stands(wire::JobState::PENDING, "")};
+  link_.controls = {control_response(wire::JobState::PENDING, "")};
   EXPECT_EQ(run(control(JobCommand::kResume)), 0);
   EXPECT_EQ(out_.str(), "job j: pending\n");
   EXPECT_EQ(link_.calls, std::vector<std::string>{"control j 2 1000"});
 }
 
-TEST_F(JobCommandsTest, WhatIsNotAcknowledgedInTimeFailsAndNamesTheNodes) {
-  link_.controls = {stands(wire::JobState::RUNNING, "pause")};
+TEST_F(JobCommandsTest, AcknowledgementTimeoutNamesBusyNodes) {
+  link_.controls = {control_response(wire::JobState::RUNNING, "pause")};
   link_.all_nodes.resize(2);
   link_.all_nodes[0].node = "h:1";
   link_.all_nodes[0].state = wire::NodeState::SUSPECT;
@@ -255,50 +256,51 @@ TEST_F(JobCommandsTest, WhatIsNotAcknowledgedInTimeFailsAndNamesTheNodes) {
   link_.all_nodes[1].node = "h:2";
   EXPECT_EQ(failure(control(JobCommand::kPause)),
             std::pair(ErrorCode::kFailed,
-                      std::string("job j: pause is asked for, but not acknowledged by all nodes "
+                      std::string("job j: pause was requested but not acknowledged by all nodes "
                                   "after 30 s; nodes with tasks: h:1 (suspect)")));
-  EXPECT_EQ(link_.calls.size(), 31U) << "the last one asks why";
+  EXPECT_EQ(link_.calls.size(), 31U) << "30 polls and one status query";
 }
 
-TEST_F(JobCommandsTest, SaysSoWhenAnotherCommandCameAfterThisOne) {
-  link_.controls = {stands(wire::JobState::RUNNING, "pause"), stands(wire::JobState::RUNNING, "")};
+TEST_F(JobCommandsTest, ReportsSupersededCommand) {
+  link_.controls = {control_response(wire::JobState::RUNNING, "pause"),
+                    control_response(wire::JobState::RUNNING, "")};
   EXPECT_EQ(failure(control(JobCommand::kPause)),
             std::pair(ErrorCode::kFailed,
-                      std::string("job j is running: another command came after this one")));
+                      std::string("job j is running: a later command superseded this one")));
 }
 
-TEST_F(JobCommandsTest, AJobThatWasResumedAndHasEndedBeforeTheAnswerIsNoRefusal) {
-  link_.controls = {stands(wire::JobState::SUCCEEDED, "")};
+TEST_F(JobCommandsTest, ResumeSucceedsIfJobFinishesBeforeResponse) {
+  link_.controls = {control_response(wire::JobState::SUCCEEDED, "")};
   EXPECT_EQ(run(control(JobCommand::kResume)), 0);
   EXPECT_EQ(out_.str(), "job j: succeeded\n");
 }
 
-TEST_F(JobCommandsTest, AJobThatHadEndedIsBadInput) {
-  link_.controls = {stands(wire::JobState::SUCCEEDED, "")};
+TEST_F(JobCommandsTest, RejectsCancelAndPauseOfEndedJob) {
+  link_.controls = {control_response(wire::JobState::SUCCEEDED, "")};
   for (const JobCommand command : {JobCommand::kCancel, JobCommand::kPause}) {
     EXPECT_EQ(
         failure(control(command)),
-        std::pair(ErrorCode::kInvalidInput, std::string("job j had already ended: succeeded")));
+        std::pair(ErrorCode::kInvalidInput, std::string("job j has already ended: succeeded")));
     EXPECT_EQ(out_.str(), "") << "the error says it all";
   }
-  link_.controls = {stands(wire::JobState::CANCELLED, "")};
+  link_.controls = {control_response(wire::JobState::CANCELLED, "")};
   EXPECT_EQ(failure(control(JobCommand::kPause)).first, ErrorCode::kInvalidInput);
 }
 
-TEST_F(JobCommandsTest, TheUserMayLeaveWhileNodesAcknowledge) {
+TEST_F(JobCommandsTest, InterruptDetachesWhileAwaitingAcknowledgement) {
   interrupted_ = true;
-  link_.controls = {stands(wire::JobState::RUNNING, "cancel")};
+  link_.controls = {control_response(wire::JobState::RUNNING, "cancel")};
   EXPECT_EQ(run(control(JobCommand::kCancel)), 130);
   EXPECT_EQ(out_.str(), "");
 }
 
-TEST_F(JobCommandsTest, WhoLeavesInTheMidstOfACallIsToldThatTheCommandStands) {
+TEST_F(JobCommandsTest, InterruptDuringCallReportsThatCommandContinues) {
   link_.before_control = [&] {
     interrupted_ = true;
     throw Error(ErrorCode::kUnavailable, "the call was interrupted");
   };
   EXPECT_EQ(run(control(JobCommand::kCancel)), 130);
-  EXPECT_EQ(err_.str(), "client: left; the coordinator goes on to cancel job j\n");
+  EXPECT_EQ(err_.str(), "gradmill: detached; the coordinator will still cancel job j\n");
 }
 
 TEST_F(JobCommandsTest, DeletesAJob) {
@@ -312,7 +314,7 @@ TEST_F(JobCommandsTest, DeletesAJob) {
   EXPECT_EQ(json().at("deleted"), true);
 }
 
-TEST_F(JobCommandsTest, GarbageIsListedAndSummedUp) {
+TEST_F(JobCommandsTest, GcListsDeletedItemsAndTotals) {
   link_.garbage.jobs = {"a", "b"};
   link_.garbage.files = {"f"};
   link_.garbage.bytes = 1234;
@@ -368,7 +370,7 @@ wire::JobLogsResponse log_of(const std::vector<wire::JobEvent>& events, bool end
   return log;
 }
 
-TEST_F(JobCommandsTest, LogsAreALineAnEvent) {
+TEST_F(JobCommandsTest, LogsPrintOneLinePerEvent) {
   link_.log = {log_of({event(1), warning(4)}, false), log_of({}, false)};
   JobLogsRequest request;
   request.job = "j";
@@ -381,7 +383,7 @@ TEST_F(JobCommandsTest, LogsAreALineAnEvent) {
       << out_.str();
 }
 
-TEST_F(JobCommandsTest, LogsAreOneArrayOrAnObjectALine) {
+TEST_F(JobCommandsTest, LogsPrintJsonArrayOrJsonLines) {
   JobLogsRequest request;
   request.job = "j";
   request.format = Format::kJson;
@@ -411,9 +413,9 @@ class JobOutputTest : public JobCommandsTest {
  protected:
   JobOutputTest() {
     std::string name = (std::filesystem::temp_directory_path() / "gradmill-test-XXXXXX").string();
-    folder_ = ::mkdtemp(name.data());
+    directory_ = ::mkdtemp(name.data());
     request_.job = "j";
-    request_.output = (folder_ / "m.safetensors").string();
+    request_.output = (directory_ / "m.safetensors").string();
     const Blob weights = make_blob(std::string(std::size_t{12} * sizeof(float), '\0'));
     link_.blobs[weights.ref.digest] = weights;
     link_.details.specification.training().rule.topology.units = {2, 2, 2};
@@ -428,19 +430,19 @@ class JobOutputTest : public JobCommandsTest {
     followed.finished[0].__set_validation_error(0.5);
     followed.finished[1].round = 2;
     followed.finished[1].__set_validation_error(0.25);
-    link_.answers = {followed};
+    link_.responses = {followed};
   }
-  ~JobOutputTest() override { std::filesystem::remove_all(folder_); }
+  ~JobOutputTest() override { std::filesystem::remove_all(directory_); }
   JobOutputTest(const JobOutputTest&) = delete;
   JobOutputTest& operator=(const JobOutputTest&) = delete;
 
-  std::filesystem::path folder_;
+  std::filesystem::path directory_;
   JobOutputRequest request_;
 };
 
-TEST_F(JobOutputTest, IsTheModelOfTheResult) {
+TEST_F(JobOutputTest, SavesModelOfFinalRound) {
   EXPECT_EQ(run(request_), 0);
-  EXPECT_EQ(out_.str(), "the weights of round 2 are in " + request_.output + '\n');
+  EXPECT_EQ(out_.str(), "saved the weights of round 2 to " + request_.output + '\n');
   const auto model = formats::decode_model(read_file(request_.output, 1 << 20), "m");
   EXPECT_EQ(model.metadata.at("round"), "2");
   EXPECT_EQ(model.metadata.at("validation_error"), "0.25");
@@ -450,54 +452,54 @@ TEST_F(JobOutputTest, IsTheModelOfTheResult) {
   EXPECT_EQ(json().at("validation_error"), 0.25);
 }
 
-TEST_F(JobOutputTest, OfAFailedJobAreItsLastGoodWeights) {
-  link_.answers.front().state = wire::JobState::FAILED;
-  link_.answers.front().message = "why";
+TEST_F(JobOutputTest, SavesLastGoodWeightsOfFailedJob) {
+  link_.responses.front().state = wire::JobState::FAILED;
+  link_.responses.front().message = "why";
   EXPECT_EQ(run(request_), 0);
-  EXPECT_EQ(err_.str(), "client: job j failed: why\n");
+  EXPECT_EQ(err_.str(), "gradmill: job j failed: why\n");
 }
 
-TEST_F(JobOutputTest, OfACancelledJobReplacesNoModel) {
+TEST_F(JobOutputTest, CancelledJobDoesNotOverwriteModel) {
   EXPECT_EQ(run(request_), 0);
-  link_.answers.front().state = wire::JobState::CANCELLED;
+  link_.responses.front().state = wire::JobState::CANCELLED;
   EXPECT_EQ(run(request_), 0);
   EXPECT_TRUE(out_.str().ends_with(".partial.safetensors\n")) << out_.str();
 }
 
-TEST_F(JobOutputTest, NeedsAnEndAndARoundAndAFolder) {
+TEST_F(JobOutputTest, RequiresEndedJobCompletedRoundAndValidPath) {
   link_.details.status.state = wire::JobState::PAUSED;
   EXPECT_EQ(
       failure(request_),
       std::pair(ErrorCode::kInvalidInput,
-                std::string("job j is paused and has no result yet; wait for it with: client "
-                            "job follow j; once it is cancelled, this gives the model so far")));
+                std::string("job j is paused and has no result yet; wait for it with: gradmill "
+                            "job follow j; or cancel it to get the partially trained model")));
   link_.details.status.state = wire::JobState::CANCELLED;
-  link_.answers.front().finished.clear();
+  link_.responses.front().finished.clear();
   EXPECT_EQ(failure(request_).first, ErrorCode::kNotFound);
   request_.output = "/nonexistent/m.npz";
   EXPECT_EQ(failure(request_).first, ErrorCode::kInvalidInput);
-  request_.output = (folder_ / "m").string();
+  request_.output = (directory_ / "m").string();
   EXPECT_EQ(failure(request_),
             std::pair(ErrorCode::kInvalidInput,
                       "--output: " + request_.output +
-                          ": a model's file ends in .safetensors, .npz or .onnx"));
-  EXPECT_EQ(link_.calls, std::vector<std::string>{"job j"}) << "asked of its kind alone";
+                          ": a model file must end in .safetensors, .npz or .onnx"));
+  EXPECT_EQ(link_.calls, std::vector<std::string>{"job j"}) << "only the job is looked up";
 }
 
-// Its reports and weights would be mixed with those of the first.
-TEST_F(JobCommandsTest, AnotherJobThatTookTheIdIsNotFollowed) {
+// Otherwise the reports and weights of the two jobs would be mixed.
+TEST_F(JobCommandsTest, FollowDetectsReusedJobId) {
   wire::JobStatus running;
   running.state = wire::JobState::RUNNING;
   running.submitted = kSubmitted;
   wire::JobStatus other = running;
   other.state = wire::JobState::SUCCEEDED;
   other.submitted = kSubmitted + 1;
-  link_.answers = {running, other};
+  link_.responses = {running, other};
   FollowJobRequest request;
   request.job = "j";
   EXPECT_EQ(
       failure(request),
-      std::pair(ErrorCode::kNotFound, std::string("job j is gone; another one has its id now")));
+      std::pair(ErrorCode::kNotFound, std::string("job j was deleted and its id was reused")));
 }
 
 }  // namespace

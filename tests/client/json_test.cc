@@ -1,4 +1,4 @@
-// Every verb's JSON, of things of which there is nothing to tell yet and of things that have all.
+// Checks that commands print valid JSON without unexpected nulls, even for empty objects.
 #include <atomic>
 #include <cstdint>
 #include <set>
@@ -17,7 +17,7 @@ namespace {
 
 using nlohmann::json;
 
-/// What is null where there is none. All else has the value that its name promises.
+/// Returns the names of the only fields that may be null.
 const std::set<std::string>& may_be_null() {
   static const std::set<std::string> kNames = {"accuracy",
                                                "best_round",
@@ -38,7 +38,7 @@ const std::set<std::string>& may_be_null() {
                                                "tasks",
                                                "validation_error",
                                                "wrong",
-                                               // Of no queries at all.
+                                               // Latency statistics are null without queries.
                                                "mean",
                                                "sd",
                                                "p50",
@@ -78,7 +78,7 @@ class JsonTest : public testing::Test {
     link_.all_nodes[0].state = wire::NodeState::ALIVE;
     link_.all_nodes[0].member_since = 1;
     link_.all_nodes[0].source = wire::NodeSource::LISTED;
-    link_.node_answers = {link_.all_nodes[0]};
+    link_.node_responses = {link_.all_nodes[0]};
     link_.controls.resize(1);
     link_.log.resize(1);
     link_.log[0].events.resize(1);
@@ -99,11 +99,11 @@ class JsonTest : public testing::Test {
                     .file = {Digest{}, 1},
                     .features = 1,
                     .labels = {"a \"b\"\n", "\xff"}};
-    link_.answers.resize(1);
-    link_.answers[0].state = wire::JobState::FAILED;
+    link_.responses.resize(1);
+    link_.responses[0].state = wire::JobState::FAILED;
   }
 
-  /// The JSON of a verb is one value, or one a line.
+  /// Runs a command with --format json and validates its output.
   void expect_json(const std::string& line) {
     std::istringstream text(line);
     std::vector<std::string> words;
@@ -125,7 +125,7 @@ class JsonTest : public testing::Test {
   std::atomic<bool> interrupted_ = false;
 };
 
-TEST_F(JsonTest, OfEachVerbCanBeReadAndHasTheValuesThatItPromises) {
+TEST_F(JsonTest, EveryCommandPrintsValidJsonWithoutUnexpectedNulls) {
   for (const char* const line : {"job list",
                                  "job show j",
                                  "job show j --explain",
@@ -151,7 +151,7 @@ TEST_F(JsonTest, OfEachVerbCanBeReadAndHasTheValuesThatItPromises) {
   }
 }
 
-TEST_F(JsonTest, OfAPredictionJobWithoutRowsYetToo) {
+TEST_F(JsonTest, PredictionJobWithoutResultsPrintsValidJson) {
   link_.details.specification.plan.emplace<PredictionPlan>().model = link_.served;
   link_.details.specification.prediction()->labelled = true;
   link_.details.specification.prediction()->batch_rows = 1;
@@ -159,7 +159,7 @@ TEST_F(JsonTest, OfAPredictionJobWithoutRowsYetToo) {
   none.rows = 5;
   link_.details.status.__set_prediction(none);
   link_.summaries[0].__set_prediction(none);
-  link_.answers[0].__set_prediction(none);
+  link_.responses[0].__set_prediction(none);
   link_.predicted = {{}};
   link_.predicted.front().ended = true;
   for (const char* const line :

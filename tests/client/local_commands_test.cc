@@ -22,20 +22,20 @@ namespace {
 using testing::HasSubstr;
 using testing::StartsWith;
 
-/// In a folder of its own, without a coordinator.
+/// Runs commands without a coordinator, in a temporary directory.
 class LocalCommandsTest : public testing::Test {
  protected:
   LocalCommandsTest() {
-    std::filesystem::create_directories(folder_);
+    std::filesystem::create_directories(directory_);
     std::ofstream file(path("trees.csv"));
     file << "size,kind\n";
     for (int n = 0; n < 60; ++n) {
       file << n % 2 * 10 + n * 0.01 << (n % 2 == 0 ? ",elm\n" : ",ash\n");
     }
   }
-  ~LocalCommandsTest() override { std::filesystem::remove_all(folder_); }
+  ~LocalCommandsTest() override { std::filesystem::remove_all(directory_); }
 
-  [[nodiscard]] std::string path(const std::string& name) const { return folder_ / name; }
+  [[nodiscard]] std::string path(const std::string& name) const { return directory_ / name; }
 
   int run(std::vector<std::string> words) {
     if (words.front() == "train") {
@@ -59,7 +59,7 @@ class LocalCommandsTest : public testing::Test {
   std::ostringstream out_;
   std::ostringstream err_;
   std::atomic<bool> interrupted_ = false;
-  const std::filesystem::path folder_ =
+  const std::filesystem::path directory_ =
       std::filesystem::temp_directory_path() / ("gradmill-learn-" + std::to_string(::getpid()));
 };
 
@@ -77,14 +77,15 @@ TEST_F(LocalCommandsTest, NamesOnlyTheFirstOfManyTargets) {
        "8",
        "--output",
        path("wide.safetensors")});
-  EXPECT_THAT(err_.str(), HasSubstr("3, 4, 5, 6, 7, and 3 more: regression of 8 amounts"));
+  EXPECT_THAT(err_.str(), HasSubstr("3, 4, 5, 6, 7, and 3 more: regression, 8 targets"));
 }
 
-TEST_F(LocalCommandsTest, LearnsATableAndPredictsByItsFile) {
+TEST_F(LocalCommandsTest, TrainsOnTableAndPredictsWithModelFile) {
   const std::string model = path("trees.safetensors");
   EXPECT_EQ(run({"train", path("trees.csv"), "--output", model}), 0);
-  EXPECT_THAT(err_.str(), HasSubstr("learning column kind: 2 classes"));
-  EXPECT_THAT(out_.str(), StartsWith("final validation error: about 0.0"));
+  EXPECT_THAT(err_.str(), HasSubstr("label column kind: 2 classes"));
+  EXPECT_THAT(out_.str(), StartsWith("final validation error: 0.0"));
+  EXPECT_THAT(out_.str(), testing::EndsWith(" (cross-validated)\n"));
 
   EXPECT_EQ(run({"predict", path("trees"), path("trees.csv"), "--labelled", "--format", "json"}),
             0);
@@ -100,7 +101,7 @@ TEST_F(LocalCommandsTest, LearnsATableAndPredictsByItsFile) {
   EXPECT_EQ(line, "kind,probability of ash,probability of elm");
 }
 
-/// Acts when the first character is written.
+/// A stream buffer that runs a callback when the first character is written.
 class OnOutput : public std::streambuf {
  public:
   explicit OnOutput(std::function<void()> act) : act_(std::move(act)) {}
@@ -115,49 +116,49 @@ class OnOutput : public std::streambuf {
 
 class LocalOutputTest : public LocalCommandsTest {
  protected:
-  /// Trains while `disturb` spoils the place of the output.
+  /// Trains while `disturb` makes the output path unusable, and expects a fallback copy.
   void expect_model_elsewhere(std::vector<std::string> words,
                               const std::function<void()>& disturb) {
     words.insert(words.begin(), {"train", path("trees.csv"), "--hidden", "16"});
     OnOutput buffer(disturb);
     std::ostream progress(&buffer);
-    std::string said;
+    std::string reported;
     try {
       static_cast<void>(
           client::run(*parse_request(words), link_.client(), {out_, progress, 0, interrupted_}));
     } catch (const Error& error) {
       EXPECT_EQ(error.code(), ErrorCode::kFailed);
-      said = error.what();
+      reported = error.what();
     }
-    const std::string lead = "; the model is kept in ";
-    ASSERT_THAT(said, HasSubstr(lead));
-    const std::filesystem::path kept = said.substr(said.find(lead) + lead.size());
+    const std::string lead = "; the model was saved instead to ";
+    ASSERT_THAT(reported, HasSubstr(lead));
+    const std::filesystem::path kept = reported.substr(reported.find(lead) + lead.size());
     EXPECT_EQ(std::filesystem::status(kept.parent_path()).permissions(),
               std::filesystem::perms::owner_all);
     EXPECT_EQ(run({"predict", kept, "--row", "10.3"}), 0);
-    EXPECT_THAT(out_.str(), StartsWith("0 ash 0."));
+    EXPECT_THAT(out_.str(), StartsWith("class label probability\n0 ash 0."));
     std::filesystem::remove(kept);
     std::filesystem::remove(kept.parent_path());
   }
 };
 
-TEST_F(LocalOutputTest, KeepsAModelThatCannotBeWrittenWhereItShould) {
+TEST_F(LocalOutputTest, SavesToTempDirectoryIfOutputBecomesUnwritable) {
   std::filesystem::create_directory(path("out"));
   expect_model_elsewhere({"--output", path("out/m")},
                          [&] { std::filesystem::remove(path("out")); });
 }
 
-TEST_F(LocalOutputTest, LeavesAFileAloneThatHasTakenTheDefaultNameMeanwhile) {
+TEST_F(LocalOutputTest, DoesNotOverwriteFileCreatedDuringTraining) {
   const std::filesystem::path before = std::filesystem::current_path();
-  std::filesystem::current_path(folder_);
+  std::filesystem::current_path(directory_);
   expect_model_elsewhere({}, [&] { std::ofstream(path("trees.safetensors")) << "mine"; });
   std::filesystem::current_path(before);
   EXPECT_EQ(std::filesystem::file_size(path("trees.safetensors")), 4U);
 }
 
-TEST_F(LocalOutputTest, LeavesAModelAloneThatHasTakenTheDefaultNameMeanwhile) {
+TEST_F(LocalOutputTest, DoesNotOverwriteModelCreatedDuringTraining) {
   const std::filesystem::path before = std::filesystem::current_path();
-  std::filesystem::current_path(folder_);
+  std::filesystem::current_path(directory_);
   std::uintmax_t size = 0;
   OnOutput buffer([&] {
     EXPECT_EQ(run({"train", "trees.csv", "--members", "2"}), 0);
@@ -175,9 +176,9 @@ TEST_F(LocalOutputTest, LeavesAModelAloneThatHasTakenTheDefaultNameMeanwhile) {
   EXPECT_EQ(run({"predict", path("trees.2.safetensors"), "--row", "10.3"}), 0);
 }
 
-TEST_F(LocalOutputTest, TrainingsThatEndTogetherKeepTheirModels) {
+TEST_F(LocalOutputTest, ConcurrentRunsSaveToDistinctFiles) {
   const std::filesystem::path before = std::filesystem::current_path();
-  std::filesystem::current_path(folder_);
+  std::filesystem::current_path(directory_);
   constexpr int kTrainings = 4;
   std::latch have_begun(kTrainings);
   std::vector<std::thread> trainings;
@@ -201,93 +202,96 @@ TEST_F(LocalOutputTest, TrainingsThatEndTogetherKeepTheirModels) {
   }
 }
 
-TEST_F(LocalCommandsTest, ShowsAndExportsAFileAndTakesAThreshold) {
+TEST_F(LocalCommandsTest, ModelFileSupportsShowExportAndThreshold) {
   ASSERT_EQ(run({"train", path("trees.csv"), "--output", path("m.npz")}), 0);
   EXPECT_EQ(run({"model", "show", path("m")}), 0);
   EXPECT_THAT(out_.str(), testing::ContainsRegex("size +number +17 +mean"));
   EXPECT_EQ(run({"model", "export", path("m"), "--output", path("m.onnx")}), 0);
-  EXPECT_EQ(run({"train", path("trees.csv"), "--output", path("m.onnx")}), 0) << "which is ours";
+  EXPECT_EQ(run({"train", path("trees.csv"), "--output", path("m.onnx")}), 0)
+      << "replaces own model";
   EXPECT_EQ(run({"predict", path("m"), "--row", "10.3"}), 0);
-  EXPECT_THAT(out_.str(), StartsWith("0 ash 0."));
+  EXPECT_THAT(out_.str(), StartsWith("class label probability\n0 ash 0."));
   EXPECT_EQ(run({"predict", path("m"), "--row", "10.3", "--threshold", "0.001"}), 0);
-  EXPECT_THAT(out_.str(), StartsWith("1 elm 0.0"));
+  EXPECT_THAT(out_.str(), StartsWith("class label probability\n1 elm 0.0"));
   EXPECT_THAT(refusal({"predict", path("m"), "--row", "1", "--threshold", "oak=0.1"}),
               HasSubstr("'oak' is no label"));
 }
 
-TEST_F(LocalCommandsTest, SaysThatABlankLineGetsNoAnswer) {
+TEST_F(LocalCommandsTest, PredictReportsSkippedBlankLines) {
   ASSERT_EQ(run({"train", path("trees.csv"), "--output", path("m")}), 0);
   std::ofstream(path("new.csv")) << "size,kind\n1,elm\n\n10,ash\n";
   EXPECT_EQ(run({"predict", path("m"), path("new.csv")}), 0);
-  EXPECT_THAT(err_.str(), HasSubstr("as line 3, are no rows"));
+  EXPECT_THAT(err_.str(), HasSubstr("comment lines, first at line 3"));
 }
 
-TEST_F(LocalCommandsTest, AnswersOddRowsAndKeepsTheirFile) {
+TEST_F(LocalCommandsTest, PredictHandlesExtremeValuesAndProtectsInputFiles) {
   ASSERT_EQ(run({"train", path("trees.csv"), "--output", path("m")}), 0);
   std::ofstream(path("new.csv")) << "size,kind\n-1.7e308,elm\n1.7e308,\n";
   EXPECT_EQ(run({"predict", path("m"), path("new.csv"), "--labelled"}), 0);
-  EXPECT_THAT(out_.str(), testing::MatchesRegex("1 elm 0.[0-9]+\n0 ash 0.[0-9]+\n"));
-  EXPECT_THAT(err_.str(), HasSubstr("1 of 1 rows were right"));
-  EXPECT_THAT(refusal({"predict", path("m"), folder_, "--output", path("new.csv")}),
-              HasSubstr("a file of the data"));
+  EXPECT_THAT(out_.str(),
+              testing::MatchesRegex("class label probability\n1 elm 0.[0-9]+\n0 ash 0.[0-9]+\n"));
+  EXPECT_THAT(err_.str(), HasSubstr("1 of 1 rows correct"));
+  EXPECT_THAT(refusal({"predict", path("m"), directory_, "--output", path("new.csv")}),
+              HasSubstr("is an input file"));
   std::ofstream(path("new.csv.gz")) << "which is not read";
-  EXPECT_THAT(refusal({"predict", path("m"), folder_, "--output", path("new.csv.gz")}),
-              HasSubstr("a packed copy of the data"));
+  EXPECT_THAT(refusal({"predict", path("m"), directory_, "--output", path("new.csv.gz")}),
+              HasSubstr("a compressed copy of an input file"));
 }
 
-TEST_F(LocalCommandsTest, AnswersBesideAWordAmongNumbers) {
+TEST_F(LocalCommandsTest, PredictTreatsStrayTextInNumericColumnAsMissing) {
   ASSERT_EQ(run({"train", path("trees.csv"), "--output", path("m")}), 0);
   std::ofstream(path("new.csv")) << "size,kind\n0.1,elm\n<0.1,elm\n10,ash\n11,ash\n";
   EXPECT_EQ(run({"predict", path("m"), path("new.csv")}), 0);
-  EXPECT_THAT(out_.str(), testing::MatchesRegex("([01] (elm|ash) 0.[0-9]+\n){4}"));
-  EXPECT_THAT(err_.str(), HasSubstr("as '<0.1' in row 2; they count as gaps"));
+  EXPECT_THAT(out_.str(),
+              testing::MatchesRegex("class label probability\n([01] (elm|ash) 0.[0-9]+\n){4}"));
+  EXPECT_THAT(err_.str(), HasSubstr("e.g. '<0.1' in row 2; they are treated as missing"));
   std::ofstream(path("new.csv")) << "size,kind\nsmall,elm\nlarge,ash\n";
-  EXPECT_THAT(refusal({"predict", path("m"), path("new.csv")}), HasSubstr("takes numbers there"));
+  EXPECT_THAT(refusal({"predict", path("m"), path("new.csv")}), HasSubstr("expects numbers"));
 }
 
-TEST_F(LocalCommandsTest, SaysThatAnOddFirstRowGetsNoAnswer) {
+TEST_F(LocalCommandsTest, PredictReportsHowAmbiguousFirstRowWasRead) {
   std::ofstream(path("bare.csv")) << "1.5,2.5,a\n7.5,3.5,b\n1.2,2.1,a\n7.1,3.1,b\n";
   ASSERT_EQ(run({"train", path("bare.csv"), "--output", path("m")}), 0);
   std::ofstream(path("new.csv")) << "-,2.5\n1.5,7\n8,2\n3,4\n";
   EXPECT_EQ(run({"predict", path("m"), path("new.csv")}), 0);
-  EXPECT_THAT(err_.str(), HasSubstr("1 of 4 values are no numbers, as '-' in row 1"));
+  EXPECT_THAT(err_.str(), HasSubstr("1 of 4 values are not valid numbers, e.g. '-' in row 1"));
   std::ofstream(path("new.csv")) << "height,2019\n1.5,7\n8,2\n3,4\n";
   EXPECT_EQ(run({"predict", path("m"), path("new.csv")}), 0);
-  EXPECT_THAT(err_.str(), HasSubstr("its first row is taken for names"));
+  EXPECT_THAT(err_.str(), HasSubstr("the first row is treated as a header"));
 }
 
-TEST_F(LocalCommandsTest, WritesNoModelOverATableAndNoTableOverAModel) {
+TEST_F(LocalCommandsTest, ModelsAndTablesDoNotOverwriteEachOther) {
   ASSERT_EQ(run({"train", path("trees.csv"), "--output", path("m")}), 0);
   std::filesystem::copy(path("m"), path("other"));
   std::ofstream(path("data.npz")) << "arrays";
   EXPECT_THAT(refusal({"model", "export", path("m"), "--output", path("data.npz")}),
-              HasSubstr("is no model"));
+              HasSubstr("is not a gradmill model"));
   EXPECT_THAT(refusal({"predict", path("m"), path("trees.csv"), "--output", path("other")}),
               HasSubstr("is a model"));
 }
 
-TEST_F(LocalCommandsTest, ReplacesNothingButItsOwnModels) {
+TEST_F(LocalCommandsTest, TrainOverwritesOnlyGradmillModels) {
   std::ofstream(path("mine")) << "something of somebody";
   EXPECT_THAT(refusal({"train", path("trees.csv"), "--output", path("mine")}),
-              HasSubstr("is there, and is no model of gradmill"));
+              HasSubstr("exists and is not a gradmill model"));
   EXPECT_EQ(std::filesystem::file_size(path("mine")), 21U);
   EXPECT_EQ(run({"train", path("trees.csv"), "--output", path("m")}), 0);
   EXPECT_EQ(run({"train", path("trees.csv"), "--output", path("m"), "--seed", "2"}), 0);
 }
 
-TEST_F(LocalCommandsTest, KeepsWhatIsThereWhenSomebodyHasEnough) {
+TEST_F(LocalCommandsTest, InterruptSavesPartialModelWithoutOverwriting) {
   interrupted_ = true;
   EXPECT_EQ(run({"train", path("trees.csv"), "--output", path("m")}), 130);
-  EXPECT_THAT(err_.str(), HasSubstr("ended early"));
+  EXPECT_THAT(err_.str(), HasSubstr("training interrupted"));
   EXPECT_EQ(run({"train", path("trees.csv"), "--output", path("m")}), 130);
-  EXPECT_THAT(err_.str(), HasSubstr("m.partial has the model"));
+  EXPECT_THAT(err_.str(), HasSubstr("m.partial contains the model"));
   EXPECT_EQ(run({"train", path("trees.csv"), "--output", path("m")}), 130);
-  EXPECT_THAT(err_.str(), HasSubstr("m.partial-2 has the model"));
+  EXPECT_THAT(err_.str(), HasSubstr("m.partial-2 contains the model"));
   interrupted_ = false;
   EXPECT_EQ(run({"predict", path("m"), path("trees.csv")}), 0);
 }
 
-TEST_F(LocalCommandsTest, SaysIfAModelIsGoodForNothing) {
+TEST_F(LocalCommandsTest, WarnsIfModelIsNoBetterThanBaseline) {
   std::ofstream file(path("noise.csv"));
   file << "x,y\n";
   for (int n = 0; n < 64; ++n) {
@@ -295,10 +299,10 @@ TEST_F(LocalCommandsTest, SaysIfAModelIsGoodForNothing) {
   }
   file.close();
   EXPECT_EQ(run({"train", path("noise.csv"), "--output", path("m")}), 0);
-  EXPECT_THAT(err_.str(), HasSubstr("no better than always guessing the commonest label"));
+  EXPECT_THAT(err_.str(), HasSubstr("no better than always guessing the majority class"));
 }
 
-TEST_F(LocalCommandsTest, WritesNeitherControlsNorFormulasIntoATableOfPredictions) {
+TEST_F(LocalCommandsTest, PredictionCsvEscapesControlCharactersAndFormulas) {
   std::ofstream table(path("odd.csv"));
   for (int n = 0; n < 30; ++n) {
     table << "0.5,=HYPERLINK(A1)\n10.5,\u009b1m\u202e\u202c\n";
@@ -312,7 +316,7 @@ TEST_F(LocalCommandsTest, WritesNeitherControlsNorFormulasIntoATableOfPrediction
   EXPECT_THAT(text.str(), HasSubstr("\n'=HYPERLINK(A1),"));
 }
 
-TEST_F(LocalCommandsTest, BeginsNoLineWithPartOfTheNameOfAFile) {
+TEST_F(LocalCommandsTest, EscapesNewlinesInFileNames) {
   const std::string rows = path("a\nforged.csv");
   std::ofstream table(rows);
   for (int n = 0; n < 30; ++n) {

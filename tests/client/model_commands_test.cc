@@ -69,16 +69,16 @@ class ModelCommandsTest : public testing::Test {
   std::atomic<bool> interrupted_ = false;
 };
 
-TEST_F(ModelCommandsTest, ShowsTheWorstConfusionsFirst) {
+TEST_F(ModelCommandsTest, ShowsMostFrequentMisclassificationsFirst) {
   const std::string text = run({"model", "show", "letters@2"});
   EXPECT_NE(text.find("letters@2\n"), std::string::npos) << text;
   EXPECT_NE(text.find("The last 10 of 12 validation errors:"), std::string::npos) << text;
-  EXPECT_NE(text.find("Confusions: 4 of 12 validation rows are wrong\n"), std::string::npos);
-  EXPECT_LT(text.find("c      b"), text.find("b      a")) << text;
+  EXPECT_NE(text.find("Misclassified: 4 of 12 validation rows\n"), std::string::npos);
+  EXPECT_LT(text.find("c       b"), text.find("b       a")) << text;
   EXPECT_NE(text.find("100.0 %"), std::string::npos) << text;
 }
 
-TEST_F(ModelCommandsTest, JsonHasTheWholeMatrix) {
+TEST_F(ModelCommandsTest, JsonContainsFullConfusionMatrix) {
   const auto shown = nlohmann::json::parse(run({"model", "show", "letters", "--format", "json"}));
   EXPECT_EQ(shown.at("confusion").at("matrix"), nlohmann::json::parse("[[8,0,0],[1,0,0],[0,3,0]]"));
   EXPECT_EQ(shown.at("errors").size(), 12U);
@@ -104,7 +104,7 @@ TEST_F(ModelCommandsTest, ListsModelsAndVersions) {
 }
 
 TEST_F(ModelCommandsTest, PromotesRollsBackAndDeletes) {
-  EXPECT_EQ(run({"model", "promote", "letters@2"}), "letters@champion: version 2 instead of 1\n");
+  EXPECT_EQ(run({"model", "promote", "letters@2"}), "letters@champion: version 2 (was 1)\n");
   EXPECT_EQ(link_.calls.back(), "promote letters@2 champion");
   run({"model", "promote", "--force", "letters@2", "--alias", "canary"});
   EXPECT_EQ(link_.calls.back(), "promote letters@2 canary by force");
@@ -116,19 +116,19 @@ TEST_F(ModelCommandsTest, PromotesRollsBackAndDeletes) {
   EXPECT_EQ(link_.calls.back(), "delete letters 0");
 }
 
-TEST_F(ModelCommandsTest, RefusesWhatIsNotMeant) {
+TEST_F(ModelCommandsTest, RejectsAmbiguousOrInvalidArguments) {
   EXPECT_EQ(refusal({"model", "delete", "letters"}),
-            "'letters' means the model with all of its versions; add --yes, or delete "
+            "'letters' refers to all versions of the model; add --yes, or delete "
             "NAME@VERSION");
   EXPECT_EQ(refusal({"model", "delete", "letters@canary"}),
             "'letters@canary' is an alias; delete NAME@VERSION");
   EXPECT_EQ(refusal({"model", "promote", "letters"}),
-            "'letters' does not say which version to promote; use NAME@VERSION");
+            "'letters' does not specify which version to promote; use NAME@VERSION");
   EXPECT_EQ(refusal({"model", "export", "letters"}),
-            "--output is missing; see client model export --help");
+            "--output is required; see gradmill model export --help");
   EXPECT_EQ(refusal({"model", "import", "file"}),
-            "--model is missing; see client model import --help");
-  EXPECT_EQ(refusal({"model", "stats", "a/b"}), "the model name 'a/b' has a '/'");
+            "--model is required; see gradmill model import --help");
+  EXPECT_EQ(refusal({"model", "stats", "a/b"}), "the model name 'a/b' must not contain '/'");
   EXPECT_NE(refusal({"model", "promote", "letters@2", "--alias", "3"}), "");
 }
 

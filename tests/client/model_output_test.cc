@@ -22,11 +22,11 @@ class ModelOutputTest : public testing::Test {
  protected:
   ModelOutputTest() {
     std::string name = (std::filesystem::temp_directory_path() / "gradmill-test-XXXXXX").string();
-    folder_ = ::mkdtemp(name.data());
+    directory_ = ::mkdtemp(name.data());
     specification_.training().rule.topology.units = {2, 4, 3, 2};
     specification_.training().rule.activation = ml::Activation::kTanh;
     specification_.training().rule.optimizer = ml::Optimizer::kMomentum;
-    specification_.training().rule.eta = 0.1;
+    specification_.training().rule.learning_rate = 0.1;
     specification_.training().rule.steps_per_round = 5;
     specification_.training().rule.batch_size = 16;
     specification_.training().rule.label_smoothing = 0.1;
@@ -44,19 +44,19 @@ class ModelOutputTest : public testing::Test {
     job_.rounds[1].__set_validation_error(0.5);
     weights_ = make_blob(std::string(std::size_t{35} * sizeof(float), '\0'));
   }
-  ~ModelOutputTest() override { std::filesystem::remove_all(folder_); }
+  ~ModelOutputTest() override { std::filesystem::remove_all(directory_); }
   ModelOutputTest(const ModelOutputTest&) = delete;
   ModelOutputTest& operator=(const ModelOutputTest&) = delete;
 
-  std::string path() const { return (folder_ / "m.safetensors").string(); }
+  std::string path() const { return (directory_ / "m.safetensors").string(); }
 
-  std::filesystem::path folder_;
+  std::filesystem::path directory_;
   JobSpecification specification_;
   FollowedJob job_;
   Blob weights_;
 };
 
-TEST_F(ModelOutputTest, SaysHowTheModelCameToBe) {
+TEST_F(ModelOutputTest, RecordsTrainingMetadata) {
   write_model(path(), specification_, job_, weights_);
   const formats::ModelFile model = formats::decode_model(read_file(path(), 1 << 20), "m");
   EXPECT_EQ(model.topology, specification_.training().rule.topology);
@@ -89,8 +89,8 @@ TEST_F(ModelOutputTest, HoldsTheBestRoundOfAJobThatStopsEarly) {
   EXPECT_EQ(model.metadata.at("validation_error"), "0.25");
 }
 
-TEST_F(ModelOutputTest, HasTheFormatOfItsEnding) {
-  const std::string npz = (folder_ / "m.npz").string();
+TEST_F(ModelOutputTest, ExtensionSelectsFormat) {
+  const std::string npz = (directory_ / "m.npz").string();
   write_model(npz, specification_, job_, weights_);
   write_model(path(), specification_, job_, weights_);
   const formats::ModelFile model = exchange::read_model_file(npz);
@@ -98,30 +98,30 @@ TEST_F(ModelOutputTest, HasTheFormatOfItsEnding) {
   EXPECT_EQ(model.metadata, exchange::read_model_file(path()).metadata);
   EXPECT_EQ(model.standardization, specification_.training().rule.standardization);
   specification_.training().rule.standardization = {};
-  const std::string onnx = (folder_ / "m.onnx").string();
+  const std::string onnx = (directory_ / "m.onnx").string();
   write_model(onnx, specification_, job_, weights_);
   EXPECT_GT(std::filesystem::file_size(onnx), weights_.ref.bytes);
 }
 
-TEST_F(ModelOutputTest, IsCheckedBeforeTheTraining) {
+TEST_F(ModelOutputTest, ValidatesOutputPath) {
   check_model_output("");
   check_model_output(path());
-  EXPECT_THROW(check_model_output((folder_ / "m").string()), Error);
+  EXPECT_THROW(check_model_output((directory_ / "m").string()), Error);
   EXPECT_THROW(check_model_output("/nonexistent/m.npz"), Error);
 }
 
-TEST_F(ModelOutputTest, ComesBackAsTheStartOfAJob) {
+TEST_F(ModelOutputTest, SavedModelSupportsWarmStart) {
   write_model(path(), specification_, job_, weights_);
   ml::TrainingRule rule = specification_.training().rule;
-  engine::TrainingWishes wishes;
-  wishes.init_from = path();
-  const engine::WarmStart start(wishes);
+  engine::TrainingOptions options;
+  options.init_from = path();
+  const engine::WarmStart start(options);
   EXPECT_EQ(start.weights(rule).ref, weights_.ref);
   EXPECT_EQ(start.standardization(), rule.standardization);
   rule.precision = ml::Precision::kDouble;
   EXPECT_EQ(start.weights(rule).ref.bytes, 35 * sizeof(double));
-  wishes.hidden = {4};
-  EXPECT_THROW(engine::WarmStart{wishes}, Error);
+  options.hidden = {4};
+  EXPECT_THROW(engine::WarmStart{options}, Error);
 }
 
 }  // namespace

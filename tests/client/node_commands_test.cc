@@ -10,7 +10,7 @@
 
 #include "client/commands/commands.h"
 #include "client/fake_coordinator.h"
-#include "client/report/figures.h"
+#include "client/report/formatting.h"
 
 namespace gradmill::client {
 namespace {
@@ -60,7 +60,7 @@ wire::NodeStatus lost() {
   return node;
 }
 
-/// That `all` has these members, perhaps among others.
+/// Expects `all` to contain at least the given members.
 void expect_has(const nlohmann::json& all, const nlohmann::json& members) {
   for (const auto& [name, value] : members.items()) {
     EXPECT_EQ(all.at(name), value) << name;
@@ -84,10 +84,10 @@ class NodeCommandsTest : public testing::Test {
   std::atomic<bool> interrupted_ = false;
 };
 
-TEST_F(NodeCommandsTest, ListsHowNodesStand) {
+TEST_F(NodeCommandsTest, ListsNodeStates) {
   EXPECT_EQ(run({"node", "list"}), 0);
   EXPECT_EQ(out_.str(),
-            "NODE           STATE   SOURCE  SLOTS  RUNNING      HEARD  TROUBLE\n"
+            "NODE           STATE   SOURCE  SLOTS  RUNNING  LAST SEEN  PROBLEM\n"
             "10.0.0.1:9001  alive   joined      2        1  0.2 s ago  -\n"
             "h:1            failed  listed      1        0      never  connection refused\n");
   EXPECT_EQ(run({"node", "ls", "--format", "json"}), 0);
@@ -103,12 +103,12 @@ TEST_F(NodeCommandsTest, ListsHowNodesStand) {
   EXPECT_TRUE(json()[1].at("heard_seconds_ago").is_null());
 }
 
-TEST_F(NodeCommandsTest, ListsWhatNodesWorkOn) {
+TEST_F(NodeCommandsTest, ListsRunningTasks) {
   EXPECT_EQ(run({"node", "list", "--tasks"}), 0);
   const std::string since = local_time_text(1'700'000'000'000);
   EXPECT_EQ(
       out_.str(),
-      "NODE           STATE   MEMBER SINCE         LAST QUERY  JOB  TASK                 FOR\n"
+      "NODE           STATE   MEMBER SINCE         LAST QUERY  JOB  TASK             ELAPSED\n"
       "10.0.0.1:9001  alive   " +
           since +
           "   1.5 s ago  t    round 3 shard 5   250 ms\n"
@@ -140,14 +140,14 @@ TEST_F(NodeCommandsTest, ListsWhatNodesWorkOn) {
   EXPECT_EQ(json()[1].at("tasks"), nlohmann::json::array());
 }
 
-TEST_F(NodeCommandsTest, StatsAreOfAllNodesOrOfOne) {
+TEST_F(NodeCommandsTest, ShowsStatsForAllNodesOrOneNode) {
   EXPECT_EQ(run({"node", "stats"}), 0);
-  EXPECT_EQ(out_.str().find(
-                "NODE           TASKS  REFUSED  FAILED  COPIES  MISSED  FALSE    SENT  RECEIVED  "
-                "UPTIME\n"
-                "10.0.0.1:9001     17        3       2       1       4      5  1.5 MB     999 B   "
-                "1.5 h\n"),
-            0U)
+  EXPECT_EQ(
+      out_.str().find("NODE           TASKS  REFUSED  FAILED  SPECULATIVE  MISSED HEARTBEATS  "
+                      "FALSE ALARMS    SENT  RECEIVED  UPTIME\n"
+                      "10.0.0.1:9001     17        3       2            1                  4  "
+                      "           5  1.5 MB     999 B   1.5 h\n"),
+      0U)
       << out_.str();
   EXPECT_EQ(run({"node", "stats", "10.0.0.1:9001", "--format", "json"}), 0);
   expect_has(json(),
@@ -168,12 +168,12 @@ TEST_F(NodeCommandsTest, StatsAreOfAllNodesOrOfOne) {
     FAIL() << "no error";
   } catch (const Error& error) {
     EXPECT_EQ(error.code(), ErrorCode::kNotFound);
-    EXPECT_EQ(std::string(error.what()), "there is no node 10.0.0.1:9002; see client node list");
+    EXPECT_EQ(std::string(error.what()), "there is no node 10.0.0.1:9002; see gradmill node list");
   }
 }
 
 TEST_F(NodeCommandsTest, JoinShowsTheNode) {
-  link_.node_answers = {lost()};
+  link_.node_responses = {lost()};
   JoinNodeRequest request;
   request.node = {"h", 1};
   EXPECT_EQ(run(request), 0);
@@ -189,19 +189,19 @@ TEST_F(NodeCommandsTest, LeaveWaitsUntilTheNodeHasNoTasks) {
   busy.state = wire::NodeState::LEFT;
   wire::NodeStatus idle = busy;
   idle.running = 0;
-  link_.node_answers = {busy, busy, idle};
+  link_.node_responses = {busy, busy, idle};
   LeaveNodeRequest request;
   request.node = {"10.0.0.1", 9001};
   request.format = Format::kJson;
   EXPECT_EQ(run(request), 0);
   EXPECT_EQ(link_.calls, std::vector<std::string>(3, "remove 10.0.0.1:9001 1000"));
-  EXPECT_EQ(link_.call_ids.size(), 1U) << "who brings it back meanwhile is not overruled";
+  EXPECT_EQ(link_.call_ids.size(), 1U) << "polling must not undo a concurrent join";
   EXPECT_EQ(json().at("state"), "left");
-  EXPECT_EQ(err_.str(), "client: node 10.0.0.1:9001 finishes 1 tasks\n");
+  EXPECT_EQ(err_.str(), "gradmill: node 10.0.0.1:9001 is draining; tasks still running: 1\n");
 }
 
-TEST_F(NodeCommandsTest, TheUserMayLeaveANodeToItsTasks) {
-  link_.node_answers = {healthy()};
+TEST_F(NodeCommandsTest, InterruptDetachesFromDrainingNode) {
+  link_.node_responses = {healthy()};
   interrupted_ = true;
   LeaveNodeRequest request;
   EXPECT_EQ(run(request), 130);

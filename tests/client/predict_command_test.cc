@@ -59,20 +59,20 @@ class PredictCommandTest : public testing::Test {
   std::ostringstream out_;
   std::ostringstream err_;
   std::atomic<bool> interrupted_ = false;
-  /// Each test's own: they run at the same time.
+  /// Unique per process, because tests run in parallel.
   const std::string path_ =
       testing::TempDir() + "predict_command_" + std::to_string(::getpid()) + ".csv";
 };
 
-TEST_F(PredictCommandTest, ALineARow) {
+TEST_F(PredictCommandTest, PrintsHeaderAndOneLinePerRow) {
   EXPECT_EQ(run({"--row", "2,8"}), 0);
-  EXPECT_EQ(out_.str(), "2 C 1\n");
+  EXPECT_EQ(out_.str(), "class label probability\n2 C 1\n");
   EXPECT_EQ(link_.calls,
             (std::vector<std::string>{"served model letters", "predict letters@3 1 bytes"}));
 }
 
-// Somebody deletes the model and registers another one under its name: numbers begin anew.
-TEST_F(PredictCommandTest, AllRowsAreOfOneModelAlsoIfAnotherTakesItsName) {
+// Version numbers restart when a model is deleted and its name is registered again.
+TEST_F(PredictCommandTest, DetectsReusedModelName) {
   link_.served.file = {sha256("first"), 4};
   link_.files = {sha256("first"), sha256("second")};
   EXPECT_EQ(run({"--row", "2,8"}), 0);
@@ -81,7 +81,7 @@ TEST_F(PredictCommandTest, AllRowsAreOfOneModelAlsoIfAnotherTakesItsName) {
     FAIL() << "predicted by another model";
   } catch (const Error& error) {
     EXPECT_EQ(error.code(), ErrorCode::kNotFound);
-    EXPECT_TRUE(std::string(error.what()).starts_with("letters@3 is gone")) << error.what();
+    EXPECT_TRUE(std::string(error.what()).starts_with("letters@3 was deleted")) << error.what();
   }
 }
 
@@ -94,11 +94,12 @@ TEST_F(PredictCommandTest, JsonIsOneObject) {
       {"class": 0, "label": "A", "probability": 1.0}]})"));
 }
 
-TEST_F(PredictCommandTest, LabelsAreWrittenOutWhereTheyAreNotPlain) {
+TEST_F(PredictCommandTest, EscapesControlCharactersInLabels) {
   link_.served.labels[0] = "cat\n1 dog 1\x1b[2J\u009b\u202e\xff";
   link_.served.labels[1] = "Grüße";
   EXPECT_EQ(run({"--file", file_of("0,1\n1,1\n")}), 0);
-  EXPECT_EQ(out_.str(), "0 cat\\x0a1 dog 1\\x1b[2J\\u009b\\u202e\\xff 1\n1 Grüße 1\n");
+  EXPECT_EQ(out_.str(),
+            "class label probability\n0 cat\\x0a1 dog 1\\x1b[2J\\u009b\\u202e\\xff 1\n1 Grüße 1\n");
   EXPECT_EQ(run({"--row", "0,1", "--format", "json"}), 0);
   EXPECT_NE(out_.str().find(R"("cat\n1 dog 1\u001b[2J\u009b\u202e)"), std::string::npos)
       << out_.str();
@@ -106,7 +107,7 @@ TEST_F(PredictCommandTest, LabelsAreWrittenOutWhereTheyAreNotPlain) {
             "cat\n1 dog 1\x1b[2J\u009b\u202e\uFFFD");
 }
 
-TEST_F(PredictCommandTest, LargeFilesGoInPiecesInOrder) {
+TEST_F(PredictCommandTest, SendsLargeFileInOrderedChunksWithOneHeader) {
   constexpr int kRows = 150'000;
   std::string text;
   for (int row = 0; row < kRows; ++row) {
@@ -115,6 +116,9 @@ TEST_F(PredictCommandTest, LargeFilesGoInPiecesInOrder) {
   EXPECT_EQ(run({"--file", file_of(text)}), 0);
   EXPECT_EQ(link_.calls.size(), 4U);
   std::istringstream lines(out_.str());
+  std::string header;
+  std::getline(lines, header);
+  EXPECT_EQ(header, "class label probability");
   int row = 0;
   for (std::string line; std::getline(lines, line); ++row) {
     ASSERT_TRUE(line.starts_with(std::to_string(row % 26) + ' ')) << row;
@@ -122,37 +126,37 @@ TEST_F(PredictCommandTest, LargeFilesGoInPiecesInOrder) {
   EXPECT_EQ(row, kRows);
 }
 
-TEST_F(PredictCommandTest, LabelsGiveAnAccuracy) {
+TEST_F(PredictCommandTest, ReportsAccuracyForLabelledRows) {
   EXPECT_EQ(run({"--labelled", "--file", file_of("1,0,B\n2,0,A\n3,0,D\n4,0,E\n")}), 0);
-  EXPECT_EQ(err_.str(), "3 of 4 rows were right: accuracy 0.75\n");
+  EXPECT_EQ(err_.str(), "3 of 4 rows correct: accuracy 0.75\n");
 }
 
-TEST_F(PredictCommandTest, LabelsAreTheNumbersThatTheySpell) {
+TEST_F(PredictCommandTest, ComparesNumericLabelsByValue) {
   link_.served.labels = {"0", "1", "2", "3", "4"};
   EXPECT_EQ(run({"--labelled", "--file", file_of("1,0,01\n2,0,00\n3,0,003\n4,0,4\n")}), 0);
-  EXPECT_EQ(err_.str(), "3 of 4 rows were right: accuracy 0.75\n");
+  EXPECT_EQ(err_.str(), "3 of 4 rows correct: accuracy 0.75\n");
 }
 
-TEST_F(PredictCommandTest, TellsOfLabelsThatTheModelDoesNotKnow) {
+TEST_F(PredictCommandTest, ReportsUnknownLabels) {
   EXPECT_EQ(run({"--labelled", "--file", file_of("1,0,B\n2,0,!\n3,0,D\n4,0,e\n")}), 0);
-  EXPECT_EQ(
-      err_.str(),
-      "client: rows with a label that letters@3 does not know: 2 of 4, as row 2 with '!'; they "
-      "count as wrong\n2 of 4 rows were right: accuracy 0.5\n");
+  EXPECT_EQ(err_.str(),
+            "gradmill: rows with a label unknown to letters@3: 2 of 4, e.g. row 2 with '!'; they "
+            "count as errors\n2 of 4 rows correct: accuracy 0.5\n");
 }
 
-TEST_F(PredictCommandTest, ARowWithoutAPredictionHasAnErrorInItsPlace) {
+TEST_F(PredictCommandTest, PrintsErrorInPlaceOfFailedRow) {
   const std::string path = file_of("1,0,B\n-3.4028235e+38,0,A\n3,0,D\n1e38,0,E\n");
   EXPECT_EQ(run({"--labelled", "--file", path}), 0);
   EXPECT_EQ(out_.str(),
+            "class label probability\n"
             "1 B 1\n"
             "error: the values of the row are too large for the model\n"
             "3 D 1\n"
             "error: the values of the row are too large for the model\n");
   EXPECT_EQ(err_.str(),
-            "client: rows without a prediction: 2 of 4, the first of them row 2; their values are "
+            "gradmill: rows without a prediction: 2 of 4, first at row 2; their values are "
             "too large for the model\n"
-            "2 of 4 rows were right: accuracy 0.5\n");
+            "2 of 4 rows correct: accuracy 0.5\n");
   EXPECT_EQ(run({"--file", path, "--format", "json"}), 0);
   EXPECT_EQ(nlohmann::json::parse(out_.str()), nlohmann::json::parse(R"({
     "model": "letters", "version": 3, "predictions": [
@@ -162,8 +166,8 @@ TEST_F(PredictCommandTest, ARowWithoutAPredictionHasAnErrorInItsPlace) {
       {"error": "the values of the row are too large for the model"}]})"));
 }
 
-// As of moments in nanoseconds: what tells rows apart is in the last digits.
-TEST(PredictionOutput, AmountsReadBackAsTheyWere) {
+// Targets such as nanosecond timestamps differ only in their last digits.
+TEST(PredictionOutput, PredictedValuesRoundTripExactly) {
   const std::array<double, 3> amounts = {1'700'000'000'123'456'768, -1.0 / 3, 5e-324};
   const std::string_view values(reinterpret_cast<const char*>(amounts.data()), sizeof amounts);
   const ServedModel model{.model = "m",
@@ -175,24 +179,43 @@ TEST(PredictionOutput, AmountsReadBackAsTheyWere) {
   std::ostringstream text;
   PredictionOutput(text, model, Format::kText).write({"", values, model.layout}, 1);
   std::istringstream words(text.str());
+  std::string header;
+  std::getline(words, header);
+  EXPECT_EQ(header, "value_1 value_2 value_3");
   std::array<std::string, 3> read;
   words >> read[0] >> read[1] >> read[2];
   std::ostringstream object;
   PredictionOutput output(object, model, Format::kJson);
   output.write({"", values, model.layout}, 1);
   output.end({});
-  const nlohmann::json said = nlohmann::json::parse(object.str()).at("predictions")[0].at("values");
+  const nlohmann::json reported =
+      nlohmann::json::parse(object.str()).at("predictions")[0].at("values");
   for (std::size_t n = 0; n < amounts.size(); ++n) {
     EXPECT_EQ(std::strtod(read.at(n).c_str(), nullptr), amounts.at(n));
-    EXPECT_EQ(said[n].get<double>(), amounts.at(n));
+    EXPECT_EQ(reported[n].get<double>(), amounts.at(n));
   }
 }
 
-TEST_F(PredictCommandTest, NamesWhatIsWrong) {
-  EXPECT_EQ(failure({"--row", "1"}), "--row: has 1 column; the model takes 2, or 3 with the label");
+TEST(PredictionOutput, WritesHeaderOnceWithTheFirstRow) {
+  const double value = 2.5;
+  const std::string_view bytes(reinterpret_cast<const char*>(&value), sizeof value);
+  ServedModel model;
+  model.layout.amounts = 1;
+  std::ostringstream text;
+  PredictionOutput output(text, model, Format::kText);
+  output.write({"", "", model.layout}, 0);
+  EXPECT_EQ(text.str(), "");
+  output.write({"", bytes, model.layout}, 1);
+  output.write({"", bytes, model.layout}, 1);
+  EXPECT_EQ(text.str(), "value\n2.5\n2.5\n");
+}
+
+TEST_F(PredictCommandTest, InputErrorsNameTheCause) {
+  EXPECT_EQ(failure({"--row", "1"}),
+            "--row: has 1 column; the model expects 2, or 3 with the label");
   const std::string path = file_of("1,2\n1,inf\n");
   EXPECT_EQ(failure({"--file", path}),
-            path + ": column '2' has no value in row 2; the model takes numbers there");
+            path + ": column '2' has no value in row 2; the model expects numbers");
   EXPECT_NE(failure({"--row", "1,2", "--file", path}).find("--file"), std::string::npos);
 }
 

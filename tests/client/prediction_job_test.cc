@@ -26,15 +26,15 @@ namespace gradmill::client {
 namespace {
 
 JobPredictions predicted(const std::vector<std::uint16_t>& classes, bool ended) {
-  JobPredictions news;
-  news.rows = static_cast<std::uint32_t>(classes.size());
-  news.ended = ended;
+  JobPredictions update;
+  update.rows = static_cast<std::uint32_t>(classes.size());
+  update.ended = ended;
   for (const std::uint16_t index : classes) {
     const float half = 0.5;
-    news.predictions.classes.append(reinterpret_cast<const char*>(&index), sizeof index);
-    news.predictions.values.append(reinterpret_cast<const char*>(&half), sizeof half);
+    update.predictions.classes.append(reinterpret_cast<const char*>(&index), sizeof index);
+    update.predictions.values.append(reinterpret_cast<const char*>(&half), sizeof half);
   }
-  return news;
+  return update;
 }
 
 class PredictionJobTest : public testing::Test {
@@ -48,7 +48,7 @@ class PredictionJobTest : public testing::Test {
     link_.details.status = ended(wire::JobState::SUCCEEDED, 3);
     link_.details.specification.plan =
         PredictionPlan{.model = link_.served, .batch_rows = 10, .labelled = true};
-    link_.answers = {link_.details.status};
+    link_.responses = {link_.details.status};
   }
   ~PredictionJobTest() override {
     std::remove(data_.c_str());
@@ -124,8 +124,7 @@ TEST_F(PredictionJobTest, SubmitsRowsWithTheirLabelsAndShowsTheAccuracy) {
   EXPECT_EQ(submit({"--labelled", "--batch-size", "2", "--priority", "4"}), 0);
   EXPECT_EQ(link_.calls, (std::vector<std::string>{"job j", "served model letters"}));
   EXPECT_EQ(out_.str(), "3 rows predicted in 2.50 s, accuracy 0.666667\n");
-  EXPECT_TRUE(
-      err_.str().starts_with("client: rows with a label that letters@3 does not know: 1 of 3"))
+  EXPECT_TRUE(err_.str().starts_with("gradmill: rows with a label unknown to letters@3: 1 of 3"))
       << err_.str();
   EXPECT_EQ(link_.submitted_id, "j");
   EXPECT_EQ(link_.submit_options.priority.level, 4);
@@ -139,7 +138,7 @@ TEST_F(PredictionJobTest, SubmitsRowsWithTheirLabelsAndShowsTheAccuracy) {
   EXPECT_EQ(shard(0).labels, (std::vector<std::uint16_t>{1, 3, 0}));
 }
 
-TEST_F(PredictionJobTest, ALargeFileIsCutIntoWholeBatches) {
+TEST_F(PredictionJobTest, ShardsLargeFileAtBatchBoundaries) {
   constexpr std::size_t kRows = 1'200'000;
   std::string text;
   for (std::size_t row = 0; row < kRows; ++row) {
@@ -161,7 +160,7 @@ TEST_F(PredictionJobTest, ALargeFileIsCutIntoWholeBatches) {
   EXPECT_EQ(link_.blobs.size(), 2U) << "equal shards are one blob";
 }
 
-TEST_F(PredictionJobTest, BatchesAreOf4096RowsOrAsManyAsFit) {
+TEST_F(PredictionJobTest, DefaultBatchSizeIsCappedByTaskSize) {
   write_rows("1,2\n");
   EXPECT_EQ(submit({}), 0);
   EXPECT_EQ(link_.specification.prediction()->batch_rows, 4096U);
@@ -181,12 +180,12 @@ TEST_F(PredictionJobTest, BatchesAreOf4096RowsOrAsManyAsFit) {
                                   "524 fit in a task")));
 }
 
-TEST_F(PredictionJobTest, NamesWhatIsWrongWithTheRows) {
+TEST_F(PredictionJobTest, InputErrorsNameTheCause) {
   const std::vector<std::pair<std::string, std::string>> wrong = {
       {"1,2\n1\n",
-       ": rows that do not have 2 columns, as the first one has: 1; line 2 has 1; write empty "
-       "fields out, and put those with a delimiter in quotes"},
-      {"1,nan\n", ": column '2' has no value in row 1; the model takes numbers there"},
+       ": expected 2 columns as in the first row, but 1 row differs: line 2 has 1; include "
+       "empty fields and quote fields that contain the delimiter"},
+      {"1,nan\n", ": column '2' has no value in row 1; the model expects numbers"},
       {"", ": is empty"}};
   for (const auto& [text, message] : wrong) {
     write_rows(text);
@@ -200,23 +199,23 @@ TEST_F(PredictionJobTest, SubmitSavesThePredictions) {
   write_rows("1,2\n1,2\n1,2\n");
   link_.predicted = {predicted({0, 1, 2}, true)};
   EXPECT_EQ(submit({"--output", output_}), 0);
-  EXPECT_EQ(read_file(output_, 1000), "0 A 0.5\n1 B 0.5\n2 C 0.5\n");
+  EXPECT_EQ(read_file(output_, 1000), "class label probability\n0 A 0.5\n1 B 0.5\n2 C 0.5\n");
   EXPECT_EQ(out_.str(), "3 rows predicted in 2.50 s, accuracy 0.666667\n");
 }
 
 TEST_F(PredictionJobTest, AJobThatFailsWritesNoFile) {
   write_rows("1,2\n");
-  link_.answers = {ended(wire::JobState::FAILED, 1)};
+  link_.responses = {ended(wire::JobState::FAILED, 1)};
   EXPECT_EQ(submit({"--output", output_}), program::kJobFailed);
-  EXPECT_NE(err_.str().find("client: job j failed: why not\n"), std::string::npos) << err_.str();
-  EXPECT_NE(err_.str().find(output_ + " is not written"), std::string::npos) << err_.str();
+  EXPECT_NE(err_.str().find("gradmill: job j failed: why not\n"), std::string::npos) << err_.str();
+  EXPECT_NE(err_.str().find(output_ + " was not written"), std::string::npos) << err_.str();
   EXPECT_THROW(static_cast<void>(read_file(output_, 1000)), Error);
 }
 
-TEST_F(PredictionJobTest, OutputStreamsALineARow) {
+TEST_F(PredictionJobTest, OutputStreamsHeaderAndOneLinePerRow) {
   link_.predicted = {predicted({0, 2}, false), predicted({}, false), predicted({1}, true)};
   EXPECT_EQ(run({"job", "output", "j"}), 0);
-  EXPECT_EQ(out_.str(), "0 A 0.5\n2 C 0.5\n1 B 0.5\n");
+  EXPECT_EQ(out_.str(), "class label probability\n0 A 0.5\n2 C 0.5\n1 B 0.5\n");
   EXPECT_EQ(link_.calls,
             (std::vector<std::string>{"job j",
                                       "predictions j 0 65536 1000",
@@ -226,7 +225,7 @@ TEST_F(PredictionJobTest, OutputStreamsALineARow) {
   EXPECT_EQ(err_.str(), "accuracy 0.666667\n");
 }
 
-TEST_F(PredictionJobTest, OutputAsJsonIsThatOfPredict) {
+TEST_F(PredictionJobTest, JsonOutputMatchesPredictCommand) {
   link_.predicted = {predicted({0, 2, 1}, true)};
   EXPECT_EQ(run({"job", "output", "j", "--format", "json"}), 0);
   EXPECT_EQ(json().at("model"), "letters");
@@ -237,17 +236,18 @@ TEST_F(PredictionJobTest, OutputAsJsonIsThatOfPredict) {
             (nlohmann::json{{"class", 2}, {"label", "C"}, {"probability", 0.5}}));
 }
 
-TEST_F(PredictionJobTest, ARowWithoutAPredictionHasAnErrorInItsPlace) {
-  JobPredictions news = predicted({0, 2, 1}, true);
+TEST_F(PredictionJobTest, PrintsErrorInPlaceOfFailedRow) {
+  JobPredictions update = predicted({0, 2, 1}, true);
   const float none = std::numeric_limits<float>::quiet_NaN();
-  std::memcpy(news.predictions.values.data() + sizeof none, &none, sizeof none);
-  link_.predicted = {news};
+  std::memcpy(update.predictions.values.data() + sizeof none, &none, sizeof none);
+  link_.predicted = {update};
   const std::string notice =
-      "client: rows without a prediction: 1 of 3, the first of them row 2; their values are too "
+      "gradmill: rows without a prediction: 1 of 3, first at row 2; their values are too "
       "large for the model\n";
   EXPECT_EQ(run({"job", "output", "j"}), 0);
   EXPECT_EQ(out_.str(),
-            "0 A 0.5\nerror: the values of the row are too large for the model\n1 B 0.5\n");
+            "class label probability\n0 A 0.5\nerror: the values of the row are too large for the "
+            "model\n1 B 0.5\n");
   EXPECT_EQ(err_.str(), notice + "accuracy 0.666667\n");
   EXPECT_EQ(run({"job", "output", "j", "--output", output_, "--format", "json"}), 0);
   EXPECT_EQ(json().at("errors"), 1);
@@ -259,26 +259,27 @@ TEST_F(PredictionJobTest, ARowWithoutAPredictionHasAnErrorInItsPlace) {
 TEST_F(PredictionJobTest, OutputGoesToAFileOnceItIsComplete) {
   link_.predicted = {predicted({0, 2, 1}, true)};
   EXPECT_EQ(run({"job", "output", "j", "--output", output_}), 0);
-  EXPECT_EQ(read_file(output_, 1000), "0 A 0.5\n2 C 0.5\n1 B 0.5\n");
-  EXPECT_EQ(out_.str(), "3 predictions are in " + output_ + ", accuracy 0.666667\n");
+  EXPECT_EQ(read_file(output_, 1000), "class label probability\n0 A 0.5\n2 C 0.5\n1 B 0.5\n");
+  EXPECT_EQ(out_.str(), "3 predictions saved to " + output_ + ", accuracy 0.666667\n");
   EXPECT_EQ(link_.receipts, 1);
 }
 
-TEST_F(PredictionJobTest, OutputOfAJobThatLacksRowsSaysSo) {
+TEST_F(PredictionJobTest, OutputReportsIncompleteJob) {
   link_.details.status = ended(wire::JobState::CANCELLED, 1);
   link_.predicted = {predicted({2}, true)};
   EXPECT_EQ(run({"job", "output", "j"}), program::kCancelled);
-  EXPECT_EQ(out_.str(), "2 C 0.5\n");
-  EXPECT_EQ(err_.str(), "client: job j cancelled after 1 of 3 rows: why not\n");
+  EXPECT_EQ(out_.str(), "class label probability\n2 C 0.5\n");
+  EXPECT_EQ(err_.str(), "gradmill: job j cancelled after 1 of 3 rows: why not\n");
   EXPECT_EQ(run({"job", "output", "j", "--output", output_}), program::kCancelled);
-  EXPECT_EQ(err_.str(),
-            "client: job j cancelled after 1 of 3 rows; " + output_ + " is not written: why not\n");
+  EXPECT_EQ(
+      err_.str(),
+      "gradmill: job j cancelled after 1 of 3 rows; " + output_ + " was not written: why not\n");
   EXPECT_THROW(static_cast<void>(read_file(output_, 1000)), Error);
   link_.details.status = ended(wire::JobState::FAILED, 1);
   EXPECT_EQ(run({"job", "output", "j"}), program::kJobFailed);
 }
 
-TEST_F(PredictionJobTest, OutputRefusesWhatIsNoPrediction) {
+TEST_F(PredictionJobTest, OutputRejectsInvalidPathClassAndJobKind) {
   EXPECT_EQ(failure([&] {
               return run({"job", "output", "j", "--output", "m.safetensors"});
             }).first,
@@ -287,25 +288,25 @@ TEST_F(PredictionJobTest, OutputRefusesWhatIsNoPrediction) {
   EXPECT_EQ(failure([&] {
               return run({"job", "output", "j"});
             }).second,
-            "a prediction is no class of the model");
+            "a predicted class is out of range");
   link_.details.specification.plan = TrainingPlan{};
   EXPECT_EQ(failure([&] {
               return run({"job", "output", "j"});
             }),
             std::pair(ErrorCode::kInvalidInput,
-                      std::string("--output is missing: job j trains a model; see client job "
+                      std::string("--output is required: job j trains a model; see gradmill job "
                                   "output --help")));
 }
 
-TEST_F(PredictionJobTest, SetChangesTheBatchesOfARunningPredictionJob) {
+TEST_F(PredictionJobTest, SetChangesBatchSizeOfRunningJob) {
   EXPECT_EQ(failure([&] {
               return run({"job", "set", "j", "--batch-size", "7"});
             }),
-            std::pair(ErrorCode::kInvalidInput, std::string("job j had already ended: succeeded")));
+            std::pair(ErrorCode::kInvalidInput, std::string("job j has already ended: succeeded")));
   link_.details.status.state = wire::JobState::RUNNING;
   EXPECT_EQ(run({"job", "set", "j", "--batch-size", "7"}), 0);
   EXPECT_EQ(link_.calls.back(), "set j 7");
-  EXPECT_EQ(out_.str(), "job j: batches of 7 rows from now on\n");
+  EXPECT_EQ(out_.str(), "job j: batch size set to 7 rows\n");
   EXPECT_EQ(run({"job", "set", "j", "--batch-size", "7", "--format", "json"}), 0);
   EXPECT_EQ(json(), (nlohmann::json{{"job_id", "j"}, {"batch_size", 7}}));
   link_.details.specification.plan = TrainingPlan{};
@@ -317,7 +318,7 @@ TEST_F(PredictionJobTest, SetChangesTheBatchesOfARunningPredictionJob) {
                                   "can be changed")));
 }
 
-TEST_F(PredictionJobTest, ListAndShowAndFollowTellOfRows) {
+TEST_F(PredictionJobTest, ListShowAndFollowReportRowCounts) {
   wire::JobSummary summary;
   summary.job_id = "j";
   summary.kind = "prediction";
@@ -349,11 +350,11 @@ TEST_F(PredictionJobTest, ListAndShowAndFollowTellOfRows) {
     EXPECT_EQ(one.at("version"), 3);
   }
   EXPECT_EQ(run({"job", "show", "j"}), 0);
-  for (const char* const line : {"kind:            prediction\n",
-                                 "rows:            3/3\n",
-                                 "accuracy:        0.666667\n",
-                                 "batch size:      10\n",
-                                 "model:           letters@3\n"}) {
+  for (const char* const line : {"kind:          prediction\n",
+                                 "rows:          3/3\n",
+                                 "accuracy:      0.666667\n",
+                                 "batch size:    10\n",
+                                 "model:         letters@3\n"}) {
     EXPECT_NE(out_.str().find(line), std::string::npos) << line << out_.str();
   }
   link_.details.status.prediction.__isset = {};
@@ -366,8 +367,8 @@ TEST_F(PredictionJobTest, ListAndShowAndFollowTellOfRows) {
             ErrorCode::kInvalidInput);
 }
 
-// Somebody deletes the job and submits another one with its id.
-TEST_F(PredictionJobTest, PredictionsOfAnotherJobWithItsIdAreNotTaken) {
+// The job is deleted during the download, and another job is submitted with the same id.
+TEST_F(PredictionJobTest, OutputDetectsReusedJobId) {
   JobPredictions first = predicted({0, 2}, false);
   first.submitted_ms = 1000;
   JobPredictions other = predicted({1}, true);
@@ -377,12 +378,12 @@ TEST_F(PredictionJobTest, PredictionsOfAnotherJobWithItsIdAreNotTaken) {
       failure([&] {
         return run({"job", "output", "j"});
       }),
-      std::pair(ErrorCode::kNotFound, std::string("job j is gone; another one has its id now")));
+      std::pair(ErrorCode::kNotFound, std::string("job j was deleted and its id was reused")));
 
   write_rows("1,2\n1,2\n1,2\n");
   link_.predicted = {first, other};
   EXPECT_EQ(submit({"--output", output_}), program::kJobFailed);
-  EXPECT_NE(err_.str().find("another one has its id now\n"), std::string::npos)
+  EXPECT_NE(err_.str().find("its id was reused\n"), std::string::npos)
       << "no advice to fetch them later: " << err_.str();
 }
 

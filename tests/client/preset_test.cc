@@ -10,7 +10,7 @@
 namespace gradmill::client {
 namespace {
 
-TEST(Preset, IsOneThatEveryCoordinatorTakes) {
+TEST(Preset, PassesJobValidation) {
   for (const Preset& preset : presets()) {
     JobSpecification job;
     job.training().rule = preset.rule;
@@ -26,7 +26,7 @@ TEST(Preset, IsOneThatEveryCoordinatorTakes) {
   }
 }
 
-TEST(Preset, HasANameOfItsOwn) {
+TEST(Preset, NamesAreUnique) {
   std::set<std::string_view> names;
   for (const Preset& preset : presets()) {
     EXPECT_TRUE(names.insert(preset.name).second) << preset.name;

@@ -55,13 +55,13 @@ wire::GetJobResponse job_of(std::vector<std::int64_t> shard_rows) {
   return job;
 }
 
-TEST(Profile, SharesTheTimeOfAllNodesOut) {
+TEST(Profile, BreaksDownTotalNodeTime) {
   // Two nodes for two seconds: 1 + 0.5 of compute, 0.25 + 0.25 of transfer, 0.1 of averaging each.
   const wire::GetJobResponse job = job_of({100, 50});
   wire::RoundReport round = round_of(1, 2, {task(0, "a:1", 1, 0.25), task(1, "b:1", 0.5, 0.25)});
   round.aggregate = 0.1;
   round.validate = 0.7;
-  const JobProfile profile = profile_of(job, {}, {round});
+  const JobProfile profile = compute_profile(job, {}, {round});
   ASSERT_EQ(profile.nodes.size(), 2U);
   EXPECT_DOUBLE_EQ(profile.nodes[0].wait, 0.65);
   EXPECT_DOUBLE_EQ(profile.nodes[1].wait, 1.15);
@@ -76,37 +76,38 @@ TEST(Profile, SharesTheTimeOfAllNodesOut) {
   EXPECT_DOUBLE_EQ(profile.validate, 0.7);
 }
 
-TEST(Profile, CountsANodeThatHadNothingInARoundAsWaiting) {
+TEST(Profile, CountsNodeWithoutTasksAsWaiting) {
   const wire::GetJobResponse job = job_of({10});
-  const JobProfile profile = profile_of(
+  const JobProfile profile = compute_profile(
       job, {}, {round_of(1, 1, {task(0, "a:1", 1, 0)}), round_of(2, 3, {task(0, "b:1", 3, 0)})});
   EXPECT_DOUBLE_EQ(profile.nodes[0].wait, 3);
   EXPECT_DOUBLE_EQ(profile.nodes[1].wait, 1);
   EXPECT_DOUBLE_EQ(profile.speedup(), 1);
 }
 
-TEST(Profile, CountsRowsOfJobsInSteps) {
+TEST(Profile, CountsRowsOfStepBasedJobs) {
   ml::TrainingRule rule;
   rule.steps_per_round = 5;
   rule.batch_size = 16;
-  EXPECT_EQ(profile_of(job_of({1000}), rule, {round_of(1, 1, {task(0, "a:1", 1, 0)})}).rows, 80U);
+  EXPECT_EQ(compute_profile(job_of({1000}), rule, {round_of(1, 1, {task(0, "a:1", 1, 0)})}).rows,
+            80U);
 }
 
 std::string advice(const wire::GetJobResponse& job, const std::vector<wire::RoundReport>& rounds) {
-  return advice_on(profile_of(job, {}, rounds), job);
+  return tuning_advice(compute_profile(job, {}, rounds), job);
 }
 
-TEST(Profile, SaysWhatWouldRaiseIt) {
+TEST(Profile, AdviceAddressesLargestOverhead) {
   const wire::GetJobResponse two = job_of({10, 10});
-  EXPECT_EQ(advice(two, {}), "No round is finished yet.");
+  EXPECT_EQ(advice(two, {}), "No round has completed yet.");
   EXPECT_THAT(advice(two, {round_of(1, 2, {task(0, "a:1", 1, 0), task(1, "a:1", 1, 0)})}),
-              HasSubstr("One node did all of it"));
+              HasSubstr("One node did all the work"));
   EXPECT_THAT(
       advice(two,
              {round_of(1, 0.01, {task(0, "a:1", 0.001, 0.009), task(1, "b:1", 0.001, 0.009)})}),
-      HasSubstr("computes only 1.00 ms a round"));
+      HasSubstr("computes only 1.00 ms per round"));
   EXPECT_THAT(advice(two, {round_of(1, 1, {task(0, "a:1", 0.95, 0), task(1, "b:1", 0.95, 0)})}),
-              HasSubstr("up to the 2 shards"));
+              HasSubstr("up to one for each of the 2 shards"));
   EXPECT_THAT(advice(two, {round_of(1, 1, {task(0, "a:1", 0.5, 0.4), task(1, "b:1", 0.5, 0.4)})}),
               HasSubstr("Transfer took 40 %"));
   wire::RoundReport averaged = round_of(1, 1, {task(0, "a:1", 0.5, 0), task(1, "b:1", 0.5, 0)});
@@ -114,7 +115,7 @@ TEST(Profile, SaysWhatWouldRaiseIt) {
   EXPECT_THAT(advice(two, {averaged}), HasSubstr("averaging took 50 %"));
 }
 
-TEST(Profile, SaysWhyNodesWait) {
+TEST(Profile, AdviceExplainsIdleNodes) {
   EXPECT_THAT(
       advice(job_of({10}),
              {round_of(1, 1, {task(0, "a:1", 1, 0)}), round_of(2, 1, {task(0, "b:1", 1, 0)})}),
@@ -122,7 +123,7 @@ TEST(Profile, SaysWhyNodesWait) {
   EXPECT_THAT(
       advice(job_of({10, 10, 10}),
              {round_of(1, 2, {task(0, "a:1", 1, 0), task(1, "a:1", 1, 0), task(2, "b:1", 1, 0)})}),
-      HasSubstr("do not share out evenly over 2 nodes"));
+      HasSubstr("do not divide evenly among 2 nodes"));
   EXPECT_THAT(
       advice(job_of({10, 10}), {round_of(1, 2, {task(0, "a:1", 2, 0), task(1, "b:1", 1, 0)})}),
       HasSubstr("2.0 times as long"));
@@ -133,7 +134,8 @@ TEST(Profile, SaysWhyNodesWait) {
   job.status.nodes = {node("a:1", 3, 1), node("b:1", 4, 2)};
   const std::vector<wire::RoundReport> rounds = {
       round_of(1, 2, {task(0, "a:1", 1, 0), task(1, "b:1", 1, 0)})};
-  EXPECT_THAT(advice(job, rounds), HasSubstr("simulated load refused 7 offers, 4 of them at b:1"));
+  EXPECT_THAT(advice(job, rounds),
+              HasSubstr("simulated load refused 7 task attempts, 4 of them at b:1"));
   job.status.nodes[1].refused = 0;
   job.status.nodes[1].failed = 6;
   EXPECT_THAT(advice(job, rounds), HasSubstr("7 tasks failed or were lost, 6 of them at b:1"));
@@ -145,7 +147,7 @@ TEST(ProfileTable, ShowsFirstAndLastRoundsAndAllInJson) {
   for (std::int32_t n = 1; n <= 30; ++n) {
     rounds.push_back(round_of(n, 1, {task(0, "a:1", 0.9, 0), task(1, "b:1", 0.9, 0.05)}));
   }
-  const JobProfile profile = profile_of(job, {}, rounds);
+  const JobProfile profile = compute_profile(job, {}, rounds);
   std::ostringstream text;
   write_profile(text, job, profile, Format::kText);
   EXPECT_THAT(text.str(), HasSubstr("\n    5  coordinator"));
@@ -160,14 +162,14 @@ TEST(ProfileTable, ShowsFirstAndLastRoundsAndAllInJson) {
   EXPECT_DOUBLE_EQ(parsed.at("rounds")[3].at("nodes")[1].at("transfer"), 0.05);
 }
 
-TEST(ProfilePlot, IsDrawnByGnuplotWhateverTheTitle) {
+TEST(ProfilePlot, RendersTitleWithSpecialCharacters) {
   const wire::GetJobResponse job = job_of({10, 10});
   std::vector<wire::RoundReport> rounds;
   for (std::int32_t n = 1; n <= 1000; ++n) {
     rounds.push_back(round_of(n, 0.01, {task(0, "a:1", 0.009, 0), task(1, "b:1", 0.008, 0.001)}));
   }
   const std::string svg =
-      run_gnuplot(plot_script(profile_of(job, {}, rounds), "it's $(a) \"title\" `of` %d <x>"));
+      run_gnuplot(plot_script(compute_profile(job, {}, rounds), "it's $(a) \"title\" `of` %d <x>"));
   EXPECT_THAT(svg, HasSubstr("</svg>"));
   EXPECT_THAT(svg, HasSubstr("it's $(a) \"title\" `of` %d &lt;x>"));
   for (const char* const part :
@@ -176,16 +178,16 @@ TEST(ProfilePlot, IsDrawnByGnuplotWhateverTheTitle) {
   }
 }
 
-TEST(ProfilePlot, TitlesOfOthersAreNoCommands) {
+TEST(ProfilePlot, TitlesCannotInjectCommands) {
   const wire::GetJobResponse job = job_of({10});
   const std::vector<wire::RoundReport> rounds = {
       round_of(1, 0.01, {task(0, "a'\n!x `x`:1", 0.009, 0)})};
-  const std::string script = plot_script(profile_of(job, {}, rounds), "job\nsystem 'x'");
+  const std::string script = plot_script(compute_profile(job, {}, rounds), "job\nsystem 'x'");
   EXPECT_THAT(script, HasSubstr("title 'job\\x0asystem ''x''' noenhanced\n"));
   EXPECT_THAT(script, HasSubstr("set title 'node a''\\x0a!x `x`:1' noenhanced\n"));
 }
 
-TEST(ProfilePlot, SaysWhatIsWrong) {
+TEST(ProfilePlot, ThrowsIfGnuplotFails) {
   EXPECT_ANY_THROW(static_cast<void>(run_gnuplot("plot nonsense nonsense\n")));
 }
 

@@ -24,7 +24,7 @@ FollowedJob job_with(wire::JobState::type state) {
   return job;
 }
 
-TEST(Progress, OnATerminalIsOneRedrawnLine) {
+TEST(Progress, RedrawsOneLineOnTerminal) {
   std::ostringstream err;
   Progress progress(err, 80);
   FollowedJob job = job_with(wire::JobState::RUNNING);
@@ -38,7 +38,7 @@ TEST(Progress, OnATerminalIsOneRedrawnLine) {
   EXPECT_NE(err.str().find("1/1 shards, error 0.5000"), std::string::npos) << err.str();
 }
 
-TEST(Progress, ElsewhereIsALineARound) {
+TEST(Progress, LogsOneLinePerRoundWithoutTerminal) {
   std::ostringstream err;
   Progress progress(err, 0);
   FollowedJob job;
@@ -51,7 +51,7 @@ TEST(Progress, ElsewhereIsALineARound) {
   EXPECT_EQ(err.str(), "job j: pending, 3 ahead\nround 1/2: validation error 0.500000 (0.25 s)\n");
 }
 
-TEST(Progress, OfAPredictionJobIsALineForEachTenthOfTheRows) {
+TEST(Progress, LogsEveryTenPercentOfPredictionJob) {
   std::ostringstream err;
   Progress progress(err, 0);
   FollowedJob job;
@@ -72,7 +72,7 @@ TEST(Progress, OfAPredictionJobIsALineForEachTenthOfTheRows) {
   EXPECT_FALSE(std::getline(lines, line)) << line;
 }
 
-TEST(Progress, OfAPredictionJobOnATerminalHasItsAccuracy) {
+TEST(Progress, PredictionProgressBarShowsAccuracy) {
   std::ostringstream err;
   Progress progress(err, 120);
   FollowedJob job;
@@ -99,7 +99,7 @@ class CountingBuffer : public std::stringbuf {
   }
 };
 
-TEST(Progress, ManyRoundsAtOnceAreOneWrite) {
+TEST(Progress, BatchesManyRoundsIntoOneWrite) {
   CountingBuffer buffer;
   std::ostream err(&buffer);
   Progress progress(err, 0);
@@ -113,7 +113,7 @@ TEST(Progress, ManyRoundsAtOnceAreOneWrite) {
   EXPECT_EQ(std::count(text.begin(), text.end(), '\n'), 1000);
 }
 
-TEST(Progress, APauseIsToldOnce) {
+TEST(Progress, ReportsEachPauseOnce) {
   std::ostringstream err;
   Progress progress(err, 0);
   FollowedJob job = job_with(wire::JobState::PAUSED);
@@ -121,7 +121,7 @@ TEST(Progress, APauseIsToldOnce) {
   job.status.notice = "something";
   progress.show(job);
   progress.show(job);
-  const std::string paused = "job j: paused; go on with: client job resume j\n";
+  const std::string paused = "job j: paused; resume it with: gradmill job resume j\n";
   EXPECT_EQ(err.str(), "round 1/2: validation error 0.500000 (0.25 s)\n" + paused + "something\n");
   err.str("");
   job.status.state = wire::JobState::RUNNING;
@@ -141,7 +141,7 @@ TEST(Progress, ShowsThatAJobRecovers) {
   EXPECT_EQ(terminal.str().find("\rjob j: recovering"), 0U);
 }
 
-TEST(Progress, NumbersThatCannotBeBreakNothing) {
+TEST(Progress, ToleratesOutOfRangeCounts) {
   constexpr std::int32_t kLeast = std::numeric_limits<std::int32_t>::min();
   constexpr std::int64_t kMost = std::numeric_limits<std::int64_t>::max();
   FollowedJob training = job_with(wire::JobState::RUNNING);

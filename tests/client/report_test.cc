@@ -39,7 +39,7 @@ FollowedJob reported_job(wire::JobState::type state) {
   return job;
 }
 
-TEST(Report, TextResultIsTheFinalErrorAlone) {
+TEST(Report, TextResultContainsOnlyFinalError) {
   std::ostringstream out;
   write_result(out, reported_job(wire::JobState::SUCCEEDED), Format::kText);
   EXPECT_EQ(out.str(), "final validation error: 0.500000\n");
@@ -84,7 +84,7 @@ FollowedJob stopped_early() {
   return job;
 }
 
-TEST(Report, ResultOfAnEarlyStopIsTheBestRounds) {
+TEST(Report, EarlyStoppingReportsBestRound) {
   const FollowedJob job = stopped_early();
   EXPECT_EQ(result_round(job), &job.rounds.front());
   std::ostringstream text;
@@ -98,7 +98,7 @@ TEST(Report, ResultOfAnEarlyStopIsTheBestRounds) {
   EXPECT_EQ(result.at("rounds").size(), 2U);
 }
 
-TEST(Report, ResultOfOtherJobsIsTheLastRounds) {
+TEST(Report, ReportsLastRoundByDefault) {
   FollowedJob job = stopped_early();
   job.status.best_round = 0;
   job.status.__isset.best_round = false;
@@ -112,7 +112,7 @@ TEST(Report, ResultOfOtherJobsIsTheLastRounds) {
   EXPECT_EQ(result_round(job), nullptr);
 }
 
-TEST(Report, TimingHasARowARoundAndARowATask) {
+TEST(Report, TimingCsvHasRowPerRoundAndTask) {
   EXPECT_EQ(
       timing_csv(reported_job(wire::JobState::SUCCEEDED).rounds),
       "row,round,shard,node,seconds,transfer,compute,wait,aggregate,validate,epochs,loss,offers\n"
@@ -120,7 +120,7 @@ TEST(Report, TimingHasARowARoundAndARowATask) {
       "task,1,1,h:1,6.000000,1.000000,2.000000,3.000000,,,4,5.000000,6\n");
 }
 
-TEST(Report, SaysWhatRoundsWentWithout) {
+TEST(Report, ReportsSkippedShards) {
   FollowedJob job = stopped_early();
   job.status.best_round = 0;
   job.status.__isset.best_round = false;
@@ -129,8 +129,8 @@ TEST(Report, SaysWhatRoundsWentWithout) {
   std::ostringstream text;
   write_result(text, job, Format::kText);
   EXPECT_EQ(text.str(),
-            "final validation error: 0.750000\nnot exact: 1 of 2 rounds went without some shards, "
-            "the first of them round 2 without 1, 5\n");
+            "final validation error: 0.750000\nnot exact: 1 of 2 rounds skipped shards, "
+            "starting with round 2, which skipped 1, 5\n");
   std::ostringstream out;
   write_result(out, job, Format::kJson);
   const nlohmann::json result = nlohmann::json::parse(out.str());
@@ -147,7 +147,7 @@ TEST(Report, AnExactJobHasNoIncompleteRounds) {
   EXPECT_FALSE(result.contains("incomplete_rounds"));
 }
 
-TEST(Report, ATimingFileKeepsItsColumnsWhateverNodesAreCalled) {
+TEST(Report, TimingCsvQuotesNodeNames) {
   wire::RoundReport round;
   round.round = 1;
   round.tasks.resize(1);

@@ -7,35 +7,36 @@
 #include <gtest/gtest.h>
 
 #include "base/error.h"
-#include "client/refused_words.h"
+#include "client/parse_error.h"
 #include "client/request/preset.h"
 #include "ml/other_value.h"
+#include "program/scoped_variable.h"
 #include "protocol/rule_names.h"
 
 namespace gradmill::client {
 namespace {
 
-Words course(const Words& more = {}) {
+Words positional_args(const Words& more = {}) {
   Words words = {"host", "9000", "data", "3", "75", "24", "0.0001"};
   words.insert(words.end(), more.begin(), more.end());
   return words;
 }
 
-/// A positional form by batches.
+/// Returns a positional command line that uses a mini-batch optimiser.
 Words batches(const Words& more = {}) {
-  Words words = course({"--optimizer", "momentum"});
+  Words words = positional_args({"--optimizer", "momentum"});
   words.insert(words.end(), more.begin(), more.end());
   return words;
 }
 
-/// A positional form of a preset, in rounds.
+/// Returns a positional command line for round-based training with the `fast` preset.
 Words fast(const Words& more = {}) {
   Words words = {"host", "9000", "data", "62", "--preset", "fast"};
   words.insert(words.end(), more.begin(), more.end());
   return words;
 }
 
-Words verb(const Words& more = {}) {
+Words submit_args(const Words& more = {}) {
   Words words = {"job", "submit", "train", "--coordinator", "host:9000", "--data", "data"};
   words.insert(words.end(), more.begin(), more.end());
   return words;
@@ -50,13 +51,13 @@ void expect_preset(const TrainRequest& request, const Preset& preset) {
   EXPECT_EQ(request.rule, preset.rule);
   EXPECT_EQ(request.hidden, preset.hidden);
   EXPECT_EQ(request.server.optimizer, preset.server.optimizer);
-  EXPECT_EQ(request.server.eta, preset.server.eta);
+  EXPECT_EQ(request.server.learning_rate, preset.server.learning_rate);
   EXPECT_EQ(request.server.momentum, preset.server.momentum);
   EXPECT_EQ(request.standardize != engine::Standardize::kNo, preset.standardize);
 }
 
-TEST(Request, PositionalFormIsTheCourses) {
-  const TrainRequest request = read(course());
+TEST(Request, PositionalFormDefaultsToFullBatchGradientDescent) {
+  const TrainRequest request = read(positional_args());
   EXPECT_EQ(request.coordinator.text(), "host:9000");
   EXPECT_EQ(request.tables.at(0), "data");
   EXPECT_EQ(request.rounds, 3U);
@@ -68,7 +69,7 @@ TEST(Request, PositionalFormIsTheCourses) {
   EXPECT_EQ(rule.activation, ml::Activation::kRelu);
   EXPECT_EQ(rule.precision, ml::Precision::kFloat);
   EXPECT_EQ(rule.optimizer, ml::Optimizer::kGd);
-  EXPECT_EQ(rule.eta, 0.0001);
+  EXPECT_EQ(rule.learning_rate, 0.0001);
   EXPECT_EQ(rule.epochs, 75U);
   EXPECT_EQ(rule.steps_per_round, 0U);
   EXPECT_EQ(rule.batch_size, 0U);
@@ -78,11 +79,11 @@ TEST(Request, PositionalFormIsTheCourses) {
   EXPECT_EQ(rule.min_loss_change, 0.2);
   EXPECT_EQ(rule.seed, 1U);
   EXPECT_EQ(request.server.optimizer, ml::ServerOptimizer::kAverage);
-  EXPECT_EQ(request.server.eta, 1);
+  EXPECT_EQ(request.server.learning_rate, 1);
   EXPECT_EQ(request.server.momentum, 0);
 }
 
-TEST(Request, OptimizersByBatchesHaveDefaults) {
+TEST(Request, MiniBatchOptimizersHaveDefaults) {
   const TrainRequest request = read(batches());
   EXPECT_EQ(request.rule.optimizer, ml::Optimizer::kMomentum);
   EXPECT_EQ(request.rule.batch_size, 64U);
@@ -90,7 +91,7 @@ TEST(Request, OptimizersByBatchesHaveDefaults) {
   EXPECT_EQ(request.rule.schedule, ml::Schedule::kConstant);
 }
 
-TEST(Request, EveryOptionArrives) {
+TEST(Request, ParsesEveryOption) {
   const TrainRequest request = read(batches({"--batch-size=16",
                                              "--momentum=0.8",
                                              "--weight-decay=0.01",
@@ -113,33 +114,33 @@ TEST(Request, EveryOptionArrives) {
   EXPECT_EQ(request.rule.activation, ml::Activation::kSigmoid);
   EXPECT_EQ(request.rule.precision, ml::Precision::kDouble);
   EXPECT_EQ(request.server.optimizer, ml::ServerOptimizer::kMomentum);
-  EXPECT_EQ(request.server.eta, 0.7);
+  EXPECT_EQ(request.server.learning_rate, 0.7);
   EXPECT_EQ(request.server.momentum, 0.6);
-  EXPECT_EQ(request.standardize, engine::Standardize::kAsked);
+  EXPECT_EQ(request.standardize, engine::Standardize::kRequested);
   EXPECT_EQ(request.early_stop, 5U);
   EXPECT_EQ(request.rule.seed, 7U);
   EXPECT_EQ(request.job, "j");
 }
 
-TEST(Request, ValidatesAsOftenAsTheUserOrThePresetSays) {
-  EXPECT_EQ(read(course()).validate_every, 1U);
-  EXPECT_EQ(read(course({"--validate-every", "5"})).validate_every, 5U);
+TEST(Request, ValidationIntervalComesFromTheOptionOrThePreset) {
+  EXPECT_EQ(read(positional_args()).validate_every, 1U);
+  EXPECT_EQ(read(positional_args({"--validate-every", "5"})).validate_every, 5U);
   EXPECT_GT(read(fast()).validate_every, 1U);
   EXPECT_EQ(read(fast({"--validate-every", "1"})).validate_every, 1U);
 }
 
-TEST(Request, ServerOptimizersHaveDefaultsOfTheirOwn) {
-  const ml::ServerRule momentum = read(course({"--server-optimizer", "momentum"})).server;
-  EXPECT_EQ(momentum.eta, 1);
+TEST(Request, DefaultsDependOnTheServerOptimizer) {
+  const ml::ServerRule momentum = read(positional_args({"--server-optimizer", "momentum"})).server;
+  EXPECT_EQ(momentum.learning_rate, 1);
   EXPECT_EQ(momentum.momentum, 0.9);
-  const ml::ServerRule adam = read(course({"--server-optimizer", "adam"})).server;
-  EXPECT_EQ(adam.eta, 0.01);
+  const ml::ServerRule adam = read(positional_args({"--server-optimizer", "adam"})).server;
+  EXPECT_EQ(adam.learning_rate, 0.01);
   EXPECT_EQ(adam.momentum, 0.9);
-  EXPECT_EQ(read(course({"--server-eta", "0.5"})).server.eta, 0.5);
+  EXPECT_EQ(read(positional_args({"--server-learning-rate", "0.5"})).server.learning_rate, 0.5);
 }
 
 TEST(Request, HiddenUnitsAreAList) {
-  Words words = course();
+  Words words = positional_args();
   words[5] = "256,128,65536";
   EXPECT_EQ(read(words).hidden, (std::vector<std::uint32_t>{256, 128, 65'536}));
   std::string most = "1";
@@ -162,7 +163,7 @@ TEST(Request, HiddenUnitsAreAList) {
                                    std::string("2.5"),
                                    std::string(1'000'000, ',')}) {
     words[5] = wrong;
-    EXPECT_EQ(refusal(words).rfind("<h>: '", 0), 0U) << wrong.substr(0, 80);
+    EXPECT_EQ(parse_error(words).rfind("<h>: '", 0), 0U) << wrong.substr(0, 80);
   }
 }
 
@@ -172,105 +173,129 @@ TEST(Request, StepsOverrideThePositionalEpochs) {
   EXPECT_EQ(request.rule.epochs, 0U);
 }
 
-TEST(Request, FollowsTheRecipeUnlessItSpeaksOfRounds) {
-  EXPECT_TRUE(read(verb()).follows_recipe());
-  EXPECT_TRUE(read({"host", "9000", "data", "--preset", "fast"}).follows_recipe());
-  EXPECT_FALSE(read(verb({"--preset", "auto", "--epochs", "2"})).follows_recipe());
+TEST(Request, UsesTheDefaultRecipeWithoutRoundOptions) {
+  EXPECT_TRUE(read(submit_args()).uses_default_recipe());
+  EXPECT_TRUE(read({"host", "9000", "data", "--preset", "fast"}).uses_default_recipe());
+  EXPECT_FALSE(read(submit_args({"--preset", "auto", "--rounds", "2"})).uses_default_recipe());
+  EXPECT_FALSE(
+      read({"host", "9000", "data", "--preset", "fast", "--epochs=2"}).uses_default_recipe());
   const TrainRequest changed = read({"train", "--search", "a.csv", "b.csv", "--dropout", "0"});
   EXPECT_EQ(changed.rule.search, 32U);
   EXPECT_EQ(changed.tables, (Words{"a.csv", "b.csv"}));
   EXPECT_EQ(changed.given, (decltype(changed.given){"dropout", "search"}));
-  EXPECT_EQ(refusal({"train", "a.csv", "--search", "8", "--budget", "1min"}),
-            "--budget does not go with --search, whose number it would choose");
-  EXPECT_EQ(refusal(fast({"--search", "8"})), "--search does not go with a job of rounds");
+  EXPECT_EQ(parse_error({"train", "a.csv", "--search", "8", "--budget", "1min"}),
+            "--budget cannot be used with --search; both set the size of the search");
+  EXPECT_EQ(parse_error(fast({"--search", "8"})),
+            "--search cannot be used with round-based training");
 }
 
-TEST(Request, APresetNeedsNothingElse) {
+TEST(Request, ASingleHyperparameterAdjustsTheDefaultRecipe) {
+  for (const std::string name : {"epochs", "eta", "batch-size", "hidden", "weight-decay"}) {
+    const TrainRequest request = read({"train", "a.csv", "--" + name, "50"});
+    EXPECT_TRUE(request.uses_default_recipe()) << name;
+    EXPECT_EQ(request.rule.optimizer, ml::Optimizer::kAdam) << name;
+    EXPECT_EQ(request.given, (decltype(request.given){name}));
+  }
+  EXPECT_EQ(read(submit_args({"--epochs", "50"})).rule.epochs, 50U);
+  EXPECT_TRUE(read(submit_args({"--preset", "fast", "--epochs", "50"})).uses_default_recipe());
+}
+
+TEST(Request, ASingleRoundOptionAdjustsTheFastPreset) {
+  Preset preset = presets().front();
+  expect_preset(read(submit_args({"--early-stop", "5"})), preset);
+  preset.rounds = 100;
+  expect_preset(read(submit_args({"--rounds", "100"})), preset);
+}
+
+TEST(Request, APresetSuppliesAllHyperparameters) {
   for (const Preset& preset : presets()) {
     const std::string name(preset.name);
     expect_preset(read({"host", "9000", "data", std::to_string(preset.rounds), "--preset", name}),
                   preset);
-    expect_preset(read(verb({"--preset", name, "--rounds", std::to_string(preset.rounds)})),
+    expect_preset(read(submit_args({"--preset", name, "--rounds", std::to_string(preset.rounds)})),
                   preset);
   }
   EXPECT_EQ(read(fast()).standardize, engine::Standardize::kByPreset);
-  EXPECT_EQ(read(fast({"--standardize"})).standardize, engine::Standardize::kAsked);
+  EXPECT_EQ(read(fast({"--standardize"})).standardize, engine::Standardize::kRequested);
 }
 
 TEST(Request, HasAnOptionForEachHyperparameter) {
   for (const ml::Hyperparameter& one : ml::hyperparameters()) {
-    if (!one.fallback) {
-      continue;  // Those of the recipe, below.
+    if (!one.default_value) {
+      continue;  // The tests below cover those without a default.
     }
-    const std::string option = "--" + std::string(one.name);
+    const std::string option = ml::option_name(one.name);
     const std::string optimizer(name_of(one.optimizers.back()));
     const TrainRequest request =
-        read(course({"--optimizer", optimizer, option, one.range.whole ? "3" : "0.25"}));
-    EXPECT_EQ(one.in(request.rule), ml::other_value(one)) << option;
-    EXPECT_EQ(one.in(read(course({"--optimizer", optimizer})).rule), *one.fallback) << option;
-    EXPECT_EQ(refusal(course({"--optimizer", optimizer, option, "-1"})),
+        read(positional_args({"--optimizer", optimizer, option, one.range.whole ? "3" : "0.25"}));
+    EXPECT_EQ(one.get(request.rule), ml::other_value(one)) << option;
+    EXPECT_EQ(one.get(read(positional_args({"--optimizer", optimizer})).rule), *one.default_value)
+        << option;
+    EXPECT_EQ(parse_error(positional_args({"--optimizer", optimizer, option, "-1"})),
               option + ": '-1' is not " + one.range.in_words());
   }
 }
 
-TEST(Request, WhatTheUserSaysWinsOverThePreset) {
+TEST(Request, ExplicitOptionsOverrideThePreset) {
   const Preset& preset = presets().front();
   const TrainRequest positional = read({"host", "9000", "data", "7", "2", "--preset", "fast"});
   EXPECT_EQ(positional.rounds, 7U);
   EXPECT_EQ(positional.rule.epochs, 2U);
   EXPECT_EQ(positional.rule.steps_per_round, 0U);
   EXPECT_EQ(positional.hidden, preset.hidden);
-  EXPECT_EQ(positional.rule.eta, preset.rule.eta);
+  EXPECT_EQ(positional.rule.learning_rate, preset.rule.learning_rate);
   const TrainRequest options = read(fast({"--hidden=8",
-                                          "--eta=0.5",
+                                          "--learning-rate=0.5",
                                           "--steps-per-round=9",
                                           "--batch-size=3",
                                           "--schedule=cosine",
                                           "--label-smoothing=0",
                                           "--server-eta=0.9"}));
   EXPECT_EQ(options.hidden, std::vector<std::uint32_t>{8});
-  EXPECT_EQ(options.rule.eta, 0.5);
+  EXPECT_EQ(options.rule.learning_rate, 0.5);
   EXPECT_EQ(options.rule.steps_per_round, 9U);
   EXPECT_EQ(options.rule.epochs, 0U);
   EXPECT_EQ(options.rule.batch_size, 3U);
   EXPECT_EQ(options.rule.schedule, ml::Schedule::kCosine);
   EXPECT_EQ(options.rule.label_smoothing, 0);
   EXPECT_EQ(options.server.optimizer, preset.server.optimizer);
-  EXPECT_EQ(options.server.eta, 0.9);
+  EXPECT_EQ(options.server.learning_rate, 0.9);
   EXPECT_EQ(options.server.momentum, preset.server.momentum);
 }
 
-TEST(Request, OtherOptimizersThanThePresetsHaveTheirOwnDefaults) {
-  EXPECT_EQ(refusal(fast({"--optimizer", "adam"})),
-            "--optimizer adam needs --eta: that of the preset is for momentum");
-  EXPECT_EQ(read(fast({"--optimizer", "adam", "--eta", "0.01"})).rule.batch_size,
+TEST(Request, ChangingTheOptimizerDropsInapplicablePresetValues) {
+  EXPECT_EQ(parse_error(fast({"--optimizer", "adam"})),
+            "--optimizer adam requires --learning-rate: the preset's learning rate is tuned for "
+            "momentum");
+  EXPECT_EQ(read(fast({"--optimizer", "adam", "--learning-rate", "0.01"})).rule.batch_size,
             presets().front().rule.batch_size);
   const ml::TrainingRule gd =
-      read(fast({"--optimizer", "gd", "--eta", "0.0001", "--epochs", "3"})).rule;
+      read(fast({"--optimizer", "gd", "--learning-rate", "0.0001", "--epochs", "3"})).rule;
   EXPECT_EQ(gd.batch_size, 0U);
   EXPECT_EQ(gd.label_smoothing, 0);
   EXPECT_EQ(gd.schedule, ml::Schedule::kConstant);
   const ml::ServerRule server = read(fast({"--server-optimizer", "average"})).server;
-  EXPECT_EQ(server.eta, 1);
+  EXPECT_EQ(server.learning_rate, 1);
   EXPECT_EQ(server.momentum, 0);
 }
 
-TEST(Request, NamesWhatIsWrong) {
+TEST(Request, ErrorsNameTheInvalidArgument) {
   const std::vector<std::pair<Words, std::string>> wrong = {
-      {{"host", "9000"}, "<dir> is missing; see client --help"},
-      {{"host", "9000", "data", "3", "75", "24"}, "<eta> is missing; see client --help"},
-      {{"host", "9000", "data"}, "<rounds> is missing; see client --help"},
-      {verb({"--epochs", "2"}), "--rounds is missing; see client --help"},
-      {fast({"--optimizer", "gd"}), "--epochs is missing; see client --help"},
-      {course({"--optimizer", "lion"}), "--optimizer: 'lion' is not gd or sgd or momentum or adam"},
-      {course({"--preset", "best"}), "--preset: 'best' is not auto or fast or accurate"},
-      {course({"--activation", "gelu"}), "--activation: 'gelu'"},
-      {course({"--server-optimizer", "sgd"}), "--server-optimizer: 'sgd'"},
-      {course({"--server-eta", "0"}), "--server-eta: '0'"},
-      {course({"--early-stop", "0"}), "--early-stop: '0'"},
-      {course({"--validate-every", "0"}), "--validate-every: '0'"},
-      {course({"--validate-every", "2", "--early-stop", "3"}),
-       "--validate-every does not go with --early-stop"},
+      {{"host", "9000"}, "<dir> is required; see client --help"},
+      {{"host", "9000", "data", "3", "75", "24"}, "<eta> is required; see client --help"},
+      {{"host", "9000", "data"}, "<rounds> is required; see client --help"},
+      {submit_args({"--optimizer", "gd"}), "--rounds is required; see gradmill train --help"},
+      {fast({"--optimizer", "gd"}), "--epochs is required; see client --help"},
+      {positional_args({"--optimizer", "lion"}),
+       "--optimizer: 'lion' is not gd, sgd, momentum or adam"},
+      {positional_args({"--preset", "best"}), "--preset: 'best' is not auto, fast or accurate"},
+      {positional_args({"--activation", "gelu"}), "--activation: 'gelu'"},
+      {positional_args({"--server-optimizer", "sgd"}), "--server-optimizer: 'sgd'"},
+      {positional_args({"--server-learning-rate", "0"}), "--server-learning-rate: '0'"},
+      {positional_args({"--early-stop", "0"}), "--early-stop: '0'"},
+      {positional_args({"--validate-every", "0"}), "--validate-every: '0'"},
+      {positional_args({"--validate-every", "2", "--early-stop", "3"}),
+       "--validate-every cannot be used with --early-stop"},
       {batches({"--schedule", "linear"}), "--schedule: 'linear'"},
       {batches({"--batch-size", "0"}), "--batch-size: '0'"},
       {batches({"--batch-size", "1e3"}), "--batch-size: '1e3'"},
@@ -280,101 +305,141 @@ TEST(Request, NamesWhatIsWrong) {
       {batches({"--weight-decay", "-1"}), "--weight-decay: '-1'"},
       {batches({"--label-smoothing", "1"}), "--label-smoothing: '1'"},
       {fast({"--server-momentum", "1"}), "--server-momentum: '1'"},
-      {course({"--min-loss-change", "inf"}), "--min-loss-change: 'inf'"},
+      {positional_args({"--min-loss-change", "inf"}), "--min-loss-change: 'inf'"},
   };
   for (const auto& [words, message] : wrong) {
-    EXPECT_EQ(refusal(words).rfind(message, 0), 0U) << refusal(words) << "; wanted: " << message;
+    EXPECT_EQ(parse_error(words).rfind(message, 0), 0U)
+        << parse_error(words) << "; wanted: " << message;
   }
 }
 
-TEST(Request, NamesBothOptionsThatContradictEachOther) {
-  const std::string gd = " does not go with --optimizer gd (the default)";
+TEST(Request, ErrorsNameBothConflictingOptions) {
+  const std::string gd = " cannot be used with --optimizer gd (the default)";
   const std::vector<std::pair<Words, std::string>> wrong = {
-      {course({"--batch-size", "16"}), "--batch-size" + gd},
-      {course({"--steps-per-round", "5"}), "--steps-per-round" + gd},
-      {course({"--schedule", "cosine"}), "--schedule" + gd},
-      {course({"--momentum", "0.5"}), "--momentum" + gd},
-      {course({"--weight-decay", "0.1"}), "--weight-decay" + gd},
-      {course({"--label-smoothing", "0.1"}), "--label-smoothing" + gd},
+      {positional_args({"--batch-size", "16"}), "--batch-size" + gd},
+      {positional_args({"--steps-per-round", "5"}), "--steps-per-round" + gd},
+      {positional_args({"--schedule", "cosine"}), "--schedule" + gd},
+      {positional_args({"--momentum", "0.5"}), "--momentum" + gd},
+      {positional_args({"--weight-decay", "0.1"}), "--weight-decay" + gd},
+      {positional_args({"--label-smoothing", "0.1"}), "--label-smoothing" + gd},
       {fast({"--optimizer", "gd", "--batch-size", "1"}),
-       "--batch-size does not go with --optimizer gd"},
+       "--batch-size cannot be used with --optimizer gd"},
       {batches({"--min-loss-change", "0.2"}),
-       "--min-loss-change does not go with --optimizer momentum"},
+       "--min-loss-change cannot be used with --optimizer momentum"},
       {fast({"--min-loss-change", "0.2"}),
-       "--min-loss-change does not go with --optimizer momentum of the preset"},
-      {course({"--optimizer", "adam", "--momentum", "0.9"}),
-       "--momentum does not go with --optimizer adam"},
-      {course({"--server-momentum", "0.9"}),
-       "--server-momentum does not go with --server-optimizer average (the default)"},
+       "--min-loss-change cannot be used with --optimizer momentum (from the preset)"},
+      {positional_args({"--optimizer", "adam", "--momentum", "0.9"}),
+       "--momentum cannot be used with --optimizer adam"},
+      {positional_args({"--server-momentum", "0.9"}),
+       "--server-momentum cannot be used with --server-optimizer average (the default)"},
       {fast({"--epochs", "2", "--steps-per-round", "5"}),
-       "--steps-per-round does not go with --epochs"},
-      {course({"--rounds", "3"}), "--rounds: <rounds> is given too; leave out one of them"},
-      {course({"--eta", "3"}), "--eta: <eta> is given too; leave out one of them"},
-      {verb({"--preset", "fast", "--no-wait", "--output", "m"}),
-       "--output does not go with --no-wait"},
+       "--steps-per-round cannot be used with --epochs"},
+      {positional_args({"--rounds", "3"}),
+       "--rounds and <rounds> set the same value; use only one"},
+      {positional_args({"--learning-rate", "3"}),
+       "--learning-rate and <eta> set the same value; use only one"},
+      {submit_args({"--preset", "fast", "--no-wait", "--output", "m"}),
+       "--output cannot be used with --no-wait"},
   };
   for (const auto& [words, message] : wrong) {
-    EXPECT_EQ(refusal(words), message);
+    EXPECT_EQ(parse_error(words), message);
   }
 }
 
-TEST(Request, VerbFormIsThePositionalOne) {
-  const TrainRequest request = read(verb(
-      {"--rounds=3", "--epochs=75", "--hidden=24,12", "--eta=0.0001", "--id=follow", "--no-wait"}));
+TEST(Request, JobSubmitTrainMatchesThePositionalForm) {
+  const TrainRequest request = read(submit_args({"--rounds=3",
+                                                 "--epochs=75",
+                                                 "--hidden=24,12",
+                                                 "--learning-rate=0.0001",
+                                                 "--id=follow",
+                                                 "--no-wait"}));
   EXPECT_EQ(request.coordinator.text(), "host:9000");
   EXPECT_EQ(request.tables.at(0), "data");
   EXPECT_EQ(request.rounds, 3U);
   EXPECT_EQ(request.rule.epochs, 75U);
   EXPECT_EQ(request.hidden, (std::vector<std::uint32_t>{24, 12}));
-  EXPECT_EQ(request.rule.eta, 0.0001);
+  EXPECT_EQ(request.rule.learning_rate, 0.0001);
   EXPECT_EQ(request.job, "follow");
   EXPECT_FALSE(request.wait);
-  EXPECT_EQ(
-      refusal({"job", "submit"}),
-      "job submit: what kind of job is missing: train or predict; see client job submit --help");
-  EXPECT_EQ(refusal({"job", "submit", "train", "--coordinator", "h:1"}),
-            "--data is missing; see client job submit train --help");
+  EXPECT_EQ(parse_error({"job", "submit"}),
+            "job submit: a job type is required: train or predict; see gradmill job submit --help");
+  EXPECT_EQ(parse_error({"job", "submit", "train", "--coordinator", "h:1"}),
+            "--data is required; see gradmill job submit train --help");
 }
 
-TEST(Request, AQuorumIsANumberOrAShareOfTheShards) {
-  const TrainRequest count = read(course({"--quorum", "9", "--round-deadline", "250ms"}));
+TEST(Request, AQuorumIsAShardCountOrAFraction) {
+  const TrainRequest count = read(positional_args({"--quorum", "9", "--round-deadline", "250ms"}));
   EXPECT_EQ(count.quorum->shards, 9U);
   EXPECT_EQ(count.round_deadline.count(), 250);
-  const TrainRequest share = read(verb({"--preset=fast", "--quorum=0.8", "--round-deadline=2s"}));
+  const TrainRequest share =
+      read(submit_args({"--preset=fast", "--quorum=0.8", "--round-deadline=2s"}));
   EXPECT_EQ(share.quorum->shards, 0U);
   EXPECT_EQ(share.quorum->share, 0.8);
-  EXPECT_EQ(read(course({"--quorum", "1.0", "--round-deadline", "1s"})).quorum->share, 1.0);
-  EXPECT_FALSE(read(course()).quorum.has_value());
-  EXPECT_EQ(refusal(course({"--quorum", "9"})), "--quorum needs --round-deadline");
-  EXPECT_EQ(refusal(course({"--round-deadline", "9s"})), "--round-deadline needs --quorum");
+  EXPECT_EQ(read(positional_args({"--quorum", "1.0", "--round-deadline", "1s"})).quorum->share,
+            1.0);
+  EXPECT_FALSE(read(positional_args()).quorum.has_value());
+  EXPECT_EQ(parse_error(positional_args({"--quorum", "9"})), "--quorum requires --round-deadline");
+  EXPECT_EQ(parse_error(positional_args({"--round-deadline", "9s"})),
+            "--round-deadline requires --quorum");
   for (const char* const wrong : {"0", "-1", "0.0", "1.5", "nan", "x", "50001", "80%"}) {
-    EXPECT_EQ(refusal(course({"--quorum", wrong, "--round-deadline", "1s"})),
-              std::string("--quorum: '") + wrong +
-                  "' is not a number of shards, or a share of them such as 0.8");
+    EXPECT_EQ(
+        parse_error(positional_args({"--quorum", wrong, "--round-deadline", "1s"})),
+        std::string("--quorum: '") + wrong + "' is not a shard count or a fraction such as 0.8");
   }
   for (const char* const wrong : {"0ms", "10081min", "5", "-1s"}) {
-    const std::string refused = refusal(course({"--quorum", "1", "--round-deadline", wrong}));
+    const std::string refused =
+        parse_error(positional_args({"--quorum", "1", "--round-deadline", wrong}));
     EXPECT_EQ(refused.rfind(std::string("--round-deadline: '") + wrong + "' is not a duration", 0),
               0U)
         << refused;
   }
 }
 
-TEST(Request, TheClientTriesAgainForAMinuteUnlessTold) {
-  EXPECT_EQ(read(course()).reconnect_timeout.count(), 60'000);
-  EXPECT_EQ(read(course({"--reconnect-timeout", "0s"})).reconnect_timeout.count(), 0);
-  EXPECT_EQ(read(verb({"--preset=fast", "--reconnect-timeout=2min"})).reconnect_timeout.count(),
-            120'000);
+TEST(Request, ReconnectTimeoutDefaultsToOneMinute) {
+  EXPECT_EQ(read(positional_args()).reconnect_timeout.count(), 60'000);
+  EXPECT_EQ(read(positional_args({"--reconnect-timeout", "0s"})).reconnect_timeout.count(), 0);
+  EXPECT_EQ(
+      read(submit_args({"--preset=fast", "--reconnect-timeout=2min"})).reconnect_timeout.count(),
+      120'000);
 }
 
-TEST(Request, SaysHowTheJobSharesTheNodes) {
-  EXPECT_EQ(read(verb({"--preset=fast"})).priority, JobPriority{});
-  const JobPriority asked = read(verb({"--preset=fast", "--priority=-5", "--weight=7"})).priority;
+TEST(Request, ParsesPriorityAndWeight) {
+  EXPECT_EQ(read(submit_args({"--preset=fast"})).priority, JobPriority{});
+  const JobPriority asked =
+      read(submit_args({"--preset=fast", "--priority=-5", "--weight=7"})).priority;
   EXPECT_EQ(asked, (JobPriority{.level = -5, .weight = 7}));
-  EXPECT_EQ(refusal(verb({"--preset=fast", "--priority=101"})),
-            "--priority: '101' is not a whole number from -100 to 100");
-  EXPECT_EQ(refusal(verb({"--preset=fast", "--weight=0"})),
-            "--weight: '0' is not a whole number from 1 to 1000");
+  EXPECT_EQ(parse_error(submit_args({"--preset=fast", "--priority=101"})),
+            "--priority: '101' is not an integer from -100 to 100");
+  EXPECT_EQ(parse_error(submit_args({"--preset=fast", "--weight=0"})),
+            "--weight: '0' is not an integer from 1 to 1000");
+}
+
+TEST(Request, AcceptsAliasesOfRenamedOptions) {
+  for (const char* const option : {"--learning-rate", "--lr", "--eta"}) {
+    EXPECT_EQ(read({"train", "a.csv", option, "0.25"}).rule.learning_rate, 0.25) << option;
+    EXPECT_TRUE(parse_error({"train", "a.csv", option, "0"}).starts_with("--learning-rate: '0'"));
+  }
+  const TrainRequest current =
+      read(fast({"--server-learning-rate=0.5", "--lr-fan-in=9", "--dropout-anneal=0.25"}));
+  const TrainRequest old =
+      read(fast({"--server-eta=0.5", "--eta-inputs=9", "--dropout-fade=0.25"}));
+  EXPECT_EQ(current.rule, old.rule);
+  EXPECT_EQ(current.server.learning_rate, 0.5);
+  EXPECT_EQ(old.server.learning_rate, 0.5);
+}
+
+TEST(Request, TargetIsAnAliasOfLabel) {
+  EXPECT_EQ(read({"train", "a.csv", "--target", "price"}).columns.label, "price");
+  EXPECT_EQ(parse_error({"train", "a.csv", "--task=regression", "--targets=2", "--target=price"}),
+            "--targets cannot be used with --label");
+  EXPECT_EQ(parse_error({"train", "a.csv", "--targets", "price"}),
+            "--targets: 'price' is not a number of columns; did you mean '--target'?");
+}
+
+TEST(Request, ThreadsDefaultToOmpNumThreads) {
+  const program::ScopedVariable scoped("OMP_NUM_THREADS", "3");
+  EXPECT_EQ(read({"train", "a.csv"}).threads, 3);
+  EXPECT_EQ(read({"train", "a.csv", "--threads", "2"}).threads, 2);
 }
 
 }  // namespace

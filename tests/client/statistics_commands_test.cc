@@ -9,7 +9,7 @@
 
 #include "client/commands/commands.h"
 #include "client/fake_coordinator.h"
-#include "client/report/figures.h"
+#include "client/report/formatting.h"
 
 namespace gradmill::client {
 namespace {
@@ -53,20 +53,21 @@ class StatisticsCommands : public testing::Test {
   std::atomic<bool> interrupted_ = false;
 };
 
-TEST_F(StatisticsCommands, OfAJobAreATableOrAnObject) {
+TEST_F(StatisticsCommands, JobStatsPrintTableOrJson) {
   link_.statistics_of_job.state = wire::JobState::RUNNING;
   link_.statistics_of_job.kind = "prediction";
   link_.statistics_of_job.__set_tasks(queries());
   link_.summaries.emplace_back().job_id = "j";
   EXPECT_EQ(run({"job", "stats", "latest"}), 0);
   EXPECT_EQ(link_.calls, (std::vector<std::string>{"jobs 1", "job statistics j"}));
-  EXPECT_EQ(out_.str(),
-            "job j, running: 42 batches, 4200 rows in 4.00 s; 10.5 batches a second over all, 12.5 "
-            "over the last 10 s (1250.0 rows)\n"
-            "TIME        MEAN      SD      P50      P90      P95      P99\n"
-            "queue    1.20 ms  340 us  1.00 ms  2.00 ms  3.00 ms  4.00 ms\n"
-            "compute  1.25 us  100 ns   900 ns  2.00 us  3.00 us  4.00 us\n"
-            "total     500 ms    0 ns   500 ms   1.00 s   1.50 s    100 s\n");
+  EXPECT_EQ(
+      out_.str(),
+      "job j, running: 42 batches, 4200 rows in 4.00 s; 10.5 batches per second overall, 12.5 "
+      "over the last 10 s (1250.0 rows/s)\n"
+      "TIME        MEAN      SD      P50      P90      P95      P99\n"
+      "queue    1.20 ms  340 us  1.00 ms  2.00 ms  3.00 ms  4.00 ms\n"
+      "compute  1.25 us  100 ns   900 ns  2.00 us  3.00 us  4.00 us\n"
+      "total     500 ms    0 ns   500 ms   1.00 s   1.50 s    100 s\n");
   EXPECT_EQ(run({"job", "stats", "j", "--format", "json"}), 0);
   EXPECT_EQ(json().at("job_id"), "j");
   EXPECT_EQ(json().at("kind"), "prediction");
@@ -79,29 +80,29 @@ TEST_F(StatisticsCommands, OfAJobAreATableOrAnObject) {
   EXPECT_EQ(tasks.at("total_seconds").at("p99"), 100);
 }
 
-TEST_F(StatisticsCommands, OfAJobThatHasEndedHaveNoRateOfNow) {
+TEST_F(StatisticsCommands, EndedJobOmitsCurrentRate) {
   link_.statistics_of_job.state = wire::JobState::SUCCEEDED;
   link_.statistics_of_job.kind = "training";
   link_.statistics_of_job.__set_tasks(queries());
   EXPECT_EQ(run({"job", "stats", "j"}), 0);
-  EXPECT_EQ(out_.str().find("job j, succeeded: 42 tasks, 4200 rows in 4.00 s; 10.5 tasks a second "
-                            "over all\n"),
+  EXPECT_EQ(out_.str().find(
+                "job j, succeeded: 42 tasks, 4200 rows in 4.00 s; 10.5 tasks per second overall\n"),
             0U)
       << out_.str();
   link_.statistics_of_job.__isset.tasks = false;
   EXPECT_EQ(run({"job", "stats", "j"}), 0);
-  EXPECT_EQ(out_.str(), "job j, succeeded: - (no statistics were kept of it)\n");
+  EXPECT_EQ(out_.str(), "job j, succeeded: - (no statistics were recorded)\n");
   EXPECT_EQ(run({"job", "stats", "j", "--format", "json"}), 0);
   EXPECT_TRUE(json().at("tasks").is_null());
 }
 
-TEST_F(StatisticsCommands, OfAModelTellRequestsFromBatches) {
+TEST_F(StatisticsCommands, ModelStatsSeparateOnlineAndBatchPredictions) {
   link_.statistics_of_model.model = "m";
   link_.statistics_of_model.version = 3;
   link_.statistics_of_model.requests = queries();
   EXPECT_EQ(run({"model", "stats", "m@champion"}), 0);
   EXPECT_EQ(link_.calls, std::vector<std::string>{"model statistics m@champion"});
-  EXPECT_EQ(out_.str().find("model m@3, predictions at once: 42 requests, 4200 rows in "), 0U)
+  EXPECT_EQ(out_.str().find("model m@3, online predictions: 42 requests, 4200 rows in "), 0U)
       << out_.str();
   EXPECT_NE(out_.str().find("\nmodel m@3, prediction jobs: none so far\n"), std::string::npos)
       << out_.str();
@@ -112,7 +113,7 @@ TEST_F(StatisticsCommands, OfAModelTellRequestsFromBatches) {
   EXPECT_TRUE(json().at("batches").at("compute_seconds").at("p50").is_null());
 }
 
-TEST_F(StatisticsCommands, OfTheCoordinatorLeaveOutStatesWithoutAny) {
+TEST_F(StatisticsCommands, CoordinatorStatusOmitsZeroCounts) {
   link_.coordinator_status.version = "1.2";
   link_.coordinator_status.uptime_seconds = 7200;
   link_.coordinator_status.policy = "random";
@@ -122,16 +123,16 @@ TEST_F(StatisticsCommands, OfTheCoordinatorLeaveOutStatesWithoutAny) {
   link_.coordinator_status.nodes = {{"alive", 0}};
   EXPECT_EQ(run({"coordinator", "show"}), 0);
   EXPECT_EQ(out_.str(),
-            "version:       1.2\n"
-            "uptime:        2.0 h\n"
-            "policy:        random\n"
-            "epoch:         3\n"
-            "state folder:  1.5 MB\n"
-            "jobs:          2 running, 5 succeeded\n"
-            "nodes:         -\n");
+            "version:          1.2\n"
+            "uptime:           2.0 h\n"
+            "policy:           random\n"
+            "epoch:            3\n"
+            "state directory:  1.5 MB\n"
+            "jobs:             2 running, 5 succeeded\n"
+            "nodes:            -\n");
 }
 
-TEST(DurationText, HasAUnitThatSuits) {
+TEST(DurationText, ChoosesUnitByMagnitude) {
   EXPECT_EQ(duration_text(0), "0 ns");
   EXPECT_EQ(duration_text(17e-9), "17 ns");
   EXPECT_EQ(duration_text(999.4e-9), "999 ns");

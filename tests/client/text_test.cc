@@ -5,7 +5,7 @@
 #include <gtest/gtest.h>
 
 #include "base/utc_time.h"
-#include "client/report/figures.h"
+#include "client/report/formatting.h"
 #include "client/report/table.h"
 
 namespace gradmill::client {
@@ -29,7 +29,7 @@ TEST(Text, DurationsHaveUnits) {
   EXPECT_EQ(time_text(2 * 86'400.0), "2.0 d");
 }
 
-TEST(Text, TimesAreOfTheCalendar) {
+TEST(Text, FormatsTimestampsAsCalendarDates) {
   EXPECT_EQ(utc_time_text(0), "1970-01-01T00:00:00.000Z");
   EXPECT_EQ(utc_time_text(1'700'000'000'042), "2023-11-14T22:13:20.042Z");
   EXPECT_EQ(local_time_text(1'700'000'000'042).size(), 19U);

@@ -1,4 +1,4 @@
-// The client's connection, to a server that answers from a script.
+// Tests the Thrift channel against a real server with a scripted handler.
 #include "client/adapter/thrift_channel.h"
 
 #include <algorithm>
@@ -16,14 +16,14 @@
 
 #include "base/error.h"
 #include "client/link/lookups.h"
-#include "rpc/no_answer_in_time.h"
+#include "rpc/deadline_exceeded.h"
 #include "rpc/server.h"
 #include "wire/hello.h"
 
 namespace gradmill::client {
 namespace {
 
-/// Has jobs, tells of two at a time, and gets one more after each time.
+/// Lists jobs in pages of two, and inserts a new job after each page.
 class ScriptedHandler final : public wire::CoordinatorServiceNull {
  public:
   void hello(wire::HelloResponse& response, const wire::HelloRequest& request) override {
@@ -49,17 +49,17 @@ class ScriptedHandler final : public wire::CoordinatorServiceNull {
 
   void listNodes(wire::ListNodesResponse& /*response*/,
                  const wire::ListNodesRequest& /*request*/) override {
-    takes_no_end.wait(true);
+    blocked.wait(true);
   }
 
   std::atomic<int> submissions = 0;
-  std::atomic<bool> takes_no_end = false;  // to list nodes
+  std::atomic<bool> blocked = false;  // Blocks listNodes() while true.
 
  private:
   std::vector<std::string> jobs_ = {"e", "d", "c", "b", "a"};  // newest first
 };
 
-/// Makes one for each connection, as servers do: calls of two may run at a time.
+/// Creates a processor per connection, so that calls on different connections can overlap.
 class ScriptedProcessors final : public apache::thrift::TProcessorFactory {
  public:
   explicit ScriptedProcessors(std::shared_ptr<ScriptedHandler> handler)
@@ -79,8 +79,8 @@ class ThriftChannelTest : public testing::Test {
     rpc::ServerOptions options;
     options.name = "test";
     options.address = {"127.0.0.1", 0};
-    options.faults.answer = [this](std::string_view method) {
-      return (method == "hello" ? hellos_lost_ : answers_lost_)-- <= 0;
+    options.faults.respond = [this](std::string_view method) {
+      return (method == "hello" ? hellos_lost_ : responses_lost_)-- <= 0;
     };
     server_ =
         std::make_unique<rpc::Server>(options, std::make_shared<ScriptedProcessors>(handler_));
@@ -89,48 +89,49 @@ class ThriftChannelTest : public testing::Test {
   }
 
   const std::shared_ptr<ScriptedHandler> handler_ = std::make_shared<ScriptedHandler>();
-  std::atomic<int> answers_lost_ = 0;
+  std::atomic<int> responses_lost_ = 0;
   std::atomic<int> hellos_lost_ = 0;
   std::unique_ptr<rpc::Server> server_;
   std::unique_ptr<CallChannel> channel_;
   const std::unique_ptr<RetryTimer> timer_ = make_retry_timer();
 };
 
-TEST_F(ThriftChannelTest, AFirstCallWhoseAnswerIsLostIsMadeAgain) {
-  CoordinatorClient link(*channel_, *timer_, {.tell = [](const std::string&) {}});
-  answers_lost_ = 1;
+TEST_F(ThriftChannelTest, RetriesFirstCallAfterLostResponse) {
+  CoordinatorClient link(*channel_, *timer_, {.notify = [](const std::string&) {}});
+  responses_lost_ = 1;
   EXPECT_FALSE(channel_->reached());
   EXPECT_NO_THROW(link.call(&Service::submitJob));
   EXPECT_EQ(handler_->submissions, 2);
 }
 
-TEST_F(ThriftChannelTest, AFirstCallIsMadeAgainIfTheServerHangsUpAtOnce) {
-  std::vector<std::string> told;
+TEST_F(ThriftChannelTest, RetriesFirstCallAfterImmediateDisconnect) {
+  std::vector<std::string> messages;
   CoordinatorClient link(
-      *channel_, *timer_, {.tell = [&](const std::string& line) { told.push_back(line); }});
+      *channel_, *timer_, {.notify = [&](const std::string& line) { messages.push_back(line); }});
   hellos_lost_ = 2;
   EXPECT_NO_THROW(link.call(&Service::submitJob));
   EXPECT_EQ(handler_->submissions, 1);
-  ASSERT_FALSE(told.empty());
-  EXPECT_THAT(told.front(), testing::HasSubstr("closed the connection at once; trying for 60 s"));
+  ASSERT_FALSE(messages.empty());
+  EXPECT_THAT(messages.front(),
+              testing::HasSubstr("closed the connection immediately; retrying for up to 60 s"));
 }
 
-TEST_F(ThriftChannelTest, ACoordinatorThatTakesLongForACallIsAlive) {
-  handler_->takes_no_end = true;
+TEST_F(ThriftChannelTest, SlowCoordinatorPassesLivenessProbe) {
+  handler_->blocked = true;
   const auto list = [&](wire::CoordinatorServiceIf& service) {
     wire::ListNodesResponse response;
     service.listNodes(response, {});
   };
-  EXPECT_THROW(channel_->call(std::chrono::milliseconds(100), list), rpc::NoAnswerInTime);
+  EXPECT_THROW(channel_->call(std::chrono::milliseconds(100), list), rpc::DeadlineExceeded);
   EXPECT_TRUE(channel_->is_alive(std::chrono::seconds(5)));
-  handler_->takes_no_end = false;
-  handler_->takes_no_end.notify_all();
+  handler_->blocked = false;
+  handler_->blocked.notify_all();
   server_.reset();
   EXPECT_FALSE(channel_->is_alive(std::chrono::seconds(5)));
 }
 
-TEST_F(ThriftChannelTest, AJobThatComesWhileTheOthersAreListedMakesNoneAppearTwice) {
-  CoordinatorClient link(*channel_, *timer_, {.tell = [](const std::string&) {}});
+TEST_F(ThriftChannelTest, PaginationDeduplicatesAfterConcurrentInsert) {
+  CoordinatorClient link(*channel_, *timer_, {.notify = [](const std::string&) {}});
   std::vector<std::string> listed;
   for (const wire::JobSummary& job : find_jobs(link, 0)) {
     listed.push_back(job.job_id);

@@ -29,32 +29,32 @@ class TrainingCommandTest : public testing::Test {
  protected:
   TrainingCommandTest() {
     std::string name = (std::filesystem::temp_directory_path() / "gradmill-test-XXXXXX").string();
-    folder_ = ::mkdtemp(name.data());
+    directory_ = ::mkdtemp(name.data());
     write("train_1.txt", "0,7,0\n2,7,1\n");
     write("train_2.txt", "4,7,1\n");
     write("validate_1.txt", "1000,7,0\n");
     request_.coordinator = {"host", 1};
-    request_.tables = {folder_.string()};
+    request_.tables = {directory_.string()};
     request_.job = "j";
-    request_.columns.task = table::Task::kClassification;  // Which three rows do not tell.
+    request_.columns.task = table::Task::kClassification;  // Too few rows to infer the task.
     request_.rounds = 3;
     request_.hidden = {2};
-    request_.rule.eta = 0.1;
+    request_.rule.learning_rate = 0.1;
     request_.rule.epochs = 1;
     weights_ = make_blob(std::string(std::size_t{12} * sizeof(float), '\0'));
     link_.blobs[weights_.ref.digest] = weights_;
-    link_.answers = {ended(wire::JobState::SUCCEEDED, 3)};
+    link_.responses = {ended(wire::JobState::SUCCEEDED, 3)};
   }
-  ~TrainingCommandTest() override { std::filesystem::remove_all(folder_); }
+  ~TrainingCommandTest() override { std::filesystem::remove_all(directory_); }
   TrainingCommandTest(const TrainingCommandTest&) = delete;
   TrainingCommandTest& operator=(const TrainingCommandTest&) = delete;
 
   void write(const std::string& name, const std::string& content) const {
-    std::ofstream(folder_ / name, std::ios::binary) << content;
+    std::ofstream(directory_ / name, std::ios::binary) << content;
   }
-  std::string path(const std::string& name) const { return (folder_ / name).string(); }
+  std::string path(const std::string& name) const { return (directory_ / name).string(); }
 
-  /// A job that ended after `rounds` rounds, of errors 1/2, 1/3, ...
+  /// Returns a job that ended after `rounds` rounds, with validation errors 1/2, 1/3, ...
   wire::JobStatus ended(wire::JobState::type state, std::int32_t rounds) const {
     wire::JobStatus status;
     status.job_id = "j";
@@ -94,7 +94,7 @@ class TrainingCommandTest : public testing::Test {
     return formats::decode_model(read_file(path(name), 1 << 20), name);
   }
 
-  std::filesystem::path folder_;
+  std::filesystem::path directory_;
   TrainRequest request_;
   FakeCoordinator link_;
   Blob weights_;
@@ -120,19 +120,18 @@ TEST_F(TrainingCommandTest, TheWholeRecipeIsSubmitted) {
   EXPECT_EQ(out_.str(), "final validation error: 0.250000\n");
 }
 
-TEST_F(TrainingCommandTest, TargetsWhoseSquaresVanishOrOverflowAreRefused) {
+TEST_F(TrainingCommandTest, RejectsTargetsWhoseSquaresUnderflowOrOverflow) {
   request_.rule.objective = ml::Objective::kSquaredError;
   request_.columns.task = table::Task::kRegression;
-  request_.amounts = 2;
+  request_.target_count = 2;
   write("train_1.txt", "1,0,1e-200\n2,1e-300,0\n");
   write("train_2.txt", "1,1,-3e-200\n");
   write("validate_1.txt", "1,1,1\n");
-  EXPECT_EQ(refusal(),
-            "the largest target in column '3' is below 1e-100; give them in another unit");
+  EXPECT_EQ(refusal(), "the largest target in column '3' is below 1e-100; rescale the targets");
   write("train_2.txt", "1,1,-1.5e308\n");
   EXPECT_EQ(refusal(),
-            "column '3' has -1.5e+308 in row 3, and no target may be beyond 1e100; if that is a "
-            "code for a gap, take it out, else give the targets in another unit");
+            "column '3' has -1.5e+308 in row 3, but targets must not exceed 1e100 in magnitude; "
+            "remove the value if it marks missing data, or rescale the targets");
   write("train_2.txt", "1,1,0.5\n");
   EXPECT_EQ(refusal(), "accepted");
   write("train_1.txt", "1,0,0\n");
@@ -140,37 +139,37 @@ TEST_F(TrainingCommandTest, TargetsWhoseSquaresVanishOrOverflowAreRefused) {
   EXPECT_EQ(refusal(), "accepted") << "they are constant";
 }
 
-TEST_F(TrainingCommandTest, TellsWhatTheResultIsRegisteredAs) {
-  link_.answers.back().__set_registered("letters@2");
+TEST_F(TrainingCommandTest, ReportsRegisteredVersion) {
+  link_.responses.back().__set_registered("letters@2");
   EXPECT_EQ(run(), 0);
   EXPECT_NE(err_.str().find("\nregistered as letters@2\n"), std::string::npos) << err_.str();
   EXPECT_EQ(out_.str(), "final validation error: 0.250000\n");
 }
 
-// Who calls a folder as somebody else did would get the predictions of that one's model.
-TEST_F(TrainingCommandTest, TellsWhatTheNameOfTheModelAloneStandsFor) {
-  link_.answers.back().__set_registered("letters@2");
-  link_.answers.back().champion = 2;
+// Without the hint, a user who reuses a directory name would predict with someone else's model.
+TEST_F(TrainingCommandTest, ReportsWhenModelNameRefersToOlderVersion) {
+  link_.responses.back().__set_registered("letters@2");
+  link_.responses.back().champion = 2;
   EXPECT_EQ(run(), 0);
-  EXPECT_EQ(err_.str().find("alone"), std::string::npos) << err_.str();
+  EXPECT_EQ(err_.str().find("still refers to"), std::string::npos) << err_.str();
   err_.str("");
-  link_.answers.back().champion = 1;
+  link_.responses.back().champion = 1;
   EXPECT_EQ(run(), 0);
-  EXPECT_NE(err_.str().find("\nletters alone stands for version 1; this changes that if the new "
-                            "one is better: client model promote letters@2\n"),
+  EXPECT_NE(err_.str().find("\nletters still refers to version 1; to switch to the new version "
+                            "if it is better, run: gradmill model promote letters@2\n"),
             std::string::npos)
       << err_.str();
 }
 
-TEST_F(TrainingCommandTest, AdvisesACommandThatAShellTakesAsItIs) {
-  link_.answers.back().__set_registered("bob's $(sales)@2");
-  link_.answers.back().champion = 1;
+TEST_F(TrainingCommandTest, ShellQuotesSuggestedCommand) {
+  link_.responses.back().__set_registered("bob's $(sales)@2");
+  link_.responses.back().champion = 1;
   EXPECT_EQ(run(), 0);
-  EXPECT_NE(err_.str().find(R"(client model promote 'bob'\''s $(sales)@2')"), std::string::npos)
+  EXPECT_NE(err_.str().find(R"(gradmill model promote 'bob'\''s $(sales)@2')"), std::string::npos)
       << err_.str();
 }
 
-TEST_F(TrainingCommandTest, ReplacesNothingThatTheJobIsMadeFrom) {
+TEST_F(TrainingCommandTest, DoesNotOverwriteInputFiles) {
   request_.output = path("train_1.txt");
   EXPECT_THROW(static_cast<void>(run()), Error);
   request_.output = path("model.npz");
@@ -182,8 +181,8 @@ TEST_F(TrainingCommandTest, ReplacesNothingThatTheJobIsMadeFrom) {
   EXPECT_EQ(link_.submits, 0);
 }
 
-// The model took hours, and its disk is full, or its folder gone.
-TEST_F(TrainingCommandTest, AnOutputThatCannotBeWrittenCostsNothingElse) {
+// Hours of training must not be lost because one output file cannot be written.
+TEST_F(TrainingCommandTest, UnwritableOutputDoesNotAffectOtherOutputs) {
   request_.timing = path("gone/timing.csv");
   request_.output = path("model.npz");
   std::filesystem::create_directory(path("gone"));
@@ -194,30 +193,30 @@ TEST_F(TrainingCommandTest, AnOutputThatCannotBeWrittenCostsNothingElse) {
   EXPECT_NE(err_.str().find("gone/timing.csv"), std::string::npos) << err_.str();
 }
 
-TEST_F(TrainingCommandTest, TellsOfFilesWithTheSameRows) {
+TEST_F(TrainingCommandTest, WarnsAboutDuplicateFiles) {
   EXPECT_EQ(run(), 0);
   EXPECT_EQ(err_.str().find("same rows"), std::string::npos) << err_.str();
   std::filesystem::create_symlink(path("train_1.txt"), path("train_3.txt"));
   write("train_4.txt", "4,7,1\r\n");
   EXPECT_EQ(run(), 0);
-  EXPECT_NE(err_.str().find("warning: train_3.txt has the same rows as train_1.txt, so that they "
-                            "count twice; so it is with 1 more\n"),
+  EXPECT_NE(err_.str().find("warning: train_3.txt has the same rows as train_1.txt, so they "
+                            "count twice; other duplicate files: 1\n"),
             std::string::npos)
       << err_.str();
 }
 
-TEST_F(TrainingCommandTest, WhatTheCoordinatorWouldRefuseIsNeverSent) {
+TEST_F(TrainingCommandTest, ValidatesSpecificationBeforeSubmitting) {
   request_.hidden = {2, 2};
   request_.rule.activation = ml::Activation::kMlPy;
-  EXPECT_EQ(refusal(), "activation ml-py is for one hidden layer");
+  EXPECT_EQ(refusal(), "activation ml-py requires exactly one hidden layer");
   request_.rule.activation = ml::Activation::kRelu;
   request_.hidden = {20'000, 20'000};
   EXPECT_NE(refusal().find("more than 100000000 parameters"), std::string::npos);
 }
 
-TEST_F(TrainingCommandTest, StandardizationIsOfTheTrainingShardsAlone) {
+TEST_F(TrainingCommandTest, StandardizationUsesOnlyTrainingShards) {
   for (const engine::Standardize standardize :
-       {engine::Standardize::kByPreset, engine::Standardize::kAsked}) {
+       {engine::Standardize::kByPreset, engine::Standardize::kRequested}) {
     request_.standardize = standardize;
     EXPECT_EQ(run(), 0);
     const ml::Standardization& found = link_.specification.training().rule.standardization;
@@ -226,8 +225,8 @@ TEST_F(TrainingCommandTest, StandardizationIsOfTheTrainingShardsAlone) {
   }
 }
 
-TEST_F(TrainingCommandTest, AModelBringsItsStandardization) {
-  request_.standardize = engine::Standardize::kAsked;
+TEST_F(TrainingCommandTest, WarmStartReusesStandardization) {
+  request_.standardize = engine::Standardize::kRequested;
   request_.output = path("with.safetensors");
   EXPECT_EQ(run(), 0);
   const ml::Standardization used = link_.specification.training().rule.standardization;
@@ -238,11 +237,12 @@ TEST_F(TrainingCommandTest, AModelBringsItsStandardization) {
   EXPECT_TRUE(model("without.safetensors").standardization.empty());
   request_.output.clear();
 
-  // Other data, so that it is the model's and not a new one.
+  // Change the data, so that recomputed statistics would differ from the model's.
   write("train_2.txt", "400,7,1\n");
   request_.init_from = path("with.safetensors");
-  for (const engine::Standardize standardize :
-       {engine::Standardize::kNo, engine::Standardize::kByPreset, engine::Standardize::kAsked}) {
+  for (const engine::Standardize standardize : {engine::Standardize::kNo,
+                                                engine::Standardize::kByPreset,
+                                                engine::Standardize::kRequested}) {
     request_.standardize = standardize;
     EXPECT_EQ(run(), 0);
     EXPECT_EQ(link_.specification.training().rule.standardization, used);
@@ -256,18 +256,18 @@ TEST_F(TrainingCommandTest, AModelBringsItsStandardization) {
     EXPECT_TRUE(link_.specification.training().rule.standardization.empty());
   }
   link_.submits = 0;
-  request_.standardize = engine::Standardize::kAsked;
+  request_.standardize = engine::Standardize::kRequested;
   EXPECT_EQ(refusal(),
-            "--standardize does not go with --init-from " + path("without.safetensors") +
-                ": that model was trained without");
+            "--standardize cannot be used with --init-from " + path("without.safetensors") +
+                ": that model was trained without standardization");
 }
 
-TEST_F(TrainingCommandTest, OutputOfAnEarlyStopIsTheBestRounds) {
+TEST_F(TrainingCommandTest, EarlyStoppingSavesBestRound) {
   request_.early_stop = 1;
   request_.output = path("m.safetensors");
   wire::JobStatus status = ended(wire::JobState::SUCCEEDED, 3);
   status.__set_best_round(2);
-  link_.answers = {status};
+  link_.responses = {status};
   EXPECT_EQ(run(), 0);
   const auto metadata = model("m.safetensors").metadata;
   EXPECT_EQ(metadata.at("round"), "2");
@@ -275,39 +275,39 @@ TEST_F(TrainingCommandTest, OutputOfAnEarlyStopIsTheBestRounds) {
   EXPECT_EQ(out_.str(), "best round: 2\nfinal validation error: 0.333333\n");
 }
 
-TEST_F(TrainingCommandTest, AFailedJobLeavesItsLastGoodWeights) {
+TEST_F(TrainingCommandTest, FailedJobSavesLastGoodWeights) {
   request_.output = path("m.safetensors");
-  link_.answers = {ended(wire::JobState::FAILED, 2)};
+  link_.responses = {ended(wire::JobState::FAILED, 2)};
   EXPECT_EQ(run(), 1);
   EXPECT_EQ(out_.str(), "");
-  EXPECT_TRUE(
-      err_.str().ends_with("client: job j failed: the end\nclient: the weights of round 2 are in " +
-                           path("m.safetensors") + '\n'))
+  EXPECT_TRUE(err_.str().ends_with(
+      "gradmill: job j failed: the end\ngradmill: the weights of round 2 were saved to " +
+      path("m.safetensors") + '\n'))
       << err_.str();
   EXPECT_EQ(model("m.safetensors").metadata.at("round"), "2");
   EXPECT_EQ(model("m.safetensors").parameters, *weights_.bytes);
 }
 
-TEST_F(TrainingCommandTest, AFailedJobReplacesNoModel) {
+TEST_F(TrainingCommandTest, FailedJobDoesNotOverwriteModel) {
   request_.output = path("m.safetensors");
   EXPECT_EQ(run(), 0);
   weights_ = make_blob(std::string(weights_.ref.bytes, '\1'));
   link_.blobs[weights_.ref.digest] = weights_;
-  link_.answers = {ended(wire::JobState::FAILED, 2)};
+  link_.responses = {ended(wire::JobState::FAILED, 2)};
   EXPECT_EQ(run(), 1);
   EXPECT_NE(model("m.safetensors").parameters, *weights_.bytes);
   EXPECT_EQ(model("m.partial.safetensors").parameters, *weights_.bytes);
-  EXPECT_TRUE(err_.str().ends_with(" are in " + path("m.partial.safetensors") + '\n'))
+  EXPECT_TRUE(err_.str().ends_with(" were saved to " + path("m.partial.safetensors") + '\n'))
       << err_.str();
 }
 
 TEST_F(TrainingCommandTest, AFailedJobWithoutWeightsLeavesNoFile) {
   request_.output = path("m.safetensors");
-  link_.answers = {ended(wire::JobState::FAILED, 0)};
+  link_.responses = {ended(wire::JobState::FAILED, 0)};
   EXPECT_EQ(run(), 1);
   EXPECT_FALSE(std::filesystem::exists(path("m.safetensors")));
-  link_.answers = {ended(wire::JobState::FAILED, 1)};
-  link_.answers.front().parameters_sha256 = wire::to_wire(sha256("gone"));
+  link_.responses = {ended(wire::JobState::FAILED, 1)};
+  link_.responses.front().parameters_sha256 = wire::to_wire(sha256("gone"));
   EXPECT_EQ(run(), 1);
   EXPECT_FALSE(std::filesystem::exists(path("m.safetensors")));
   EXPECT_NE(err_.str().find("the weights of round 1 could not be saved: the blob is gone"),
@@ -318,7 +318,7 @@ TEST_F(TrainingCommandTest, AFailedJobWithoutWeightsLeavesNoFile) {
 TEST_F(TrainingCommandTest, JobFollowShowsTheSameResult) {
   wire::JobStatus status = ended(wire::JobState::SUCCEEDED, 3);
   status.__set_best_round(1);
-  link_.answers = {status};
+  link_.responses = {status};
   FollowJobRequest request;
   request.job = "j";
   request.format = Format::kJson;
@@ -328,11 +328,11 @@ TEST_F(TrainingCommandTest, JobFollowShowsTheSameResult) {
   EXPECT_EQ(result.at("validation_error"), 0.5);
 }
 
-TEST_F(TrainingCommandTest, SeveralRoundsComeInOneAnswer) {
+TEST_F(TrainingCommandTest, ReceivesSeveralRoundsPerResponse) {
   wire::JobStatus running = ended(wire::JobState::SUCCEEDED, 2);
   running.state = wire::JobState::RUNNING;
   running.revision = 5;
-  link_.answers = {running, ended(wire::JobState::SUCCEEDED, 3)};
+  link_.responses = {running, ended(wire::JobState::SUCCEEDED, 3)};
   EXPECT_EQ(run(), 0);
   ASSERT_EQ(link_.queries.size(), 3U);
   EXPECT_EQ(link_.queries[1].revision, 5);
@@ -350,7 +350,7 @@ TEST_F(TrainingCommandTest, WithoutWaitTheJobIsOnlySubmitted) {
   EXPECT_EQ(nlohmann::json::parse(out_.str()).at("job_id"), "j");
 }
 
-TEST_F(TrainingCommandTest, AQuorumIsOfTheShards) {
+TEST_F(TrainingCommandTest, ConvertsQuorumToShardCount) {
   request_.round_deadline = std::chrono::milliseconds(250);
   for (const auto& [quorum, shards] : {std::pair(engine::Quorum{.shards = 1}, 1U),
                                        std::pair(engine::Quorum{.shards = 2}, 2U),
@@ -368,15 +368,14 @@ TEST_F(TrainingCommandTest, AQuorumIsOfTheShards) {
   EXPECT_EQ(refusal(), "--quorum: 3 is more than the 2 training shards");
 }
 
-TEST_F(TrainingCommandTest, NoJobIsCalledLatestOrAll) {
+TEST_F(TrainingCommandTest, RejectsReservedJobIds) {
   for (const char* const id : {"latest", "all"}) {
     request_.job = id;
-    EXPECT_EQ(refusal(),
-              std::string("a job cannot be called '") + id + "', which stands for other jobs");
+    EXPECT_EQ(refusal(), std::string("the job id '") + id + "' is reserved");
   }
 }
 
-TEST_F(TrainingCommandTest, ALostAnswerLeavesTheIdOfTheJob) {
+TEST_F(TrainingCommandTest, LostSubmitResponseReportsJobId) {
   link_.loses_submission = true;
   for (const bool reached : {false, true}) {
     link_.is_reached = reached;
@@ -385,9 +384,9 @@ TEST_F(TrainingCommandTest, ALostAnswerLeavesTheIdOfTheJob) {
       FAIL() << "the job was submitted";
     } catch (const Error& error) {
       EXPECT_EQ(error.code(), ErrorCode::kUnreachable);
-      EXPECT_EQ(
-          std::string(error.what()),
-          reached ? "no answer; it may have taken the job: see client job show j" : "no answer");
+      EXPECT_EQ(std::string(error.what()),
+                reached ? "no answer; the job may have been accepted: see gradmill job show j"
+                        : "no answer");
     }
   }
 }
@@ -400,12 +399,12 @@ TEST_F(TrainingCommandTest, AJobThatTheCoordinatorForgotIsNotFound) {
   } catch (const Error& error) {
     EXPECT_EQ(error.code(), ErrorCode::kNotFound);
     EXPECT_EQ(std::string(error.what()),
-              "job j is gone: deleted, beyond the coordinator's --keep-jobs, or the one at host:1 "
-              "was started anew without its state");
+              "job j no longer exists: it was deleted or expired (--keep-jobs), or the "
+              "coordinator at host:1 restarted without its state");
   }
 }
 
-TEST_F(TrainingCommandTest, AJobThatHasLeftTheHistoryIsFoundByItsVersion) {
+TEST_F(TrainingCommandTest, ExpiredJobErrorNamesRegisteredVersion) {
   static_cast<void>(run());
   link_.gone = true;
   wire::ModelSummary& version = link_.all_models.emplace_back();
@@ -413,49 +412,50 @@ TEST_F(TrainingCommandTest, AJobThatHasLeftTheHistoryIsFoundByItsVersion) {
   version.version = 3;
   version.job_id = "j";
   const auto follow = [&] { static_cast<void>(run()); };
-  EXPECT_THAT(follow, testing::ThrowsMessage<Error>(testing::HasSubstr("started anew")))
+  EXPECT_THAT(follow, testing::ThrowsMessage<Error>(testing::HasSubstr("restarted without")))
       << "another job had the id";
   link_.model_details.job_digest = wire::to_wire(job_digest(link_.specification));
   EXPECT_THAT(follow, testing::ThrowsMessage<Error>(testing::HasSubstr("model export m@3")));
 }
 
-TEST_F(TrainingCommandTest, AllTriesOfASubmissionAreOneCall) {
+TEST_F(TrainingCommandTest, SubmitRetriesShareIdempotencyKey) {
   static_cast<void>(run());
   ASSERT_GT(link_.submits, 1);
   EXPECT_THAT(link_.submission_calls, testing::ElementsAre(testing::Not("")));
 }
 
-TEST_F(TrainingCommandTest, ALostCoordinatorLeavesTheIdOfTheJob) {
+TEST_F(TrainingCommandTest, ConnectionLossReportsJobId) {
   link_.is_lost = true;
   try {
     static_cast<void>(run());
     FAIL() << "the job was followed";
   } catch (const Error& error) {
     EXPECT_EQ(error.code(), ErrorCode::kUnreachable);
-    EXPECT_EQ(
-        std::string(error.what()),
-        "connection refused; the coordinator has job j, which goes on once it runs: client job "
-        "follow j");
+    EXPECT_EQ(std::string(error.what()),
+              "connection refused; job j was accepted and continues when the coordinator is back: "
+              "gradmill job "
+              "follow j");
   }
 }
 
-TEST_F(TrainingCommandTest, NoFailureAfterTheSubmissionLooksLikeARefusal) {
+TEST_F(TrainingCommandTest, ErrorsAfterSubmissionStateThatJobWasAccepted) {
   for (const ErrorCode code : {ErrorCode::kUnavailable, ErrorCode::kFailed}) {
     link_.before_end = [&] { throw Error(code, "the coordinator is stopping"); };
     try {
       static_cast<void>(run());
       FAIL() << "the job was followed";
     } catch (const Error& error) {
-      EXPECT_NE(std::string(error.what()).find("has job j"), std::string::npos) << error.what();
+      EXPECT_NE(std::string(error.what()).find("job j was accepted"), std::string::npos)
+          << error.what();
     }
   }
   request_.wait = false;
   out_.setstate(std::ios::badbit);
   static_cast<void>(run());
-  EXPECT_NE(err_.str().find("has job j"), std::string::npos) << err_.str();
+  EXPECT_NE(err_.str().find("job j was accepted"), std::string::npos) << err_.str();
 }
 
-TEST_F(TrainingCommandTest, SaysWhereTheModelIsWhenInterruptedWhileFetchingIt) {
+TEST_F(TrainingCommandTest, InterruptedDownloadExplainsHowToFetchModel) {
   request_.output = path("model.safetensors");
   link_.before_fetch = [&] {
     interrupted_ = true;
@@ -465,11 +465,11 @@ TEST_F(TrainingCommandTest, SaysWhereTheModelIsWhenInterruptedWhileFetchingIt) {
               testing::ThrowsMessage<Error>(testing::HasSubstr("job output j --output FILE")));
 }
 
-TEST_F(TrainingCommandTest, LeavesAJobThatGoesOn) {
+TEST_F(TrainingCommandTest, InterruptDetachesFromRunningJob) {
   interrupted_ = true;
   EXPECT_EQ(run(), 130);
   EXPECT_EQ(out_.str(), "");
-  EXPECT_NE(err_.str().find("client job follow j --coordinator host:1"), std::string::npos);
+  EXPECT_NE(err_.str().find("gradmill job follow j --coordinator host:1"), std::string::npos);
 }
 
 }  // namespace

@@ -141,13 +141,14 @@ TEST_F(BlobInboxTest, RefusesWhatUnfinishedOnesLeaveNoRoomFor) {
   inbox_.take_room(40 * kMebibyte);
   EXPECT_EQ(refusal([&] { inbox_.take_room(24 * kMebibyte); }), "") << "the blob makes room";
   EXPECT_THAT(refusal([&] { inbox_.take_room(1); }),
-              HasSubstr("(the node's --cache-bytes), unfinished ones use 67108864"));
+              HasSubstr("(the node's --cache-bytes), incomplete uploads use 67108864"));
   const Blob small = make_blob("x");
   inbox_.put(kJob, small);
   EXPECT_TRUE(inbox_.find(small.ref.digest)) << "what comes along with an offer waits for nobody";
   inbox_.give_room_back(24 * kMebibyte);
   EXPECT_EQ(refusal([&] { inbox_.take_room(24 * kMebibyte); }), "") << "as soon as there is room";
-  EXPECT_THAT(refusal([&] { inbox_.take_room(~std::uint64_t{0}); }), HasSubstr("no room for"))
+  EXPECT_THAT(refusal([&] { inbox_.take_room(~std::uint64_t{0}); }),
+              HasSubstr("not enough cache space for"))
       << "sums do not wrap";
 }
 

@@ -151,9 +151,8 @@ TEST(ModelCache, RefusesAModelThatWouldPushOutAllOthers) {
   } catch (const Error& error) {
     EXPECT_EQ(error.code(), ErrorCode::kInvalidInput);
     EXPECT_EQ(error.what(),
-              "the model takes " + std::to_string(bytes) +
-                  " bytes; the node keeps models of at most " + std::to_string(bytes - 1) +
-                  " (its --model-cache-bytes)");
+              "the model needs " + std::to_string(bytes) + " bytes; the node's limit is " +
+                  std::to_string(bytes - 1) + " (its --model-cache-bytes)");
   }
 }
 
@@ -173,7 +172,8 @@ TEST(ModelCache, KeepsTheWorkspacesOfFewModels) {
 
 TEST(ModelCache, RefusesWhatIsNoModel) {
   EXPECT_NE(refusal_of("nonsense"), "taken");
-  EXPECT_NE(refusal_of(*model_file(1, "").bytes).find("which activation"), std::string::npos);
+  EXPECT_NE(refusal_of(*model_file(1, "").bytes).find("does not specify an activation"),
+            std::string::npos);
   EXPECT_NE(refusal_of(*model_file(1, "swish").bytes).find("activation 'swish'"),
             std::string::npos);
   const std::string whole = *model_file(1).bytes;

@@ -109,7 +109,7 @@ TEST_F(ThriftJoinLinkTest, ARefusalIsNoError) {
 
 TEST_F(ThriftJoinLinkTest, ErrorsNameTheCoordinator) {
   script_.response.accepted = true;
-  EXPECT_THAT(error(ErrorCode::kUnreachable), testing::HasSubstr("without an id"));
+  EXPECT_THAT(error(ErrorCode::kUnreachable), testing::HasSubstr("sent no coordinator id"));
   script_.invalid = true;
   EXPECT_THAT(error(ErrorCode::kInvalidInput), testing::HasSubstr("no such port"));
   script_.role = wire::Role::NODE;
@@ -117,7 +117,7 @@ TEST_F(ThriftJoinLinkTest, ErrorsNameTheCoordinator) {
               testing::HasSubstr("is a compute node, not a coordinator"));
   script_.role = wire::Role::COORDINATOR;
   script_.version += 1;
-  EXPECT_THAT(error(ErrorCode::kInvalidInput), testing::HasSubstr("speaks protocol version"));
+  EXPECT_THAT(error(ErrorCode::kInvalidInput), testing::HasSubstr("uses protocol version"));
   static_cast<void>(server_.stop());
   EXPECT_THAT(error(ErrorCode::kUnreachable), testing::HasSubstr("connection refused"));
 }

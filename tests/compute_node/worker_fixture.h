@@ -34,7 +34,7 @@ class WorkerTest : public testing::Test {
     shard.values = values;
     shard_ = make_blob(formats::encode_shard(shard));
     rule_.topology.units = {2, 3, 2};
-    rule_.eta = 0.01;
+    rule_.learning_rate = 0.01;
     rule_.epochs = 3;
     weights_ = make_blob(ml::initial_parameter_bytes(rule_));
     formats::ModelFile model;

@@ -18,7 +18,7 @@ using std::chrono::seconds;
 
 TEST(PreparedShard, IsMadeWithoutACopyOfTheFeatures) {
   ml::Shard shard;
-  shard.rows = table::has_plain_allocator() ? 100'000 : 1000;
+  shard.rows = table::uses_glibc_allocator() ? 100'000 : 1000;
   shard.features = 80;  // The kernels pad such rows with nothing.
   shard.classes = 1;
   shard.values = std::vector<float>(std::size_t{shard.rows} * shard.features, 0.25F);
@@ -30,7 +30,7 @@ TEST(PreparedShard, IsMadeWithoutACopyOfTheFeatures) {
     rule.optimizer = optimizer;
     const double peak =
         table::peak_memory_of([&] { EXPECT_NE(prepare_shard(blob, rule), nullptr); });
-    if (table::has_plain_allocator()) {
+    if (table::uses_glibc_allocator()) {
       EXPECT_LT(peak, 1.4 * static_cast<double>(blob.size()));
     }
   }
@@ -533,7 +533,7 @@ TEST_F(WorkerTest, AShardThatDoesNotSuitIsAFailureWithAReason) {
 TEST_F(WorkerTest, ALossThatBecomesInfiniteIsNoFailure) {
   Worker worker({}, load(0));
   TaskRequest wild = request(1);
-  wild.rule.eta = 1e37;
+  wild.rule.learning_rate = 1e37;
   wild.rule.epochs = 5;
   EXPECT_EQ(run(worker, wild).state, TaskState::kDiverged);
   wild.task.offer = 2;
@@ -543,7 +543,7 @@ TEST_F(WorkerTest, ALossThatBecomesInfiniteIsNoFailure) {
   const std::vector<float> ones(ml::parameter_count(rule_.topology), 1);
   wild.weights_blob = make_blob(ml::bytes_from<float>(ones));
   wild.weights = wild.weights_blob->ref;
-  wild.rule.eta = 3e38;
+  wild.rule.learning_rate = 3e38;
   wild.rule.epochs = 1;
   EXPECT_EQ(run(worker, wild).state, TaskState::kDiverged);
 }
@@ -560,7 +560,7 @@ TEST(SampleCacheTest, KeepsShardsApartThatAreLaidOutDifferently) {
   ml::TrainingRule precise = plain;
   precise.precision = ml::Precision::kDouble;
   ml::TrainingRule faster = plain;
-  faster.eta = 3;
+  faster.learning_rate = 3;
   const auto prepared = prepare_shard(*blob.bytes, plain);
   cache.put(blob.ref.digest, plain, prepared);
   EXPECT_EQ(cache.find(blob.ref.digest, faster), prepared);

@@ -1,18 +1,18 @@
 #!/usr/bin/env python3
-"""Writes golden_losses.txt: training runs by NumPy, which tests/ml/golden_losses_test.cc repeats.
+"""Generates golden_losses.txt: NumPy training runs that tests/ml/golden_losses_test.cc reproduces.
 
-An independent implementation of the training rule, in matrices and double precision; the shards are
-made by formula, so that both sides have them. Run by hand after a change of the rule:
+This is an independent double-precision implementation of gradient descent. The data comes from a
+formula so that the C++ test can generate the same rows. Rerun after changing the update rule:
     python3 tests/data/make_golden_losses.py > tests/data/golden_losses.txt
 
-A case in the file: `case ACTIVATION ETA EPOCHS ROWS UNITS...`, then `losses` with the summed
-cross-entropy before each step, then `parameters` in the order of the flat block (per layer the
-weight [out, in], then the bias) after the last step.
+Each case has three lines: `case ACTIVATION LEARNING_RATE EPOCHS ROWS UNITS...`; `losses`, the summed
+cross-entropy before each step; and `parameters`, the final flat parameter vector (for each layer,
+the weights [out, in] followed by the bias).
 """
 
 import numpy as np
 
-# The usual initial weights are so small that a few steps would hardly train.
+# The default initial weights are too small for a few steps to change the loss noticeably.
 START_SCALE = 50.0
 
 CASES = [
@@ -24,7 +24,7 @@ CASES = [
 
 
 def made_shard(rows, features, classes):
-    """Features 0..9 and labels that depend on them."""
+    """Returns integer features from 0 to 9 and labels derived from them."""
     row = np.arange(rows)[:, None]
     column = np.arange(features)[None, :]
     x = (row * 7 + column * 3 + row * column) % 10
@@ -32,7 +32,7 @@ def made_shard(rows, features, classes):
 
 
 def initial_layers(units):
-    """Per layer a matrix [1 + in, out], biases in row 0; the last layer is drawn first."""
+    """Returns a [1 + in, out] matrix per layer, with biases in row 0. Draws the last layer first."""
     random = np.random.RandomState(1)
     layers = [START_SCALE * random.uniform(-0.01, 0.01, (units[n] + 1, units[n + 1]))
               for n in reversed(range(len(units) - 1))]
@@ -44,7 +44,7 @@ def with_ones(x):
 
 
 def step(layers, x, onehot, activation, eta):
-    """The loss of `layers`, and the layers after one step."""
+    """Takes one gradient step. Returns the loss before the step and the updated layers."""
     inputs, sums = [with_ones(x)], []
     for layer in layers:
         sums.append(inputs[-1] @ layer)

@@ -1,4 +1,4 @@
-// The choice of the decimal sign, on many kinds of columns of which the truth is known.
+// Tests decimal separator resolution on many generated columns with known values.
 #include <algorithm>
 #include <cmath>
 #include <cstddef>
@@ -11,7 +11,7 @@
 
 #include <gtest/gtest.h>
 
-#include "engine/decimal_choice.h"
+#include "engine/decimal_separator.h"
 #include "table/read_table.h"
 #include "table/schema.h"
 
@@ -19,28 +19,28 @@ namespace gradmill::engine {
 namespace {
 
 #ifdef __SANITIZE_ADDRESS__
-constexpr std::size_t kColumnStride = 7;  // Each takes ten times as long.
+constexpr std::size_t kColumnStride = 7;  // Each column takes ten times as long under ASan.
 #else
 constexpr std::size_t kColumnStride = 1;
 #endif
 
-/// How the numbers of a column are drawn, and written.
+/// The distribution and formatting of a generated column.
 struct SweptColumn {
   double median = 1;
-  double spread = 1;  ///< Of the decimal logarithm.
-  double zeros = 0;   ///< Their share.
+  double spread = 1;  ///< Standard deviation of the base-10 logarithm.
+  double zeros = 0;   ///< Fraction of values that are zero.
   bool is_whole = false;
   char decimal = '.';
   char delimiter = ',';
 
-  /// In thousandths.
+  /// Draws a random value, in thousandths.
   [[nodiscard]] std::int64_t draw(std::mt19937& random) const {
     const auto share = [&] { return static_cast<double>(random()) / std::mt19937::max(); };
     const double value = median * std::pow(10, spread * (share() + share() + share() - 1.5) * 2);
     return share() < zeros ? 0 : is_whole ? 1000 * std::llround(value) : std::llround(1000 * value);
   }
 
-  /// Whole numbers have groups of digits, all others three places.
+  /// Formats a row. Integers get thousands separators; other values get three decimal places.
   [[nodiscard]] std::string row_of(std::int64_t thousandths) const {
     std::string text = std::to_string(thousandths / 1000);
     for (std::size_t at = text.size(); is_whole && at > 3; at -= 3) {
@@ -74,10 +74,10 @@ table::Encoder fitted_to(const SweptColumn& column, std::size_t bins, std::mt199
   for (int row = 0; row < 300; ++row) {
     text += std::to_string(column.draw(random)) + (row % 2 == 0 ? "e-3,x\n" : "e-3,y\n");
   }
-  const table::Table table = table::table_of_text(text, "training");
+  const table::Table table = table::parse_table(text, "training");
   std::vector<std::uint32_t> rows(table.rows());
   std::iota(rows.begin(), rows.end(), 0U);
-  return table::Encoder::fitted(table, table::schema_of(table, {}), rows, {.bins = bins});
+  return table::Encoder::fitted(table, table::infer_schema(table, {}), rows, {.bins = bins});
 }
 
 bool has_numbers(const table::Table& table, const std::vector<std::int64_t>& thousandths) {
@@ -90,11 +90,11 @@ bool has_numbers(const table::Table& table, const std::vector<std::int64_t>& tho
   return true;
 }
 
-TEST(DecimalSweep, TrainingMendsMostFilesThatAreMisreadAndSpoilsHardlyAny) {
+TEST(DecimalSweep, TrainingDataFixesMostMisparsedFilesAndBreaksFew) {
   std::mt19937 random(1);  // NOLINT(cert-msc32-c,cert-msc51-cpp): the same cases in each run.
   std::size_t misread = 0;
-  std::size_t mended = 0;
-  std::size_t spoilt = 0;
+  std::size_t fixed = 0;
+  std::size_t broken = 0;
   std::size_t files = 0;
   const std::vector<SweptColumn> columns = swept_columns();
   for (std::size_t n = 0; n < columns.size(); n += kColumnStride) {
@@ -108,24 +108,24 @@ TEST(DecimalSweep, TrainingMendsMostFilesThatAreMisreadAndSpoilsHardlyAny) {
           text += column.row_of(number = column.draw(random));
         }
         text += '"' + slip + '"' + column.delimiter + "x\n";
-        const auto read = [&](table::DecimalSign sign) {
-          return table::read_received_table({text, "rows"}, encoder.header().names, sign);
+        const auto read = [&](table::DecimalSeparator sign) {
+          return table::read_untrusted_table({text, "rows"}, encoder.header().names, sign);
         };
-        const bool was_right = has_numbers(read(table::DecimalSign::kVoted), truth);
-        const bool is_right = has_numbers(read_as_in_training(encoder, read), truth);
+        const bool was_right = has_numbers(read(table::DecimalSeparator::kDetect), truth);
+        const bool is_right = has_numbers(read_like_training_data(encoder, read), truth);
         ++files;
         misread += was_right ? 0 : 1;
-        mended += !was_right && is_right ? 1 : 0;
-        spoilt += was_right && !is_right ? 1 : 0;
-        // Only a column that spans six powers of ten leaves room for doubt.
+        fixed += !was_right && is_right ? 1 : 0;
+        broken += was_right && !is_right ? 1 : 0;
+        // Only a column that spans six orders of magnitude is truly ambiguous.
         EXPECT_TRUE(is_right || !was_right || column.spread >= 1) << text;
       }
     }
   }
-  std::cout << "of " << files << " files " << misread << " are misread alone; training mends "
-            << mended << " and spoils " << spoilt << '\n';
-  EXPECT_GT(mended, misread / 2);
-  EXPECT_LT(spoilt, files / 300);
+  std::cout << misread << " of " << files << " files are misparsed; the training data fixes "
+            << fixed << " and breaks " << broken << '\n';
+  EXPECT_GT(fixed, misread / 2);
+  EXPECT_LT(broken, files / 300);
 }
 
 }  // namespace

@@ -13,7 +13,7 @@
 
 #include "base/error.h"
 #include "base/number_text.h"
-#include "engine/clouds.h"
+#include "engine/test_tables.h"
 #include "formats/npz_file.h"
 #include "sweep.h"
 
@@ -27,10 +27,10 @@ std::string bytes_of(const formats::ModelFile& model) {
   return formats::encode_model_header(model) + model.parameters;
 }
 
-/// A header and a row for each number from 0.
-std::string table_by(const std::string& header,
-                     int rows,
-                     const std::function<std::string(int)>& row) {
+/// Returns CSV text with `header`, followed by row(n) for each n in [0, rows).
+std::string generate_csv(const std::string& header,
+                         int rows,
+                         const std::function<std::string(int)>& row) {
   std::string text = header + '\n';
   for (int n = 0; n < rows; ++n) {
     text += row(n) + '\n';
@@ -38,30 +38,30 @@ std::string table_by(const std::string& header,
   return text;
 }
 
-TEST(LocalTraining, TellsRowsThatItHasNotSeenWithTheSameBitsOnAnyThreads) {
-  const std::vector<std::string> rows = rows_of_kinds(150);
-  TrainingWishes search = small_recipe();
+TEST(LocalTraining, GeneralizesAndIsBitIdenticalForAnyThreadCount) {
+  const std::vector<std::string> rows = tree_rows(150);
+  TrainingOptions search = small_recipe();
   search.rule.search = 6;
-  for (const TrainingWishes& wishes : {small_recipe(), small_rounds(), search}) {
-    const TrainingJob job = job_of({text_of({rows.begin(), rows.begin() + 90})}, wishes);
+  for (const TrainingOptions& options : {small_recipe(), small_rounds(), search}) {
+    const TrainingJob job = job_of({text_of({rows.begin(), rows.begin() + 90})}, options);
     const formats::ModelFile model = model_of(job);
     EXPECT_LT(metrics_on(model, text_of({rows.begin() + 90, rows.end()})).at("error"), 0.06);
     EXPECT_EQ(bytes_of(model), bytes_of(model_of(job, {.threads = 3})));
   }
 }
 
-TEST(LocalTraining, MakesOneFileOfAllMembersInEachFormat) {
-  const formats::ModelFile model = model_of(job_of({text_of(rows_of_kinds(30))}));
+TEST(LocalTraining, AnEnsembleRoundTripsThroughEachFormat) {
+  const formats::ModelFile model = model_of(job_of({text_of(tree_rows(30))}));
   std::string bytes = bytes_of(model);
   EXPECT_EQ(bytes_of(formats::decode_model(bytes, "m")), bytes);
   EXPECT_EQ(bytes_of(formats::decode_npz(formats::encode_npz(model), "m")), bytes);
   bytes.replace(bytes.find("members.3.layers.1.bias"), 9, "members.4");
   EXPECT_THAT([&] { return formats::decode_model(bytes, "m"); },
-              ThrowsMessage<Error>(HasSubstr("its members are not")));
+              ThrowsMessage<Error>(HasSubstr("an ensemble needs at least two members")));
 }
 
-TEST(LocalTraining, FindsColumnsByNameAndNamesWhatIsMissing) {
-  const formats::ModelFile model = model_of(job_of({text_of(rows_of_kinds(60))}));
+TEST(LocalTraining, MatchesColumnsByNameAndReportsMissingColumns) {
+  const formats::ModelFile model = model_of(job_of({text_of(tree_rows(60))}));
   EXPECT_EQ(
       metrics_on(model, "kind,\"x, in m\",more,colour,size\nfir,4,1,green,20\nelm,0,2,red,0\n")
           .at("error"),
@@ -70,20 +70,20 @@ TEST(LocalTraining, FindsColumnsByNameAndNamesWhatIsMissing) {
               ThrowsMessage<Error>(HasSubstr("no column 'size'")));
 }
 
-TEST(LocalTraining, TellsSeveralAmountsFarFromZeroBesideAnOutlier) {
-  const std::string text = table_by("time,a,b", 200, [](int n) {
+TEST(LocalTraining, FitsMultipleTargetsDespiteLargeOffsetsAndAnOutlier) {
+  const std::string text = generate_csv("time,a,b", 200, [](int n) {
     const double x = std::sin(n);
     return (n == 11 ? "-1e30" : number_text(1.7e9 + 50 * x)) + ',' + number_text(1e9 + x) + ',' +
            number_text(x * x / 1e6);
   });
-  TrainingWishes wishes = small_recipe();
-  wishes.columns.label = "a,b";
-  EXPECT_GT(metrics_on(model_of(job_of({text}, wishes)), text).at("r2"), 0.95);
+  TrainingOptions options = small_recipe();
+  options.columns.label = "a,b";
+  EXPECT_GT(metrics_on(model_of(job_of({text}, options)), text).at("r2"), 0.95);
 }
 
 TEST(LocalTraining, LearnsTheDayOfTheWeekFromDates) {
   const auto month = [](const std::string& name, int days_before) {
-    return table_by("day,kind", 21, [&](int n) {
+    return generate_csv("day,kind", 21, [&](int n) {
       return "2024-" + name + '-' + std::to_string(10 + n) +
              ((days_before + n) % 7 < 2 ? ",free" : ",work");
     });
@@ -97,45 +97,45 @@ TEST(LocalTraining, LearnsTheDayOfTheWeekFromDates) {
   EXPECT_EQ(metrics_on(model_of(job), month("06", 152)).at("error"), 0);
 }
 
-TEST(LocalTraining, FindsRareRowsOnceTheyWeighMore) {
+TEST(LocalTraining, WeightsImproveRecallOfARareClass) {
   // A quarter of the rows on the left are rare, and none on the right.
-  const std::string text = table_by("side,w,kind", 320, [](int n) {
+  const std::string text = generate_csv("side,w,kind", 320, [](int n) {
     return n % 2 == 1 ? "right,1,common" : n % 8 == 0 ? "left,9,rare" : "left,1,common";
   });
-  TrainingWishes alike = small_recipe();
+  TrainingOptions alike = small_recipe();
   alike.columns.ignored = {"w"};
   EXPECT_EQ(metrics_on(model_of(job_of({text}, alike)), text).at("balanced_accuracy"), 0.5);
-  std::vector<TrainingWishes> weighted(3, alike);
+  std::vector<TrainingOptions> weighted(3, alike);
   weighted[0].class_weights.balanced = true;
   weighted[1].class_weights.by_label["rare"] = 9;
   weighted[2].columns.weight = "w";
-  for (const TrainingWishes& wishes : weighted) {
-    EXPECT_GT(metrics_on(model_of(job_of({text}, wishes)), text).at("balanced_accuracy"), 0.78);
+  for (const TrainingOptions& options : weighted) {
+    EXPECT_GT(metrics_on(model_of(job_of({text}, options)), text).at("balanced_accuracy"), 0.78);
   }
 }
 
-TEST(LocalTraining, GoesOnFromAModelAndGivesNewLabelsAPlace) {
-  std::vector<std::string> rows = rows_of_kinds(120);
+TEST(LocalTraining, WarmStartAddsNewClasses) {
+  std::vector<std::string> rows = tree_rows(120);
   const std::string all = text_of(rows);
   std::erase_if(rows, [](const std::string& row) { return row.ends_with("ash"); });
   const formats::ModelFile before = model_of(job_of({text_of(rows)}));
   const table::TableFile file(bytes_of(before));
-  TrainingWishes wishes = small_recipe();
-  wishes.given = {"epochs", "eta"};
-  wishes.init_from = file.path();
-  const formats::ModelFile after = model_of(job_of({all}, wishes));
+  TrainingOptions options = small_recipe();
+  options.given = {"epochs", "eta"};
+  options.init_from = file.path();
+  const formats::ModelFile after = model_of(job_of({all}, options));
   EXPECT_THAT(formats::labels_of(after), testing::ElementsAre("elm", "fir", "ash"));
-  EXPECT_EQ(after.said("encoder"), before.said("encoder"));
+  EXPECT_EQ(after.metadata_value("encoder"), before.metadata_value("encoder"));
   EXPECT_EQ(after.topology.units[1], 16U);
   EXPECT_EQ(after.members, 4U);
   EXPECT_LT(metrics_on(after, all).at("error"), 0.05);
 
-  wishes.rule.eta = 1e-12;  // So that the weights stay those of the start.
-  EXPECT_EQ(metrics_on(model_of(job_of({all}, wishes)), text_of(rows)).at("error"), 0);
+  options.rule.learning_rate = 1e-12;  // Leaves the initial weights effectively unchanged.
+  EXPECT_EQ(metrics_on(model_of(job_of({all}, options)), text_of(rows)).at("error"), 0);
 }
 
-TEST(LocalTraining, EndsWithTheMembersSoFarOnceItIsStopped) {
-  const TrainingJob job = job_of({text_of(rows_of_kinds(60))});
+TEST(LocalTraining, StoppingKeepsTheCompletedMembers) {
+  const TrainingJob job = job_of({text_of(tree_rows(60))});
   std::stop_source stop;
   const formats::ModelFile model =
       model_of(job, {1, stop.get_token(), [&](const LocalRound& round) {
@@ -147,9 +147,9 @@ TEST(LocalTraining, EndsWithTheMembersSoFarOnceItIsStopped) {
   EXPECT_TRUE(model_of(job).parameters.starts_with(model.parameters));
 }
 
-/// Columns that are constant, huge, tiny, sparse, words or full of gaps; the label follows from the
-/// first.
-std::string odd_table(std::mt19937& random, int rows, int columns) {
+/// Generates columns that are constant, huge, tiny, sparse, categorical or often missing. The label
+/// is derived from the first column.
+std::string pathological_table(std::mt19937& random, int rows, int columns) {
   std::vector<int> kinds(columns);
   std::generate(kinds.begin(), kinds.end(), [&] { return random() % 7; });
   const auto of_label = random() % 3;
@@ -175,7 +175,7 @@ std::string odd_table(std::mt19937& random, int rows, int columns) {
   return text;
 }
 
-/// Random numbers from 0 to 999; `label` sees the first of a row.
+/// Generates random integers in [0, 999]. `label` maps the first value of a row to its class.
 std::string table_of_noise(std::mt19937& random,
                            int rows,
                            int columns,
@@ -192,29 +192,31 @@ std::string table_of_noise(std::mt19937& random,
   return text;
 }
 
-TEST(LocalTraining, FindsTheOneColumnThatCountsAmongManyOfNoise) {
+TEST(LocalTraining, FindsOneInformativeColumnAmongNoise) {
   std::mt19937 random(1);
   const auto label = [](unsigned first) { return first > 500; };
   const TrainingJob job = job_of({table_of_noise(random, 200, 60, label)});
-  EXPECT_THAT(job.schema.notes, testing::Contains(HasSubstr("tell nothing of the label")));
+  EXPECT_THAT(job.schema.notes,
+              testing::Contains(HasSubstr("no individual relation to the label")));
   EXPECT_LT(metrics_on(model_of(job), table_of_noise(random, 1000, 60, label)).at("error"), 0.1);
   EXPECT_THAT(job_of({table_of_noise(random, 200, 10, label)}).schema.notes,
-              testing::Not(testing::Contains(HasSubstr("tell nothing"))));
+              testing::Not(testing::Contains(HasSubstr("no individual relation"))));
 }
 
-TEST(LocalTraining, DoubtsWhatItSeemsToLearnOfRandomLabels) {
+TEST(LocalTraining, WarnsAboutRandomLabels) {
   std::mt19937 random(2);
-  TrainingWishes wishes = small_recipe();
-  wishes.rule.members = 8;
-  wishes.rule.epochs = 100;
+  TrainingOptions options = small_recipe();
+  options.rule.members = 8;
+  options.rule.epochs = 100;
   for (int n = 0; n < 8; ++n) {
     const std::string text =
         table_of_noise(random, 60, 5, [&](unsigned) { return random() % 2 == 0; });
-    EXPECT_THAT(train_locally(job_of({text}, wishes), {}).doubt, HasSubstr("no better than")) << n;
+    EXPECT_THAT(train_locally(job_of({text}, options), {}).warning, HasSubstr("no better than"))
+        << n;
   }
 }
 
-TEST(LocalTraining, OfAnyTableBeatsGuessingOrSaysSo) {
+TEST(LocalTraining, BeatsTheBaselineOrWarnsOnAnyTable) {
   std::mt19937 random(5);
   int good = 0;
   const std::vector<std::pair<int, int>> shapes = {
@@ -222,19 +224,19 @@ TEST(LocalTraining, OfAnyTableBeatsGuessingOrSaysSo) {
   for (std::size_t n = 0; n < 3 * shapes.size(); ++n) {
     SCOPED_TRACE(n);
     const auto [rows, columns] = shapes[n % shapes.size()];
-    const std::string text = odd_table(random, rows, columns);
-    TrainingWishes wishes = small_recipe();
-    wishes.rule.epochs = rows * columns > 10'000 ? 2 : 20;
-#ifndef __SANITIZE_ADDRESS__  // Under which the recipe as it is would take minutes.
+    const std::string text = pathological_table(random, rows, columns);
+    TrainingOptions options = small_recipe();
+    options.rule.epochs = rows * columns > 10'000 ? 2 : 20;
+#ifndef __SANITIZE_ADDRESS__  // The full default recipe would take minutes under ASan.
     if (n % sweep_stride() == 0) {
-      wishes.given.clear();
+      options.given.clear();
     }
 #endif
     try {
-      const TrainingJob job = job_of({text}, wishes);
+      const TrainingJob job = job_of({text}, options);
       const LocalResult result = train_locally(job, {});
       ASSERT_FALSE(result.diverged);
-      if (result.doubt.empty()) {
+      if (result.warning.empty()) {
         ++good;
         const Metrics& metrics = result.outcome.metrics;
         EXPECT_GT(metrics.contains("r2") ? metrics.at("r2") : metrics.at("balanced_accuracy") - 0.5,
@@ -248,8 +250,8 @@ TEST(LocalTraining, OfAnyTableBeatsGuessingOrSaysSo) {
   EXPECT_GE(good, 4);
 }
 
-TEST(LocalTraining, AnswersSoundRowsOfAColumnThatHadASubnormalNumber) {
-  const std::string text = table_by("a,p,kind", 400, [](int n) {
+TEST(LocalTraining, PredictsAllRowsOfAColumnWithSubnormalValues) {
+  const std::string text = generate_csv("a,p,kind", 400, [](int n) {
     const std::string p = n % 5 == 1 ? "1e-320" : n % 5 == 0 ? number_text(n * 0.1) : "0";
     return number_text(n * 0.37) + ',' + p + ',' + (n % 5 == 0 ? "high" : "low");
   });
@@ -261,16 +263,16 @@ TEST(LocalTraining, AnswersSoundRowsOfAColumnThatHadASubnormalNumber) {
       rows, [&](std::uint32_t row) { return said.view(model.layout()).at(row).has_value(); }));
 }
 
-TEST(LocalTraining, GivesANumberBeyondFloatsAnErrorOfItsOwnRow) {
-  std::vector<std::string> rows = rows_of_kinds(30);
+TEST(LocalTraining, FloatOverflowAffectsOnlyItsOwnRow) {
+  std::vector<std::string> rows = tree_rows(30);
   const LocalModel model(model_of(job_of({text_of(rows)}, small_rounds())), "model");
   rows[7] = "1e39,red,1,elm";
   table::Table table = table::table_of(text_of(rows));
   Rows incomplete;
-  model.signature().adopt(table, "table", &incomplete);
+  model.signature().prepare_table(table, "table", &incomplete);
   EXPECT_EQ(incomplete, Rows{7});
-  EXPECT_THAT(job_of({text_of(rows_of_kinds(60))}, small_rounds(), text_of(rows)).schema.notes,
-              testing::Contains(HasSubstr("in row 8; they count as gaps")));
+  EXPECT_THAT(job_of({text_of(tree_rows(60))}, small_rounds(), text_of(rows)).schema.notes,
+              testing::Contains(HasSubstr("in row 8; they are treated as missing")));
 }
 
 }  // namespace

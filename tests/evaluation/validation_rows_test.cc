@@ -38,7 +38,7 @@ Blob shard_of(std::uint32_t rows, unsigned seed) {
 
 class ValidationRowsTest : public testing::Test {
  protected:
-  /// A job whose rows are more than one piece.
+  /// Creates a job whose validation rows span several chunks.
   ValidationRowsTest() {
     auto specification = std::make_shared<JobSpecification>();
     specification->training().rule.topology.units = {3, 700, 700, 3};
@@ -52,8 +52,8 @@ class ValidationRowsTest : public testing::Test {
     weights_ = make_blob(ml::initial_parameter_bytes(specification->training().rule));
   }
 
-  std::shared_ptr<ValidationRows> rows(RowRoom& room) {
-    return std::make_shared<ValidationRows>(specification_, blobs_, room);
+  std::shared_ptr<ValidationRows> rows(ValidationCacheBudget& budget) {
+    return std::make_shared<ValidationRows>(specification_, blobs_, budget);
   }
   [[nodiscard]] double errors() {
     const ml::TrainingRule& rule = specification_->training().rule;
@@ -71,13 +71,13 @@ class ValidationRowsTest : public testing::Test {
   Blob weights_;
 };
 
-TEST_F(ValidationRowsTest, PiecesHaveTheErrorsOfTheWhole) {
+TEST_F(ValidationRowsTest, ChunkedErrorMatchesASinglePass) {
   const double expected = errors() / 591;
   for (const std::uint64_t bytes : {kPlenty, std::uint64_t{5000}, std::uint64_t{0}}) {
-    RowRoom room(bytes);
-    const auto kept = rows(room);
+    ValidationCacheBudget budget(bytes);
+    const auto cached = rows(budget);
     for (int round = 0; round < 2; ++round) {
-      Validator validator(1, weights_, kept);
+      Validator validator(1, weights_, cached);
       int parts = 1;
       while (validator.advance()) {
         ++parts;
@@ -88,7 +88,7 @@ TEST_F(ValidationRowsTest, PiecesHaveTheErrorsOfTheWhole) {
   }
 }
 
-TEST(ValidatorTest, LeavesNothingLongForItsResult) {
+TEST(ValidatorTest, ResultIsCheapAfterAdvancing) {
   const Blob shard = shard_of(1'000'000, 0);
   BlobCache blobs(kPlenty);
   blobs.put(shard);
@@ -97,10 +97,10 @@ TEST(ValidatorTest, LeavesNothingLongForItsResult) {
   job->training().rounds = 1;
   job->training().metric = "auc";
   job->training().validation = {shard.ref};
-  RowRoom room(kPlenty);
+  ValidationCacheBudget budget(kPlenty);
   Validator validator(1,
                       make_blob(ml::initial_parameter_bytes(job->training().rule)),
-                      std::make_shared<ValidationRows>(job, blobs, room));
+                      std::make_shared<ValidationRows>(job, blobs, budget));
   const std::clock_t start = std::clock();
   while (validator.advance()) {
   }
@@ -109,12 +109,12 @@ TEST(ValidatorTest, LeavesNothingLongForItsResult) {
   EXPECT_LT((std::clock() - end) * 25, end - start);
 }
 
-// y = 2x, which no float holds for the second row, as it holds no target of the third one.
-TEST(ValidatorTest, LeavesOutAmountsThatAreNotFinite) {
+// With y = 2x, the second row's prediction and the third row's target overflow a float.
+TEST(ValidatorTest, SkipsNonFiniteRegressionRows) {
   ml::Shard shard;
   shard.rows = 4;
   shard.features = 1;
-  shard.amounts = 1;
+  shard.target_count = 1;
   shard.values = std::vector<float>{1, 3e38F, 1, 2};
   shard.targets = {5, 0, 1e39, 4};
   const Blob blob = make_blob(formats::encode_shard(shard));
@@ -126,10 +126,10 @@ TEST(ValidatorTest, LeavesOutAmountsThatAreNotFinite) {
     job->training().rule.objective = ml::Objective::kSquaredError;
     job->training().rounds = 1;
     job->training().validation = {blob.ref};
-    RowRoom room(kPlenty);
+    ValidationCacheBudget budget(kPlenty);
     Validator validator(1,
                         make_blob(ml::bytes_from<float>(weights)),
-                        std::make_shared<ValidationRows>(job, blobs, room));
+                        std::make_shared<ValidationRows>(job, blobs, budget));
     while (validator.advance()) {
     }
     return validator.result();
@@ -141,32 +141,32 @@ TEST(ValidatorTest, LeavesOutAmountsThatAreNotFinite) {
   EXPECT_FALSE(std::isfinite(none.error.value())) << "the weights diverged";
 }
 
-TEST_F(ValidationRowsTest, StayLaidOutWhileThereIsRoom) {
-  RowRoom room(kPlenty);
-  const auto kept = rows(room);
-  EXPECT_EQ(kept->piece(0), kept->piece(0));
-  RowRoom none(0);
+TEST_F(ValidationRowsTest, CachesChunksWithinTheMemoryBudget) {
+  ValidationCacheBudget budget(kPlenty);
+  const auto cached = rows(budget);
+  EXPECT_EQ(cached->chunk(0), cached->chunk(0));
+  ValidationCacheBudget none(0);
   const auto made_anew = rows(none);
-  EXPECT_NE(made_anew->piece(0), made_anew->piece(0));
+  EXPECT_NE(made_anew->chunk(0), made_anew->chunk(0));
 }
 
-TEST_F(ValidationRowsTest, ThatAreNotHereAreAnError) {
+TEST_F(ValidationRowsTest, ThrowsIfAShardIsMissing) {
   auto lost = std::make_shared<JobSpecification>(*specification_);
   lost->training().validation.push_back({sha256("gone"), 4});
-  RowRoom room(kPlenty);
-  ValidationRows rows(lost, blobs_, room);
-  EXPECT_THROW(static_cast<void>(rows.piece(0)), Error);
+  ValidationCacheBudget budget(kPlenty);
+  ValidationRows rows(lost, blobs_, budget);
+  EXPECT_THROW(static_cast<void>(rows.chunk(0)), Error);
 }
 
-TEST(RowRoom, TheFirstLeavesRoomForTheNext) {
-  RowRoom room(100);
-  EXPECT_TRUE(room.take(0, 40));
-  EXPECT_TRUE(room.take(40, 10));
-  EXPECT_FALSE(room.take(50, 1)) << "half of it";
-  EXPECT_TRUE(room.take(0, 25)) << "another one: half of the rest";
-  EXPECT_FALSE(room.take(25, 1));
-  room.give_back(50);
-  EXPECT_TRUE(room.take(25, 25));
+TEST(ValidationCacheBudget, LeavesCapacityForLaterJobs) {
+  ValidationCacheBudget budget(100);
+  EXPECT_TRUE(budget.try_reserve(0, 40));
+  EXPECT_TRUE(budget.try_reserve(40, 10));
+  EXPECT_FALSE(budget.try_reserve(50, 1)) << "a job gets at most half of the budget";
+  EXPECT_TRUE(budget.try_reserve(0, 25)) << "a second job gets half of the remainder";
+  EXPECT_FALSE(budget.try_reserve(25, 1));
+  budget.release(50);
+  EXPECT_TRUE(budget.try_reserve(25, 25));
 }
 
 }  // namespace

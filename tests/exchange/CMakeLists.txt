@@ -2,7 +2,7 @@ gradmill_test(exchange_test unit
   SOURCES model_format_test.cc onnx_file_test.cc
   LINK gradmill_engine onnx)
 
-# Other programs' readers, in one configuration: their code is not ours to instrument.
+# Third-party readers run only in the release configuration, because they are not instrumented.
 if(GRADMILL_TESTS STREQUAL "all" AND configuration STREQUAL "release")
   # Debian's package of one OpenCV module has no CMake package.
   find_path(OPENCV_INCLUDE_DIR opencv2/dnn.hpp PATH_SUFFIXES opencv4 REQUIRED)

@@ -35,17 +35,17 @@ class ModelFormatTest : public testing::Test {
   std::filesystem::path folder_;
 };
 
-TEST_F(ModelFormatTest, IsNamedByTheEnding) {
+TEST_F(ModelFormatTest, IsSelectedByTheExtension) {
   EXPECT_EQ(model_format_of("m.safetensors"), ModelFormat::kSafetensors);
   EXPECT_EQ(model_format_of("/a.onnx/m.npz"), ModelFormat::kNpz);
   EXPECT_EQ(model_format_of("m.npz.onnx"), ModelFormat::kOnnx);
   for (const std::string path : {"", "m", "npz", "m.npy", "m.npz/", "m.NPZ", "m.onnx.gz"}) {
-    EXPECT_FALSE(names_format(path)) << path;
+    EXPECT_FALSE(has_model_extension(path)) << path;
     EXPECT_EQ(model_format_of(path), ModelFormat::kSafetensors);
   }
 }
 
-TEST_F(ModelFormatTest, HoldsTheSameModelInEachFormatThatIsRead) {
+TEST_F(ModelFormatTest, RoundTripsEachReadableFormat) {
   for (const char* const name : {"m.safetensors", "m.npz"}) {
     write_model_file(path(name), double_model());
     const ModelFile back = read_model_file(path(name));
@@ -55,19 +55,19 @@ TEST_F(ModelFormatTest, HoldsTheSameModelInEachFormatThatIsRead) {
   }
 }
 
-TEST_F(ModelFormatTest, IsOnlyWrittenAsOnnx) {
+TEST_F(ModelFormatTest, OnnxIsExportOnly) {
   write_model_file(path("m.onnx"), float_model());
   EXPECT_FALSE(read_file(path("m.onnx"), 1 << 20).empty());
   EXPECT_EQ(error_of([&] { return read_model_file(path("m.onnx")); }),
-            path("m.onnx") + ": ONNX is only written; .safetensors and .npz are read");
+            path("m.onnx") + ": ONNX is export-only; use a .safetensors or .npz file");
 }
 
-TEST_F(ModelFormatTest, NamesTheFileThatIsWrong) {
+TEST_F(ModelFormatTest, ErrorsNameTheFile) {
   ModelFile model = float_model();
   model.metadata.clear();
   EXPECT_EQ(error_of([&] { return write_model_file(path("m.onnx"), model), 0; }),
             path("m.onnx") +
-                " cannot be written: the model does not say its activation, which ONNX needs");
+                " cannot be written: the model does not specify its activation, which ONNX needs");
   EXPECT_FALSE(std::filesystem::exists(path("m.onnx")));
   write_model_file(path("m.safetensors"), model);
   std::filesystem::rename(path("m.safetensors"), path("m.npz"));

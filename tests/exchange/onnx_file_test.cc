@@ -22,7 +22,7 @@ using namespace formats;
 
 using testing::ElementsAre;
 
-/// What `model` becomes, once ONNX's own checker has found nothing wrong with it.
+/// Exports `model`, verifies it with the ONNX checker and shape inference, and returns the result.
 onnx::ModelProto checked(const ModelFile& model) {
   onnx::ModelProto file;
   EXPECT_TRUE(file.ParseFromString(encode_onnx(model)));
@@ -55,7 +55,7 @@ ModelFile small_standardized_model() {
   return model;
 }
 
-TEST(OnnxFile, HasOneInputAndOneOutputOfAnyNumberOfRows) {
+TEST(OnnxFile, HasOneInputAndOneOutputWithADynamicBatchSize) {
   const onnx::ModelProto file = checked(small_standardized_model());
   EXPECT_EQ(file.ir_version(), 7);
   ASSERT_EQ(file.opset_import_size(), 1);
@@ -96,7 +96,7 @@ TEST(OnnxFile, HasAnOperatorForEachActivation) {
   }
 }
 
-TEST(OnnxFile, HasTheWeightsToTheLastBit) {
+TEST(OnnxFile, PreservesWeightsExactly) {
   const auto held = tensors(checked(float_model()));
   const std::string block = ml::bytes_from<float>(held.at("layers.0.weight")) +
                             ml::bytes_from<float>(held.at("layers.0.bias")) +
@@ -107,7 +107,7 @@ TEST(OnnxFile, HasTheWeightsToTheLastBit) {
   EXPECT_EQ(tensors(checked(double_model())), held);
 }
 
-TEST(OnnxFile, SaysWhereItComesFrom) {
+TEST(OnnxFile, IncludesTheModelMetadata) {
   std::map<std::string, std::string> held;
   const onnx::ModelProto file = checked(float_model());
   for (const onnx::StringStringEntryProto& entry : file.metadata_props()) {
@@ -116,7 +116,7 @@ TEST(OnnxFile, SaysWhereItComesFrom) {
   EXPECT_EQ(held, float_model().metadata);
 }
 
-TEST(OnnxFile, HoldsTheDeepestTopology) {
+TEST(OnnxFile, SupportsTheDeepestTopology) {
   ModelFile model;
   model.topology.units.assign(65, 1);
   model.parameters.assign(std::size_t{64} * 2 * sizeof(float), '\0');
@@ -124,7 +124,7 @@ TEST(OnnxFile, HoldsTheDeepestTopology) {
   EXPECT_EQ(checked(model).graph().node_size(), 64 + 63 + 1);
 }
 
-// As of dates, ids or counters: what a float lacks of such a mean is much of a deviation.
+// For dates, IDs or counters, rounding the mean to float costs much of a standard deviation.
 TEST(OnnxFile, StandardizesFeaturesFarFromZeroExactly) {
   ModelFile model = small_standardized_model();
   model.standardization.mean = {10'000'003.48, 0, 0};
@@ -135,11 +135,11 @@ TEST(OnnxFile, StandardizesFeaturesFarFromZeroExactly) {
   EXPECT_NEAR((10'000'005.0F - mean) - rest, 1.52, 1e-6);
 }
 
-TEST(OnnxFile, IsTheSameForTheSameModel) {
+TEST(OnnxFile, IsDeterministic) {
   EXPECT_EQ(encode_onnx(small_standardized_model()), encode_onnx(small_standardized_model()));
 }
 
-TEST(OnnxFile, IsNotWrittenWithNumbersThatNoFloatHolds) {
+TEST(OnnxFile, RejectsValuesOutOfFloatRange) {
   const auto refusal = [](const ModelFile& model) {
     return error_of([&] { return encode_onnx(model); });
   };
@@ -148,29 +148,29 @@ TEST(OnnxFile, IsNotWrittenWithNumbersThatNoFloatHolds) {
   EXPECT_EQ(refusal(model), "a mean of the model is too large for ONNX in float");
   model = small_standardized_model();
   model.standardization.deviation[1] = 1e300;
-  EXPECT_EQ(refusal(model), "a deviation of the model is too large for ONNX in float");
+  EXPECT_EQ(refusal(model), "a standard deviation of the model is too large for ONNX in float");
   model.standardization.deviation[1] = 1e-300;
-  EXPECT_EQ(refusal(model), "a deviation of the model is too small for ONNX in float");
+  EXPECT_EQ(refusal(model), "a standard deviation of the model is too small for ONNX in float");
   model = float_model();
   model.metadata["objective"] = "squared-error";
   model.standardization = {std::vector<double>(7, 0), {1, 1, 1, 1, 1, 1, 1e-50}};
-  EXPECT_EQ(refusal(model), "a deviation of the model is too small for ONNX in float");
+  EXPECT_EQ(refusal(model), "a standard deviation of the model is too small for ONNX in float");
   model = double_model();
   const double large = -1e39;
   std::memcpy(&model.parameters[19 * sizeof large], &large, sizeof large);
   EXPECT_EQ(refusal(model), "layers.1.bias of the model is too large for ONNX in float");
 }
 
-TEST(OnnxFile, IsNotWrittenWithoutAnActivationOrWithMetadataThatIsNoText) {
+TEST(OnnxFile, RejectsAMissingActivationOrInvalidMetadata) {
   ModelFile model = float_model();
   model.metadata["classes"] = "\xFF";
   EXPECT_EQ(error_of([&] { return encode_onnx(model); }), "the metadata of the model is not UTF-8");
   model.metadata.clear();
   EXPECT_EQ(error_of([&] { return encode_onnx(model); }),
-            "the model does not say its activation, which ONNX needs");
+            "the model does not specify its activation, which ONNX needs");
   model.metadata["activation"] = "gelu";
   EXPECT_EQ(error_of([&] { return encode_onnx(model); }),
-            "the model: is not a model: its activation 'gelu' is not known");
+            "the model: is not a model: its activation 'gelu' is not supported");
 }
 
 }  // namespace

@@ -22,11 +22,11 @@ namespace {
 using nlohmann::json;
 
 struct Trial {
-  table::SchemaWishes wishes{};
+  table::SchemaOptions schema_options{};
   table::EncoderOptions options{};
   std::uint32_t members = 1;
   bool standardizes = false;
-  std::size_t unseen = 0;  ///< So many rows at the end are not fitted.
+  std::size_t unseen = 0;  ///< Number of trailing rows excluded when fitting the encoder.
 };
 
 formats::ModelFile random_model(const table::Encoder& encoder,
@@ -35,8 +35,8 @@ formats::ModelFile random_model(const table::Encoder& encoder,
   formats::ModelFile model;
   model.members = trial.members;
   model.metadata = {{"activation", "tanh"}, {"encoder", encoder.text()}};
-  const std::size_t amounts = schema.classes.empty() ? schema.targets.size() : 0;
-  if (amounts > 0) {
+  const std::size_t target_count = schema.classes.empty() ? schema.targets.size() : 0;
+  if (target_count > 0) {
     model.metadata["objective"] = "squared-error";
   } else {
     json labels;
@@ -47,13 +47,13 @@ formats::ModelFile random_model(const table::Encoder& encoder,
   }
   model.topology.units = {static_cast<std::uint32_t>(encoder.features()),
                           8,
-                          static_cast<std::uint32_t>(amounts + schema.classes.size())};
+                          static_cast<std::uint32_t>(target_count + schema.classes.size())};
   std::mt19937 random(1);
   std::uniform_real_distribution<float> draw(-0.5F, 0.5F);
   std::vector<float> weights(model.members * ml::parameter_count(model.topology));
   std::generate(weights.begin(), weights.end(), [&] { return draw(random); });
   model.parameters = ml::bytes_from<float>(weights);
-  for (std::size_t n = 0; trial.standardizes && n < encoder.features() + amounts; ++n) {
+  for (std::size_t n = 0; trial.standardizes && n < encoder.features() + target_count; ++n) {
     model.standardization.mean.push_back(draw(random));
     model.standardization.deviation.push_back(3 + draw(random));
   }
@@ -66,38 +66,39 @@ json raw_cell(const table::Table& data, const table::EncodedColumn& used, std::s
         return one.name == used.name;
       });
   const table::Cell cell = column.cells[row];
-  const auto* const number = std::get_if<table::NumberInput>(&used.input);
+  const auto* const number = std::get_if<table::NumericInput>(&used.input);
   if (number == nullptr) {
-    return column.in_words(cell);
+    return column.format_cell(cell);
   }
   if (cell.is_text() && !number->date_format.empty()) {
-    return table::seconds_of(column.in_words(cell), number->date_format).value();
+    return table::parse_date_seconds(column.format_cell(cell), number->date_format).value();
   }
   return cell.is_number() ? json(cell.number()) : json();
 }
 
-json our_answer(const formats::ModelFile& model,
-                const std::vector<float>& features,
-                std::size_t rows) {
+json native_predictions(const formats::ModelFile& model,
+                        const std::vector<float>& features,
+                        std::size_t rows) {
   const std::size_t width = model.topology.outputs();
   std::vector<double> outputs(rows * width);
   ml::Predictor(std::make_shared<ml::PreparedNetwork>(formats::network_of(model)))
-      .tell({rows, model.topology.features(), features.data()}, outputs.data());
-  json answer = {{"rows", rows}, {"outputs", outputs}, {"labels", json::array()}};
+      .predict_outputs({rows, model.topology.features(), features.data()}, outputs.data());
+  json result = {{"rows", rows}, {"outputs", outputs}, {"labels", json::array()}};
   const std::vector<std::string> labels = formats::labels_of(model);
   for (std::size_t n = 0; n < rows && !labels.empty(); ++n) {
     const double* const row = &outputs[n * width];
-    answer["labels"].push_back(
+    result["labels"].push_back(
         labels[static_cast<std::size_t>(std::max_element(row, row + width) - row)]);
   }
-  return answer;
+  return result;
 }
 
-/// Expects our answers of the runtime, from a small graph. Returns "name:type " of each input.
+/// Checks that the exported graph is small and that ONNX Runtime reproduces gradmill's predictions.
+/// Returns "name:type " for each graph input.
 std::string compare(const table::Table& data, const Trial& trial) {
   std::vector<std::uint32_t> rows(data.rows());
   std::iota(rows.begin(), rows.end(), 0U);
-  const table::Schema schema = table::schema_of(data, trial.wishes);
+  const table::Schema schema = table::infer_schema(data, trial.schema_options);
   const auto encoder = table::Encoder::fitted(
       data, schema, std::span(rows).first(rows.size() - trial.unseen), trial.options);
   const formats::ModelFile model = random_model(encoder, schema, trial);
@@ -107,7 +108,7 @@ std::string compare(const table::Table& data, const Trial& trial) {
   onnx::checker::check_model(file);
   EXPECT_LT(file.graph().node_size(), 60 + 3 * file.graph().input_size());
 
-  json expected = our_answer(model, encoder.encode(data, rows), rows.size());
+  json expected = native_predictions(model, encoder.encode(data, rows), rows.size());
   std::string inputs;
   std::size_t first = 0;
   for (const onnx::ValueInfoProto& input : file.graph().input()) {
@@ -135,8 +136,9 @@ std::string compare(const table::Table& data, const Trial& trial) {
   return inputs;
 }
 
-/// A column of each of these kinds, and classes. The last two rows have what no other has.
-table::Table made(const std::string& kinds, const std::string& names) {
+/// Generates one column per character of `kinds`, plus a label. The last two rows contain unseen
+/// categories and missing values.
+table::Table synthetic_table(const std::string& kinds, const std::string& names) {
   std::mt19937 random(2);
   const auto below = [&](unsigned bound) { return std::to_string(random() % bound); };
   std::ostringstream text;
@@ -149,12 +151,12 @@ table::Table made(const std::string& kinds, const std::string& names) {
         continue;
       }
       switch (kind) {
-        case 'w':  // Words.
-        case 'o':  // Words with gaps, and so with others.
-        case 'p':  // A pair.
+        case 'w':  // Categorical.
+        case 'o':  // Categorical with missing values, which adds an "other" category.
+        case 'p':  // Binary categorical.
           text << "wört" << (is_new ? "new" : below(kind == 'p' ? 2 : 4));
           break;
-        case 'c':  // Codes.
+        case 'c':  // Integer category codes.
           text << (is_new ? "9" : below(3));
           break;
         case 'd':  // Dates, on both sides of 1970.
@@ -164,7 +166,7 @@ table::Table made(const std::string& kinds, const std::string& names) {
         case 't':  // Unix times within ten seconds.
           text << "170000000" << below(10) << '.' << below(100);
           break;
-        default:  // Amounts: 'a' all there, 'g' with gaps, 'x' with outliers.
+        default:  // Numeric: 'a' is complete, 'g' has missing values, 'x' has outliers.
           text << below(5) << '.' << below(1000) << (kind == 'x' && row % 39 == 0 ? "e30" : "");
       }
       text << ',';
@@ -174,40 +176,41 @@ table::Table made(const std::string& kinds, const std::string& names) {
   return table::table_of(text.str());
 }
 
-TEST(OnnxRuntime, TakesEachKindOfColumnByItsName) {
+TEST(OnnxRuntime, AcceptsEachColumnTypeAsANamedInput) {
   Trial trial{.options = {.bins = 4}, .members = 3, .unseen = 2};
-  trial.wishes.types["c"] = table::ColumnType::kCategory;
-  EXPECT_EQ(compare(made("gwdptoxc", "g,w,d,p,t,o,x,c"), trial),
+  trial.schema_options.types["c"] = table::ColumnType::kCategory;
+  EXPECT_EQ(compare(synthetic_table("gwdptoxc", "g,w,d,p,t,o,x,c"), trial),
             "g:float32 w:string d:float64 p:string t:float64 o:string x:float64 c:string ");
 }
 
-TEST(OnnxRuntime, TakesNumbersAloneAsOneMatrixThatKeepsTheirDigits) {
-  EXPECT_EQ(compare(made("agx", "a,g,x"), {.unseen = 2}), "features:float32 ");
-  EXPECT_EQ(compare(made("at", "a,t"), {}), "features:float64 ");
-  EXPECT_EQ(compare(made("t", "t"), {}), "features:float64 ");
+TEST(OnnxRuntime, AcceptsNumericColumnsAsOneMatrixOfSufficientPrecision) {
+  EXPECT_EQ(compare(synthetic_table("agx", "a,g,x"), {.unseen = 2}), "features:float32 ");
+  EXPECT_EQ(compare(synthetic_table("at", "a,t"), {}), "features:float64 ");
+  EXPECT_EQ(compare(synthetic_table("t", "t"), {}), "features:float64 ");
 }
 
-TEST(OnnxRuntime, TakesWordsAloneEvenIfAllAreRare) {
-  compare(made("wp", "w,p"), {.unseen = 2});
-  compare(made("wp", "w,p"), {.options = {.rows_of_value = 100}});
+TEST(OnnxRuntime, AcceptsOnlyCategoricalColumnsEvenIfAllCategoriesAreRare) {
+  compare(synthetic_table("wp", "w,p"), {.unseen = 2});
+  compare(synthetic_table("wp", "w,p"), {.options = {.min_category_rows = 100}});
 }
 
 TEST(OnnxRuntime, StandardizesAfterTheEncoder) {
-  compare(made("gtwd", "g,t,w,d"), {.options = {.scales = false}, .standardizes = true});
+  compare(synthetic_table("gtwd", "g,t,w,d"),
+          {.options = {.standardizes = false}, .standardizes = true});
 }
 
-TEST(OnnxRuntime, RestoresTheAmountsOfSeveralTargets) {
+TEST(OnnxRuntime, RestoresTheScaleOfMultipleTargets) {
   for (const std::uint32_t members : {1U, 3U}) {
     Trial trial{.members = members, .standardizes = true};
-    trial.wishes.label = "a,b";
-    compare(made("aag", "a,b,amounts"), trial);
+    trial.schema_options.label = "a,b";
+    compare(synthetic_table("aag", "a,b,amounts"), trial);
   }
 }
 
-TEST(OnnxRuntime, KeepsNamesOfColumnsApartFromThoseOfTheGraph) {
+TEST(OnnxRuntime, AvoidsCollisionsBetweenColumnAndGraphNames) {
   Trial trial{.standardizes = true};
-  trial.wishes.label = "y";
-  EXPECT_EQ(compare(made("wpaaa", "label,label_,mean,numbers,probabilities"), trial),
+  trial.schema_options.label = "y";
+  EXPECT_EQ(compare(synthetic_table("wpaaa", "label,label_,mean,numbers,probabilities"), trial),
             "label__:string label_:string mean:float32 numbers:float32 probabilities_:float32 ");
 }
 
@@ -216,19 +219,19 @@ TEST(OnnxRuntime, NeedsFewNodesForManyColumns) {
   for (int n = 1; n < 784; ++n) {
     names += ",p" + std::to_string(n);
   }
-  EXPECT_EQ(compare(made(std::string(784, 'a'), names), {}), "features:float32 ");
+  EXPECT_EQ(compare(synthetic_table(std::string(784, 'a'), names), {}), "features:float32 ");
 }
 
-TEST(OnnxRuntime, GivesOurAnswersOnEachTestTable) {
+TEST(OnnxRuntime, MatchesNativePredictionsOnEachTestTable) {
   int tables = 0;
   for (const auto& entry :
        std::filesystem::directory_iterator(GRADMILL_SOURCE_DIR "/tests/data/tables")) {
     const std::string path = entry.path();
-    // The folder also says how it was made, and has a workbook, which is no text.
+    // Skip the directory's documentation, its generator script and the Excel workbook.
     if (!path.ends_with(".md") && !path.ends_with(".sh") && !path.ends_with(".xlsx")) {
       SCOPED_TRACE(path);
       EXPECT_NO_THROW(compare(table::read_table({&path, 1}),
-                              {.options = {.bins = 4, .rows_of_value = 1}, .members = 2}));
+                              {.options = {.bins = 4, .min_category_rows = 1}, .members = 2}));
       ++tables;
     }
   }

@@ -1,4 +1,4 @@
-// What others make of our model files: OpenCV runs the ONNX, NumPy opens the npz.
+// Interoperability tests: OpenCV runs exported ONNX models, and NumPy opens npz files.
 #include <unistd.h>
 
 #include <algorithm>
@@ -29,7 +29,7 @@ namespace {
 
 using namespace formats;
 
-/// All of data/letters, each file a shard; the last one is for validation.
+/// Returns data/letters as one shard per file. The last shard is the validation set.
 const std::vector<ml::Shard>& letters() {
   static const std::vector<ml::Shard> shards = [] {
     std::vector<std::string> names;
@@ -56,7 +56,7 @@ ml::TrainingRule rule_with(ml::Activation activation, ml::Precision precision, b
   rule.activation = activation;
   rule.precision = precision;
   rule.optimizer = ml::Optimizer::kAdam;
-  rule.eta = 0.01;
+  rule.learning_rate = 0.01;
   rule.epochs = 1;
   rule.batch_size = 64;
   if (standardize) {
@@ -65,7 +65,7 @@ ml::TrainingRule rule_with(ml::Activation activation, ml::Precision precision, b
   return rule;
 }
 
-/// A trained model: a pass over each training shard, one after the other.
+/// Trains a model with one sequential pass over the training shards.
 ModelFile trained(const ml::TrainingRule& rule) {
   std::string weights = ml::initial_parameter_bytes(rule);
   ml::ServerState state;
@@ -83,7 +83,7 @@ ModelFile trained(const ml::TrainingRule& rule) {
           .parameters = std::move(weights)};
 }
 
-/// The shard's raw rows.
+/// Returns the shard's raw features as an OpenCV matrix.
 cv::Mat rows_of(const ml::Shard& shard) {
   cv::Mat rows(static_cast<int>(shard.rows), static_cast<int>(shard.features), CV_32F);
   for (std::uint32_t row = 0; row < shard.rows; ++row) {
@@ -94,7 +94,7 @@ cv::Mat rows_of(const ml::Shard& shard) {
   return rows;
 }
 
-/// The shard with the most probable classes of its rows for labels.
+/// Returns `shard` with each label replaced by the row's most probable class.
 ml::Shard labelled(ml::Shard shard, const cv::Mat& probabilities) {
   EXPECT_EQ(probabilities.rows, static_cast<int>(shard.rows));
   EXPECT_EQ(probabilities.cols, 26);
@@ -108,7 +108,7 @@ ml::Shard labelled(ml::Shard shard, const cv::Mat& probabilities) {
   return shard;
 }
 
-/// OpenCV and our kernel put all rows of the letters in the same classes.
+/// Checks that OpenCV and gradmill predict the same class for every row of the letters data.
 void expect_same_classes(const ml::TrainingRule& rule, double errors_max) {
   const ModelFile model = trained(rule);
   const std::string file = encode_onnx(model);
@@ -124,10 +124,10 @@ void expect_same_classes(const ml::TrainingRule& rule, double errors_max) {
     errors += ml::errors_of(evaluator.evaluate(ml::prepare_samples(shard, rule)));
   }
   EXPECT_EQ(differences, 0);
-  EXPECT_LT(errors, errors_max);  // So that it is not all the same class.
+  EXPECT_LT(errors, errors_max);  // Rules out a model that always predicts the same class.
 }
 
-TEST(OpenCv, SeesTheSameAmounts) {
+TEST(OpenCv, PredictsTheSameRegressionValues) {
   ml::TrainingRule rule;
   rule.topology = {{16, 30, 2}};
   rule.objective = ml::Objective::kSquaredError;
@@ -150,8 +150,8 @@ TEST(OpenCv, SeesTheSameAmounts) {
                   .standardization = model.standardization,
                   .parameters = model.parameters}));
   std::vector<double> ours(std::size_t{shard.rows} * 2);
-  predictor.tell({shard.rows, 16, std::get<std::vector<std::uint8_t>>(shard.values).data()},
-                 ours.data());
+  predictor.predict_outputs(
+      {shard.rows, 16, std::get<std::vector<std::uint8_t>>(shard.values).data()}, ours.data());
   for (std::uint32_t row = 0; row < shard.rows; ++row) {
     for (int k = 0; k < 2; ++k) {
       ASSERT_NEAR(theirs.at<float>(static_cast<int>(row), k), ours[2 * row + k], 1e-3);
@@ -159,27 +159,27 @@ TEST(OpenCv, SeesTheSameAmounts) {
   }
 }
 
-TEST(OpenCv, SeesTheSameClassesWithRelu) {
+TEST(OpenCv, PredictsTheSameClassesWithRelu) {
   expect_same_classes(rule_with(ml::Activation::kRelu, ml::Precision::kFloat, true), 10'000);
 }
 
-TEST(OpenCv, SeesTheSameClassesWithTanhInTwoLayers) {
+TEST(OpenCv, PredictsTheSameClassesWithTanhInTwoLayers) {
   expect_same_classes(rule_with(ml::Activation::kTanh, ml::Precision::kFloat, true), 10'000);
 }
 
-TEST(OpenCv, SeesTheSameClassesWithSigmoidOnRawFeatures) {
+TEST(OpenCv, PredictsTheSameClassesWithSigmoidOnRawFeatures) {
   expect_same_classes(rule_with(ml::Activation::kSigmoid, ml::Precision::kFloat, false), 10'000);
 }
 
-TEST(OpenCv, SeesTheSameClassesWithoutAnActivation) {
+TEST(OpenCv, PredictsTheSameClassesWithoutAnActivation) {
   expect_same_classes(rule_with(ml::Activation::kMlPy, ml::Precision::kFloat, true), 10'000);
 }
 
-TEST(OpenCv, SeesTheSameClassesOfAModelInDouble) {
+TEST(OpenCv, PredictsTheSameClassesForADoublePrecisionModel) {
   expect_same_classes(rule_with(ml::Activation::kRelu, ml::Precision::kDouble, true), 10'000);
 }
 
-TEST(NumPy, OpensTheNpzAndWritesOneThatWeRead) {
+TEST(NumPy, ReadsAndWritesCompatibleNpzFiles) {
   std::string name = (std::filesystem::temp_directory_path() / "gradmill-test-XXXXXX").string();
   const std::filesystem::path folder = ::mkdtemp(name.data());
   const auto path = [&](const char* file) { return (folder / file).string(); };
@@ -187,7 +187,7 @@ TEST(NumPy, OpensTheNpzAndWritesOneThatWeRead) {
     const ModelFile model = trained(rule_with(ml::Activation::kRelu, precision, true));
     write_model_file(path("m.npz"), model);
     write_model_file(path("m.safetensors"), model);
-    // Debian's, for which its NumPy is.
+    // The system interpreter is the one that Debian's NumPy package is installed for.
     const std::string command =
         "/usr/bin/python3 -B " GRADMILL_SOURCE_DIR "/tests/exchange/read_npz.py " + path("m.npz") +
         ' ' + path("m.safetensors") + ' ' + path("plain.npz");

@@ -1,7 +1,7 @@
 """Opens a .npz model with NumPy, and writes one of its own.
 
 usage: read_npz.py MODEL.npz MODEL.safetensors PLAIN.npz
-Both models are the same, which is checked bit for bit; PLAIN.npz gets the layers alone.
+Checks that both models are bit-identical, then writes only the layer tensors to PLAIN.npz.
 """
 
 import json

@@ -1,4 +1,4 @@
-// Runs a model in ONNX Runtime, and fails unless it answers what is expected.
+// Runs a model in ONNX Runtime, and fails unless its outputs match the expected values.
 // usage: node run_onnx.js MODEL CASE, where CASE is the JSON that onnx_runtime_test.cc writes.
 const assert = require('assert');
 const fs = require('fs');
@@ -10,13 +10,13 @@ async function check(model, {rows, inputs, outputs, labels}) {
   for (const {name, type, cells} of inputs) {
     feeds[name] = new ort.Tensor(type, cells.map(cell => cell ?? NaN), [rows, cells.length / rows]);
   }
-  const answer = await session.run(feeds);
-  const told = labels.length ? answer.probabilities : answer.amounts;
-  assert.deepStrictEqual(told.dims, [rows, outputs.length / rows]);
+  const result = await session.run(feeds);
+  const actual = labels.length ? result.probabilities : result.amounts;
+  assert.deepStrictEqual(actual.dims, [rows, outputs.length / rows]);
   outputs.forEach((ours, n) => assert(
-      Math.abs(told.data[n] - ours) <= 2e-5 * Math.max(1, Math.abs(ours)),
-      `output ${n} is ${told.data[n]}, not ${ours}`));
-  assert.deepStrictEqual(answer.label?.data ?? [], labels);
+      Math.abs(actual.data[n] - ours) <= 2e-5 * Math.max(1, Math.abs(ours)),
+      `output ${n} is ${actual.data[n]}, not ${ours}`));
+  assert.deepStrictEqual(result.label?.data ?? [], labels);
 }
 
 check(process.argv[2], JSON.parse(fs.readFileSync(process.argv[3]))).catch(error => {

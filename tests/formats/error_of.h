@@ -1,4 +1,4 @@
-// The message of an error that a test expects.
+// Captures the message of an expected error.
 #pragma once
 
 #include <string>
@@ -9,7 +9,7 @@
 
 namespace gradmill::formats {
 
-/// The message of the Error(kInvalidInput) that `function` throws; a failure if it throws none.
+/// Returns the message of the Error(kInvalidInput) thrown by `function`, or fails the test.
 template <typename Function>
 [[nodiscard]] std::string error_of(Function function) {
   try {

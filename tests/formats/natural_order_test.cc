@@ -19,7 +19,7 @@ std::vector<std::string> sorted(std::vector<std::string> names) {
   return names;
 }
 
-TEST(NaturalOrder, CountsFilesAsPeopleDo) {
+TEST(NaturalOrder, SortsNumberedFilesNumerically) {
   EXPECT_THAT(sorted({"train_10.txt", "train_2.txt", "train_1.txt", "train_11.txt"}),
               ElementsAre("train_1.txt", "train_2.txt", "train_10.txt", "train_11.txt"));
 }
@@ -33,19 +33,19 @@ TEST(NaturalOrder, PutsAPrefixFirst) {
   EXPECT_THAT(sorted({"ab", "", "a1", "a"}), ElementsAre("", "a", "a1", "ab"));
 }
 
-TEST(NaturalOrder, ComparesAllElseByteByByte) {
+TEST(NaturalOrder, ComparesNonDigitsBytewise) {
   EXPECT_THAT(sorted({"\xC3\xA4", "b", "B", "a1", "a-", "a:"}),
               ElementsAre("B", "a-", "a1", "a:", "b", "\xC3\xA4"));
 }
 
-TEST(NaturalOrder, LetsLeadingZerosDecideLast) {
+TEST(NaturalOrder, UsesLeadingZerosAsTieBreaker) {
   EXPECT_THAT(sorted({"a1", "a01", "a001"}), ElementsAre("a001", "a01", "a1"));
   EXPECT_TRUE(natural_less("a1a", "a01b"));
   EXPECT_TRUE(natural_less("a09", "a10"));
   EXPECT_THAT(sorted({"0", "00", "1", ""}), ElementsAre("", "0", "00", "1"));
 }
 
-TEST(NaturalOrder, TakesRunsOfDigitsOfAnyLength) {
+TEST(NaturalOrder, HandlesArbitrarilyLongNumbers) {
   const std::string nines(100'000, '9');
   const std::string ten = "1" + std::string(100'000, '0');
   EXPECT_TRUE(natural_less(nines, ten));

@@ -13,17 +13,17 @@ namespace {
 using testing::ElementsAre;
 using testing::IsEmpty;
 
-/// A file of version 1.0 with this dict, whatever it is.
+/// Builds a version 1.0 .npy file with an arbitrary, possibly invalid, header dict.
 std::string array_of(const std::string& dict, const std::string& data = {}) {
   return std::string("\x93NUMPY\1\0", 8) + static_cast<char>(dict.size() % 256) +
          static_cast<char>(dict.size() / 256) + dict + data;
 }
 
-std::string array_refusal(const std::string& bytes) {
+std::string array_error(const std::string& bytes) {
   return error_of([&] { return parse_npy(bytes, "a"); });
 }
 
-TEST(NpyArray, HasTheBytesThatNumPyWrites) {
+TEST(NpyArray, HeaderMatchesNumPy) {
   EXPECT_EQ(npy_header("<f4", {2, 3}),
             std::string("\x93NUMPY\1\0v\0", 10) +
                 "{'descr': '<f4', 'fortran_order': False, 'shape': (2, 3), }" +
@@ -37,7 +37,7 @@ TEST(NpyArray, HasTheBytesThatNumPyWrites) {
   }
 }
 
-TEST(NpyArray, ComesBackAsItWas) {
+TEST(NpyArray, RoundTrips) {
   const NpyArray array = parse_npy(npy_header("<f4", {2, 1}) + "8 bytes.", "a");
   EXPECT_EQ(array.dtype, "<f4");
   EXPECT_THAT(array.shape, ElementsAre(2, 1));
@@ -46,7 +46,7 @@ TEST(NpyArray, ComesBackAsItWas) {
   EXPECT_THAT(parse_npy(npy_header("<f4", {7}), "a").shape, ElementsAre(7));
 }
 
-TEST(NpyArray, MayHaveALooserHeaderAndAnyVersion) {
+TEST(NpyArray, AcceptsNonCanonicalHeaderAndAllVersions) {
   const std::string dict = "{ \"shape\" :(2 , 3,),'fortran_order':False , 'descr':'<f4' }\n";
   EXPECT_THAT(parse_npy(array_of(dict), "a").shape, ElementsAre(2, 3));
   for (const char version : {'\2', '\3'}) {
@@ -56,31 +56,31 @@ TEST(NpyArray, MayHaveALooserHeaderAndAnyVersion) {
   }
 }
 
-TEST(NpyArray, IsRefusedUnlessItBeginsAsOne) {
-  EXPECT_EQ(array_refusal(""), "a is no NumPy array");
-  EXPECT_EQ(array_refusal("\x93NUMPY\1"), "a is no NumPy array");
-  EXPECT_EQ(array_refusal("\x92NUMPY\1\0v\0"), "a is no NumPy array");
-  EXPECT_EQ(array_refusal(std::string("\x93NUMPY\0\0v\0", 10)),
+TEST(NpyArray, RejectsInvalidMagicOrVersion) {
+  EXPECT_EQ(array_error(""), "a is not a NumPy array");
+  EXPECT_EQ(array_error("\x93NUMPY\1"), "a is not a NumPy array");
+  EXPECT_EQ(array_error("\x92NUMPY\1\0v\0"), "a is not a NumPy array");
+  EXPECT_EQ(array_error(std::string("\x93NUMPY\0\0v\0", 10)),
             "a has the format version 0.0; 1.0 to 3.0 are supported");
-  EXPECT_EQ(array_refusal(std::string("\x93NUMPY\4\xFFv\0", 10)),
+  EXPECT_EQ(array_error(std::string("\x93NUMPY\4\xFFv\0", 10)),
             "a has the format version 4.255; 1.0 to 3.0 are supported");
 }
 
-TEST(NpyArray, IsRefusedWithAHeaderBeyondTheFile) {
+TEST(NpyArray, RejectsInvalidHeaderLength) {
   const std::string whole = npy_header("<f4", {2, 3});
   for (std::size_t size = 0; size < whole.size(); ++size) {
     const std::string cut(whole, 0, size);
-    EXPECT_NE(array_refusal(cut), "") << size;
+    EXPECT_NE(array_error(cut), "") << size;
   }
-  EXPECT_EQ(array_refusal(array_of("{'descr'").replace(8, 2, "\x09\0", 2)),
-            "a would have a header of 9 bytes");
-  EXPECT_EQ(array_refusal(std::string("\x93NUMPY\2\0\xFF\xFF\xFF\xFF", 12)),
-            "a would have a header of 4294967295 bytes");
-  EXPECT_EQ(array_refusal(array_of(std::string(10'001, ' '))),
-            "a would have a header of 10001 bytes");
+  EXPECT_EQ(array_error(array_of("{'descr'").replace(8, 2, "\x09\0", 2)),
+            "a declares an invalid header length of 9 bytes");
+  EXPECT_EQ(array_error(std::string("\x93NUMPY\2\0\xFF\xFF\xFF\xFF", 12)),
+            "a declares an invalid header length of 4294967295 bytes");
+  EXPECT_EQ(array_error(array_of(std::string(10'001, ' '))),
+            "a declares an invalid header length of 10001 bytes");
 }
 
-TEST(NpyArray, IsRefusedWithAHeaderThatIsNoPlainDict) {
+TEST(NpyArray, RejectsMalformedHeaderDict) {
   for (const std::string dict :
        {"",
         "\n",
@@ -112,23 +112,21 @@ TEST(NpyArray, IsRefusedWithAHeaderThatIsNoPlainDict) {
         "{'descr': '<f4', 'fortran_order': False, 'shape': (3,)}x\n",
         "{'descr': '<f4', 'fortran_order': False, 'shape': (3,)}\n\n",
         "__import__('os')\n"}) {
-    EXPECT_EQ(array_refusal(array_of(dict)), "a has a header that is not of a plain NumPy array")
-        << dict;
+    EXPECT_EQ(array_error(array_of(dict)), "a has a malformed or unsupported .npy header") << dict;
   }
   std::string deep = "{'descr': '<f4', 'fortran_order': False, 'shape': (";
   for (int i = 0; i < 33; ++i) {
     deep += "1,";
   }
-  EXPECT_EQ(array_refusal(array_of(deep + ")}\n")),
-            "a has a header that is not of a plain NumPy array");
+  EXPECT_EQ(array_error(array_of(deep + ")}\n")), "a has a malformed or unsupported .npy header");
 }
 
-TEST(NpyArray, IsRefusedInFortranOrder) {
-  EXPECT_EQ(array_refusal(array_of("{'descr': '<f4', 'fortran_order': True, 'shape': (3, 2), }\n")),
-            "a is in Fortran order; numpy.ascontiguousarray makes it fit");
+TEST(NpyArray, RejectsFortranOrder) {
+  EXPECT_EQ(array_error(array_of("{'descr': '<f4', 'fortran_order': True, 'shape': (3, 2), }\n")),
+            "a is in Fortran order; convert it with numpy.ascontiguousarray");
 }
 
-TEST(NpyArray, HasAsManyElementsAsItsShapeSays) {
+TEST(NpyArray, ChecksDataSizeAgainstShape) {
   const auto check = [](const std::vector<std::uint64_t>& shape, const std::string& data) {
     check_elements(parse_npy(npy_header("<f4", shape) + data, "a"), 4, "a");
     return 0;
@@ -139,16 +137,16 @@ TEST(NpyArray, HasAsManyElementsAsItsShapeSays) {
   EXPECT_EQ(error_of([&] {
               return check({2, 1}, "7 bytes");
             }),
-            "a has 7 bytes of data; its shape asks for 8");
+            "a has 7 bytes of data; its shape requires 8");
   EXPECT_EQ(error_of([&] {
               return check({2, 1}, "nine byte");
             }),
-            "a has 9 bytes of data; its shape asks for 8");
+            "a has 9 bytes of data; its shape requires 8");
   for (const std::uint64_t size : {std::uint64_t{1} << 62U, ~std::uint64_t{0}}) {
     EXPECT_EQ(error_of([&] {
                 return check({size, 2}, "");
               }),
-              "a has a shape that no file can hold");
+              "a has a shape whose size overflows 64 bits");
   }
 }
 

@@ -27,14 +27,14 @@ using testing::StartsWith;
 
 ModelFile decode_archive(std::string_view bytes) { return decode_npz(bytes, "m"); }
 
-std::string archive_refusal(const std::string& bytes) {
+std::string archive_error(const std::string& bytes) {
   std::string message = error_of([&] { return decode_archive(bytes); });
   EXPECT_THAT(message, StartsWith("m: is not a model: "));
   EXPECT_EQ(message.find('\n'), std::string::npos);
   return message;
 }
 
-/// The files of an archive, to be put together anew.
+/// Unpacks an archive so that a test can modify its entries and repack it.
 class Files {
  public:
   explicit Files(const std::string& archive) {
@@ -85,7 +85,7 @@ std::string bytes_of(const std::vector<T>& values) {
   return ml::bytes_from<T>(values);
 }
 
-TEST(NpzFile, ComesBackAsItWas) {
+TEST(NpzFile, RoundTrips) {
   for (const ModelFile& model : {float_model(), double_model(), standardized_model()}) {
     const std::string bytes = encode_npz(model);
     const ModelFile back = decode_archive(bytes);
@@ -99,7 +99,7 @@ TEST(NpzFile, ComesBackAsItWas) {
   }
 }
 
-TEST(NpzFile, HoldsTheDeepestTopology) {
+TEST(NpzFile, SupportsMaximumDepth) {
   ModelFile model;
   model.topology.units.assign(65, 1);
   model.parameters.assign(std::size_t{64} * 2 * sizeof(float), '\0');
@@ -108,7 +108,7 @@ TEST(NpzFile, HoldsTheDeepestTopology) {
   EXPECT_EQ(decode_archive(encode_npz(model)).topology, model.topology);
 }
 
-TEST(NpzFile, NeedsNothingButItsTensors) {
+TEST(NpzFile, MetadataAndStandardizationAreOptional) {
   const ModelFile back =
       decode_archive(files().remove("metadata.npy").remove("mean.npy").remove("std.npy").archive());
   EXPECT_TRUE(back.metadata.empty());
@@ -117,7 +117,7 @@ TEST(NpzFile, NeedsNothingButItsTensors) {
   EXPECT_EQ(activation_of(back, "m"), std::nullopt);
 }
 
-TEST(NpzFile, MayNameItsArraysInAnyOrder) {
+TEST(NpzFile, AcceptsArraysInAnyOrder) {
   const std::string bytes = encode_npz(float_model());
   const ZipReader zip(bytes, 10, "m:");
   const std::string first = zip.entries().front().name;
@@ -126,7 +126,7 @@ TEST(NpzFile, MayNameItsArraysInAnyOrder) {
   EXPECT_EQ(decode_archive(moved).parameters, float_model().parameters);
 }
 
-TEST(NpzFile, MayHaveItsStandardizationInFloat) {
+TEST(NpzFile, AcceptsFloatStandardization) {
   const ModelFile back =
       decode_archive(files()
                          .put_array("mean", "<f4", {3}, bytes_of<float>({0.5F, -1, 0}))
@@ -135,7 +135,7 @@ TEST(NpzFile, MayHaveItsStandardizationInFloat) {
   EXPECT_EQ(back.standardization, (ml::Standardization{{0.5, -1, 0}, {1, 2, 0.25}}));
 }
 
-TEST(NpzFile, MayHaveItsMetadataInOtherTexts) {
+TEST(NpzFile, AcceptsUnicodeAndByteStringMetadata) {
   const std::string wide = std::string("{\0\0\0}\0\0\0\0\0\0\0", 12);
   EXPECT_TRUE(
       decode_archive(files().put_array("metadata", "<U3", {1}, wide).archive()).metadata.empty());
@@ -144,17 +144,17 @@ TEST(NpzFile, MayHaveItsMetadataInOtherTexts) {
       (std::map<std::string, std::string>{{"a", "b"}}));
 }
 
-TEST(NpzFile, IsRefusedCutAnywhereOrWithMore) {
+TEST(NpzFile, RejectsTruncationAndTrailingBytes) {
   const std::string bytes = encode_npz(standardized_model());
   for (std::size_t size = 0; size < bytes.size(); ++size) {
     const std::string cut(bytes, 0, size);
     EXPECT_THROW(static_cast<void>(decode_archive(cut)), Error) << size;
   }
   EXPECT_THROW(static_cast<void>(decode_archive(bytes + '\0')), Error);
-  EXPECT_THAT(archive_refusal(""), EndsWith("it is no whole zip archive"));
+  EXPECT_THAT(archive_error(""), EndsWith("it is not a complete zip archive"));
 }
 
-TEST(NpzFile, KeepsItsParametersWhateverByteChanges) {
+TEST(NpzFile, CorruptionNeverChangesParameters) {
   const ModelFile model = standardized_model();
   const std::string bytes = encode_npz(model);
   for (std::size_t at = 0; at < bytes.size(); ++at) {
@@ -172,168 +172,169 @@ TEST(NpzFile, KeepsItsParametersWhateverByteChanges) {
   }
 }
 
-TEST(NpzFile, IsRefusedWithACompressedOrEncryptedArray) {
+TEST(NpzFile, RejectsCompressedOrEncryptedArray) {
   // The method is in the local and in the central header of the first entry.
   std::string bytes = encode_npz(float_model());
   const std::size_t central = bytes.find("PK\1\2");
   bytes[8] = 8;
   bytes[central + 10] = 8;
-  EXPECT_THAT(archive_refusal(bytes),
-              EndsWith("'layers.0.weight.npy' is compressed; numpy.savez writes what can be read"));
+  EXPECT_THAT(
+      archive_error(bytes),
+      EndsWith("'layers.0.weight.npy' is compressed; save it uncompressed with numpy.savez"));
   bytes = encode_npz(float_model());
   bytes[6] |= 1;
   bytes[central + 8] |= 1;
-  EXPECT_THAT(archive_refusal(bytes), EndsWith("'layers.0.weight.npy' is encrypted"));
+  EXPECT_THAT(archive_error(bytes), EndsWith("'layers.0.weight.npy' is encrypted"));
 }
 
-TEST(NpzFile, IsRefusedWithSizesBeyondTheFile) {
+TEST(NpzFile, RejectsEntryLargerThanFile) {
   std::string bytes = encode_npz(float_model());
   const std::size_t central = bytes.find("PK\1\2");
   for (const std::size_t at : {std::size_t{18}, std::size_t{22}, central + 20, central + 24}) {
     bytes.replace(at, 4, "\xF0\xFF\xFF\x7F");
   }
   EXPECT_THROW(static_cast<void>(decode_archive(bytes)), Error);
-  // Not consistent with the data after it, and more than the file: whichever is seen first.
-  EXPECT_THAT(archive_refusal(bytes),
-              testing::AnyOf(HasSubstr("no whole zip"), HasSubstr("more than")));
+  // Either libzip's consistency check or the reader's size check may fail first.
+  EXPECT_THAT(archive_error(bytes),
+              testing::AnyOf(HasSubstr("not a complete zip"), HasSubstr("more than")));
 }
 
-TEST(NpzFile, IsRefusedWithAnArrayTwice) {
+TEST(NpzFile, RejectsDuplicateArray) {
   std::string bytes = Files(encode_npz(float_model())).put("layers.1.bias.npX", "").archive();
   for (std::size_t at = 0; (at = bytes.find(".npX", at)) != std::string::npos;) {
     bytes[at + 3] = 'y';
   }
-  EXPECT_THAT(archive_refusal(bytes), EndsWith("it has 'layers.1.bias.npy' twice"));
+  EXPECT_THAT(archive_error(bytes), EndsWith("it has 'layers.1.bias.npy' twice"));
 }
 
-TEST(NpzFile, IsRefusedWithTooManyArrays) {
+TEST(NpzFile, RejectsTooManyArrays) {
   Files many = files();
   for (int i = 0; i < 8189; ++i) {
     many.put(std::to_string(i), "");
   }
-  EXPECT_THAT(archive_refusal(many.archive()),
+  EXPECT_THAT(archive_error(many.archive()),
               EndsWith("it has 8196 arrays; at most 8195 are allowed"));
 }
 
-TEST(NpzFile, IsRefusedWithArraysOfOtherNames) {
+TEST(NpzFile, RejectsUnknownArrayNames) {
   const std::string array = npy_header("<f4", {0});
-  EXPECT_THAT(archive_refusal(files().put("labels.npy", array).archive()),
-              HasSubstr("'labels' is no tensor of a model; layers.N.weight"));
-  EXPECT_THAT(archive_refusal(files().put("layers.64.bias.npy", array).archive()),
-              HasSubstr("'layers.64.bias' is no tensor"));
-  EXPECT_THAT(archive_refusal(files().put("../\n.npy", array).archive()),
+  EXPECT_THAT(archive_error(files().put("labels.npy", array).archive()),
+              HasSubstr("'labels' is not a valid tensor name; expected layers.N.weight"));
+  EXPECT_THAT(archive_error(files().put("layers.64.bias.npy", array).archive()),
+              HasSubstr("'layers.64.bias' is not a valid tensor name"));
+  EXPECT_THAT(archive_error(files().put("../\n.npy", array).archive()),
               HasSubstr("'../\\x0a' is no"));
-  EXPECT_THAT(archive_refusal(files().put("mean", array).archive()),
-              EndsWith("'mean' is no .npy file"));
+  EXPECT_THAT(archive_error(files().put("mean", array).archive()),
+              EndsWith("'mean' is not a .npy file"));
 }
 
-TEST(NpzFile, IsRefusedWithATensorMissing) {
-  EXPECT_THAT(archive_refusal(files().remove("layers.0.bias.npy").archive()),
+TEST(NpzFile, RejectsMissingTensor) {
+  EXPECT_THAT(archive_error(files().remove("layers.0.bias.npy").archive()),
               EndsWith("layers.0.bias is missing"));
-  EXPECT_THAT(archive_refusal(files().remove("layers.1.weight.npy").archive()),
+  EXPECT_THAT(archive_error(files().remove("layers.1.weight.npy").archive()),
               EndsWith("layers.1.weight is missing"));
-  EXPECT_THAT(archive_refusal(write_zip({{"metadata.npy", npy_header("|S2", {}) + "{}", {}}})),
+  EXPECT_THAT(archive_error(write_zip({{"metadata.npy", npy_header("|S2", {}) + "{}", {}}})),
               HasSubstr("it has no layers"));
 }
 
-TEST(NpzFile, IsRefusedWithATensorOfTheWrongKind) {
+TEST(NpzFile, RejectsInvalidTensor) {
   const std::string zeros(64, '\0');
   const auto with_bias =
       [&](const std::string& dtype, const std::vector<std::uint64_t>& shape, std::size_t bytes) {
-        return archive_refusal(
+        return archive_error(
             files().put_array("layers.1.bias", dtype, shape, zeros.substr(0, bytes)).archive());
       };
   for (const std::string dtype : {">f4", "<f2", "<i4", "|O", "<c8", "|V4", "f4"}) {
     EXPECT_THAT(with_bias(dtype, {4}, 16),
                 EndsWith("layers.1.bias has dtype '" + dtype + "'; <f4 and <f8 are supported"));
   }
-  EXPECT_THAT(with_bias("<f8", {4}, 32), HasSubstr("layers.1.bias has another dtype than"));
+  EXPECT_THAT(with_bias("<f8", {4}, 32), HasSubstr("layers.1.bias has a different dtype from"));
   EXPECT_THAT(with_bias("<f4", {4, 1}, 16), EndsWith("layers.1.bias needs shape [out]"));
   EXPECT_THAT(with_bias("<f4", {}, 4), EndsWith("layers.1.bias needs shape [out]"));
-  EXPECT_THAT(with_bias("<f4", {5}, 20), HasSubstr("layers.1.bias does not fit the shape of"));
+  EXPECT_THAT(with_bias("<f4", {5}, 20), HasSubstr("layers.1.bias does not match the shape of"));
   EXPECT_THAT(with_bias("<f4", {0}, 0), HasSubstr("layers.1.bias has 0 in its shape"));
   EXPECT_THAT(with_bias("<f4", {std::uint64_t{1} << 62U}, 0), HasSubstr("in its shape; 1 to"));
   EXPECT_THAT(with_bias("<f4", {4}, 12),
-              EndsWith("layers.1.bias has 12 bytes of data; its shape asks for 16"));
-  EXPECT_THAT(archive_refusal(files().put("layers.1.bias.npy", "PK").archive()),
-              EndsWith("layers.1.bias is no NumPy array"));
+              EndsWith("layers.1.bias has 12 bytes of data; its shape requires 16"));
+  EXPECT_THAT(archive_error(files().put("layers.1.bias.npy", "PK").archive()),
+              EndsWith("layers.1.bias is not a NumPy array"));
   std::string fortran = npy_header("<f4", {2, 3}) + std::string(24, '\0');
   fortran.replace(fortran.find("False, "), 7, "True,  ");
-  EXPECT_THAT(archive_refusal(files().put("layers.0.weight.npy", fortran).archive()),
+  EXPECT_THAT(archive_error(files().put("layers.0.weight.npy", fortran).archive()),
               HasSubstr("layers.0.weight is in Fortran order"));
 }
 
-TEST(NpzFile, IsRefusedWithMoreParametersThanAllowed) {
+TEST(NpzFile, RejectsTooManyParameters) {
   EXPECT_THAT(
-      archive_refusal(files().put_array("layers.0.weight", "<f4", {65'536, 65'536}, "").archive()),
-      EndsWith("layers.0.weight has 0 bytes of data; its shape asks for 17179869184"));
+      archive_error(files().put_array("layers.0.weight", "<f4", {65'536, 65'536}, "").archive()),
+      EndsWith("layers.0.weight has 0 bytes of data; its shape requires 17179869184"));
 }
 
-TEST(NpzFile, IsRefusedWithANumberThatIsNotFinite) {
+TEST(NpzFile, RejectsNonFiniteValue) {
   for (const float wrong : {std::nanf(""), std::numeric_limits<float>::infinity()}) {
-    EXPECT_THAT(archive_refusal(
-                    files()
-                        .put_array("layers.1.bias", "<f4", {4}, bytes_of<float>({0, 1, wrong, 3}))
-                        .archive()),
-                EndsWith("layers.1.bias is not finite at 2"));
     EXPECT_THAT(
-        archive_refusal(
+        archive_error(files()
+                          .put_array("layers.1.bias", "<f4", {4}, bytes_of<float>({0, 1, wrong, 3}))
+                          .archive()),
+        EndsWith("layers.1.bias has a non-finite value at index 2"));
+    EXPECT_THAT(
+        archive_error(
             files().put_array("mean", "<f8", {3}, bytes_of<double>({0, wrong, 1})).archive()),
-        EndsWith("mean is not finite at 1"));
+        EndsWith("mean has a non-finite value at index 1"));
   }
 }
 
-TEST(NpzFile, IsRefusedWithAStandardizationThatDoesNotFit) {
-  EXPECT_THAT(archive_refusal(files().remove("std.npy").archive()),
+TEST(NpzFile, RejectsInvalidStandardization) {
+  EXPECT_THAT(archive_error(files().remove("std.npy").archive()),
               EndsWith("mean and std do not have the same shape, or one is missing"));
   const std::string two = bytes_of<double>({1, 2});
   EXPECT_THAT(
-      archive_refusal(
+      archive_error(
           files().put_array("mean", "<f8", {2}, two).put_array("std", "<f8", {2}, two).archive()),
       EndsWith("mean and std need shape (3,)"));
   EXPECT_THAT(
-      archive_refusal(files().put_array("std", "<f8", {3}, bytes_of<double>({1, 0, 1})).archive()),
-      EndsWith("a deviation of its standardization is not above 0"));
+      archive_error(files().put_array("std", "<f8", {3}, bytes_of<double>({1, 0, 1})).archive()),
+      EndsWith("its standard deviations must all be positive"));
   EXPECT_THAT(
-      archive_refusal(files().put_array("std", "<i8", {3}, bytes_of<double>({1, 1, 1})).archive()),
+      archive_error(files().put_array("std", "<i8", {3}, bytes_of<double>({1, 1, 1})).archive()),
       HasSubstr("std has dtype '<i8'"));
 }
 
-TEST(NpzFile, IsRefusedWithMetadataThatIsNoText) {
+TEST(NpzFile, RejectsInvalidMetadata) {
   const auto with = [](const std::string& dtype,
                        const std::vector<std::uint64_t>& shape,
                        const std::string& data) {
-    return archive_refusal(files().put_array("metadata", dtype, shape, data).archive());
+    return archive_error(files().put_array("metadata", dtype, shape, data).archive());
   };
   EXPECT_THAT(with("|S2", {}, "[]"), EndsWith("metadata is not JSON"));
-  EXPECT_THAT(with("|S7", {}, "{\"a\":1}"), EndsWith("metadata 'a' is no string"));
+  EXPECT_THAT(with("|S7", {}, "{\"a\":1}"), EndsWith("metadata 'a' is not a string"));
   EXPECT_THAT(with("|S16", {}, "{\"a\":\"\",\"a\":\"b\"}"), EndsWith("metadata has 'a' twice"));
-  EXPECT_THAT(with("|S3", {}, "{}"), HasSubstr("metadata is not one text"));
-  EXPECT_THAT(with("|S1", {2}, "{}"), HasSubstr("metadata is not one text"));
-  EXPECT_THAT(with("|O", {}, "{}"), HasSubstr("metadata is not one text"));
-  EXPECT_THAT(with("<U0", {}, "{}"), HasSubstr("metadata is not one text"));
-  EXPECT_THAT(with("|S2", {}, "{\xFF"), HasSubstr("characters beyond ASCII"));
-  EXPECT_THAT(with("<U1", {}, std::string("{\1\0\0", 4)), HasSubstr("characters beyond ASCII"));
+  EXPECT_THAT(with("|S3", {}, "{}"), HasSubstr("metadata is not a single string"));
+  EXPECT_THAT(with("|S1", {2}, "{}"), HasSubstr("metadata is not a single string"));
+  EXPECT_THAT(with("|O", {}, "{}"), HasSubstr("metadata is not a single string"));
+  EXPECT_THAT(with("<U0", {}, "{}"), HasSubstr("metadata is not a single string"));
+  EXPECT_THAT(with("|S2", {}, "{\xFF"), HasSubstr("non-ASCII characters"));
+  EXPECT_THAT(with("<U1", {}, std::string("{\1\0\0", 4)), HasSubstr("non-ASCII characters"));
 }
 
-TEST(NpzFile, LeavesTheStandardizationToItsArrays) {
+TEST(NpzFile, RejectsStandardizationInMetadata) {
   const std::string text = R"({"standardization_mean":"[0]"})";
   EXPECT_THAT(
-      archive_refusal(
+      archive_error(
           files().put_array("metadata", "|S" + std::to_string(text.size()), {}, text).archive()),
-      EndsWith("metadata has standardization_mean; the arrays mean and std say it"));
+      EndsWith("metadata has standardization_mean; use the arrays 'mean' and 'std' instead"));
 }
 
-TEST(NpzFile, IsNotWrittenWithMetadataThatNobodyCouldRead) {
+TEST(NpzFile, EncodingRejectsInvalidUtf8Metadata) {
   ModelFile model = float_model();
   model.metadata["a"] = "\xFF";
-  EXPECT_EQ(error_of([&] { return encode_npz(model); }), "the metadata of the model is not UTF-8");
+  EXPECT_EQ(error_of([&] { return encode_npz(model); }), "the model's metadata is not valid UTF-8");
 }
 
-TEST(NpzFile, OfALaterFormatIsRefused) {
+TEST(NpzFile, RejectsUnsupportedFormatVersion) {
   ModelFile model = standardized_model();
   model.metadata = {{"format", "gradmill 2"}};
-  EXPECT_THAT(archive_refusal(encode_npz(model)), testing::HasSubstr("its format is 'gradmill 2'"));
+  EXPECT_THAT(archive_error(encode_npz(model)), testing::HasSubstr("its format is 'gradmill 2'"));
 }
 
 }  // namespace

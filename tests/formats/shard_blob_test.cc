@@ -43,11 +43,11 @@ ml::Shard float_shard() {
   return shard;
 }
 
-ml::Shard shard_of_amounts() {
+ml::Shard regression_shard() {
   ml::Shard shard = byte_shard();
   shard.classes = 0;
   shard.labels.clear();
-  shard.amounts = 2;
+  shard.target_count = 2;
   shard.targets = {1.5, -2, 1750000000.5, 0};
   return shard;
 }
@@ -59,7 +59,7 @@ std::string with_number(std::string bytes, std::size_t at, std::uint32_t value) 
   return bytes;
 }
 
-std::string shard_refusal(const std::string& bytes) {
+std::string shard_error(const std::string& bytes) {
   return error_of([&] { return decode_shard(bytes); });
 }
 
@@ -78,11 +78,11 @@ void expect_equal(const ml::Shard& a, const ml::Shard& b) {
   EXPECT_EQ(a.classes, b.classes);
   EXPECT_EQ(a.values, b.values);
   EXPECT_EQ(a.labels, b.labels);
-  EXPECT_EQ(a.amounts, b.amounts);
+  EXPECT_EQ(a.target_count, b.target_count);
   EXPECT_EQ(a.targets, b.targets);
 }
 
-TEST(ShardBlob, HasTheBytesOfItsFormat) {
+TEST(ShardBlob, EncodesTheExpectedBytes) {
   static constexpr char kBytes[] =
       "GMSHARD1"
       "\1\0\0\0"
@@ -92,53 +92,53 @@ TEST(ShardBlob, HasTheBytesOfItsFormat) {
       "\0\0\0\0"
       "\0\0\0\0"
       "\0\1\2\xFF\xFE\7"
-      "\2\1\3";  // The last zero is the terminator's.
+      "\2\1\3";  // The string terminator supplies the last zero byte.
   EXPECT_EQ(encode_shard(byte_shard()), std::string(kBytes, sizeof kBytes));
 }
 
-TEST(ShardBlob, ComesBackAsItWas) {
+TEST(ShardBlob, RoundTrips) {
   expect_equal(decode_shard(encode_shard(byte_shard())), byte_shard());
   expect_equal(decode_shard(encode_shard(float_shard())), float_shard());
-  expect_equal(decode_shard(encode_shard(shard_of_amounts())), shard_of_amounts());
+  expect_equal(decode_shard(encode_shard(regression_shard())), regression_shard());
 }
 
-TEST(ShardBlob, GivesRowsWithTheirTargets) {
-  const std::string bytes = encode_shard(shard_of_amounts());
+TEST(ShardBlob, DecodesRowsWithRegressionTargets) {
+  const std::string bytes = encode_shard(regression_shard());
   const ml::Shard last = decode_rows(view_shard(bytes), 1, 1);
   EXPECT_EQ(last.rows, 1);
   EXPECT_EQ(last.targets, (std::vector<double>{1750000000.5, 0}));
   EXPECT_TRUE(last.labels.empty());
 }
 
-TEST(ShardBlob, HasFiniteTargets) {
-  std::string bytes = encode_shard(shard_of_amounts());
+TEST(ShardBlob, RejectsNonFiniteTarget) {
+  std::string bytes = encode_shard(regression_shard());
   bytes.replace(bytes.size() - 2, 2, "\xF0\x7F");
-  EXPECT_EQ(shard_refusal(bytes), "shard blob: has a target that is not finite");
+  EXPECT_EQ(shard_error(bytes), "shard blob: has a target that is not finite");
 }
 
-TEST(ShardBlob, HoldsTheLargestLabel) {
+TEST(ShardBlob, SupportsTheLargestLabel) {
   ml::Shard shard = byte_shard();
   shard.labels = {0, 65'535};
   shard.classes = kClassesMax;
   expect_equal(decode_shard(encode_shard(shard)), shard);
 }
 
-TEST(ShardBlob, IsRefusedCutAnywhereOrWithMore) {
+TEST(ShardBlob, RejectsTruncationAndTrailingBytes) {
   for (const std::string& bytes : {encode_shard(byte_shard()),
                                    encode_shard(float_shard()),
-                                   encode_shard(shard_of_amounts())}) {
+                                   encode_shard(regression_shard())}) {
     for (std::size_t size = 0; size < bytes.size(); ++size) {
-      // A copy of its own, so that a sanitizer sees any read past the end.
+      // Copy the prefix, so that AddressSanitizer detects any read past its end.
       EXPECT_TRUE(refused(std::string(bytes, 0, size))) << size;
     }
     EXPECT_TRUE(refused(bytes + '\0'));
   }
 }
 
-TEST(ShardBlob, IsRefusedWithAnyOtherHeaderByte) {
+TEST(ShardBlob, RejectsAnyCorruptHeaderByte) {
   for (const std::string& bytes : {encode_shard(byte_shard()),
                                    encode_shard(float_shard()),
-                                   encode_shard(shard_of_amounts())}) {
+                                   encode_shard(regression_shard())}) {
     for (std::size_t at = 0; at < kHeaderBytes; ++at) {
       for (unsigned flip = 1; flip < 256; ++flip) {
         std::string changed = bytes;
@@ -149,47 +149,47 @@ TEST(ShardBlob, IsRefusedWithAnyOtherHeaderByte) {
   }
 }
 
-TEST(ShardBlob, SaysWhatIsWrong) {
+TEST(ShardBlob, ErrorsIdentifyTheInvalidField) {
   const std::string bytes = encode_shard(byte_shard());
-  EXPECT_EQ(shard_refusal("GMSHARD"), "shard blob: has 7 bytes; the header alone has 32");
-  EXPECT_EQ(shard_refusal(with_number(bytes, 0, 0)), "shard blob: does not start with GMSHARD1");
-  EXPECT_EQ(shard_refusal(with_number(bytes, kVersionAt, 2)),
-            "shard blob: has version 2 and 0 amounts, which is not known");
-  EXPECT_EQ(shard_refusal(with_number(bytes, kRowsAt, 0)), "shard blob: has no rows");
-  EXPECT_EQ(shard_refusal(with_number(bytes, kFeaturesAt, 65'537)),
+  EXPECT_EQ(shard_error("GMSHARD"), "shard blob: has 7 bytes; the header alone has 32");
+  EXPECT_EQ(shard_error(with_number(bytes, 0, 0)), "shard blob: does not start with GMSHARD1");
+  EXPECT_EQ(shard_error(with_number(bytes, kVersionAt, 2)),
+            "shard blob: has version 2 and 0 regression targets, which is not supported");
+  EXPECT_EQ(shard_error(with_number(bytes, kRowsAt, 0)), "shard blob: has no rows");
+  EXPECT_EQ(shard_error(with_number(bytes, kFeaturesAt, 65'537)),
             "shard blob: has 65537 features; 1 to 65536 are allowed");
-  EXPECT_EQ(shard_refusal(with_number(bytes, kClassesAt, 65'537)),
-            "shard blob: has 65537 classes; 1 to 65536 are allowed, and none beside amounts");
-  EXPECT_EQ(shard_refusal(with_number(bytes, kClassesAt, 260)),
-            "shard blob: says 260 classes; its labels make 259");
-  EXPECT_EQ(shard_refusal(with_number(bytes, kElementAt, 2)),
+  EXPECT_EQ(shard_error(with_number(bytes, kClassesAt, 65'537)),
+            "shard blob: has 65537 classes; 1 to 65536 are allowed, or 0 for regression");
+  EXPECT_EQ(shard_error(with_number(bytes, kClassesAt, 260)),
+            "shard blob: declares 260 classes, but its labels imply 259");
+  EXPECT_EQ(shard_error(with_number(bytes, kElementAt, 2)),
             "shard blob: has an unknown element type");
 }
 
-TEST(ShardBlob, AsksForNoMoreThanTheFileHas) {
+TEST(ShardBlob, ChecksSizeBeforeAllocating) {
   std::string bytes = encode_shard(float_shard());
   bytes = with_number(bytes, kRowsAt, UINT32_MAX);
   bytes = with_number(bytes, kFeaturesAt, 65'536);
-  EXPECT_THAT(shard_refusal(bytes), HasSubstr("its header asks for 1125908496515102"));
+  EXPECT_THAT(shard_error(bytes), HasSubstr("its header declares 1125908496515102"));
 }
 
-TEST(ShardBlob, IsRefusedWithALabelThatIsNotBelowItsClasses) {
+TEST(ShardBlob, RejectsOutOfRangeLabel) {
   std::string bytes = encode_shard(byte_shard());
   bytes.back() = '\x02';
-  EXPECT_EQ(shard_refusal(bytes), "shard blob: says 259 classes; its labels make 516");
+  EXPECT_EQ(shard_error(bytes), "shard blob: declares 259 classes, but its labels imply 516");
 }
 
-TEST(ShardBlob, IsRefusedWithAFeatureThatIsNotFinite) {
+TEST(ShardBlob, RejectsNonFiniteFeature) {
   for (const float value : {std::numeric_limits<float>::quiet_NaN(),
                             std::numeric_limits<float>::infinity(),
                             -std::numeric_limits<float>::infinity()}) {
     std::string bytes = encode_shard(float_shard());
     std::memcpy(bytes.data() + kHeaderBytes + 5 * sizeof value, &value, sizeof value);
-    EXPECT_EQ(shard_refusal(bytes), "shard blob: has a feature that is not finite");
+    EXPECT_EQ(shard_error(bytes), "shard blob: has a feature that is not finite");
   }
 }
 
-TEST(ShardBlobDeathTest, IsNotMadeOfSizesThatDisagree) {
+TEST(ShardBlobDeathTest, EncodingAbortsOnInconsistentSizes) {
   ml::Shard shard = byte_shard();
   shard.classes = 300;
   EXPECT_DEATH(static_cast<void>(encode_shard(shard)), "shard.classes == classes_of");

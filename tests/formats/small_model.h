@@ -1,4 +1,4 @@
-// A model that tests write and read.
+// Small models for the serialisation tests.
 #pragma once
 
 #include <cstring>
@@ -7,7 +7,7 @@
 
 namespace gradmill::formats {
 
-/// Two layers, {3, 2, 4}: 8 and 12 parameters, counting up from 1, in sevenths.
+/// Returns a model with topology {3, 2, 4}, whose 20 parameters are 1/7, 2/7, ..., 20/7.
 template <typename T>
 ModelFile small_model(ml::Precision precision) {
   ModelFile model;
@@ -23,7 +23,7 @@ ModelFile small_model(ml::Precision precision) {
 }
 
 inline ModelFile float_model() { return small_model<float>(ml::Precision::kFloat); }
-/// With numbers that only a double holds.
+/// Returns a float model whose standardization values require double precision.
 inline ModelFile standardized_model() {
   ModelFile model = float_model();
   model.standardization = {{0.1, -1e300, 0}, {5e-324, 1.0 / 3, 1}};

@@ -20,19 +20,19 @@ std::vector<std::string> lines_of(std::string_view text) {
   return lines;
 }
 
-TEST(InQuotes, LeavesPrintableTextAsItIs) { EXPECT_EQ(in_quotes("a b,c"), "'a b,c'"); }
+TEST(InQuotes, LeavesPrintableTextUnchanged) { EXPECT_EQ(in_quotes("a b,c"), "'a b,c'"); }
 
-TEST(InQuotes, WritesOutWhatIsNotPlain) {
+TEST(InQuotes, EscapesUnprintableCharacters) {
   EXPECT_EQ(in_quotes(std::string_view("\0\t\n\r\x1b\\\x7f\xc3\xbc\xff", 10)),
             R"('\x00\x09\x0a\x0d\x1b\\u007fü\xff')");
 }
 
-TEST(InQuotes, CutsLongText) {
+TEST(InQuotes, TruncatesLongText) {
   EXPECT_EQ(in_quotes(std::string(40, 'x')), "'" + std::string(40, 'x') + "'");
   EXPECT_EQ(in_quotes(std::string(41, 'x')), "'" + std::string(40, 'x') + "...'");
 }
 
-TEST(Trimmed, CutsBlanksAtTheEndsOnly) {
+TEST(Trimmed, RemovesOnlyOuterSpacesAndTabs) {
   EXPECT_EQ(trimmed(" \ta b\t "), "a b");
   EXPECT_EQ(trimmed(" \t "), "");
   EXPECT_EQ(trimmed("\ra\n"), "\ra\n");

@@ -9,7 +9,7 @@
 namespace gradmill::formats {
 namespace {
 
-TEST(ZipArchive, HoldsContentsOfEitherOrNoPart) {
+TEST(ZipArchive, RoundTripsWithEmptyHeadOrBody) {
   const std::string large(1'000'000, 'x');
   const std::string archive = write_zip(
       {{"both", "head", "body"}, {"body", "", large}, {"head", large, ""}, {"none", "", ""}});
@@ -22,11 +22,11 @@ TEST(ZipArchive, HoldsContentsOfEitherOrNoPart) {
   EXPECT_EQ(zip.read(3), "");
 }
 
-TEST(ZipArchive, HasTheSameBytesForTheSameContents) {
+TEST(ZipArchive, OutputIsDeterministic) {
   EXPECT_EQ(write_zip({{"a", "b", "c"}}), write_zip({{"a", "bc", ""}}));
 }
 
-TEST(ZipArchive, NoticesDamage) {
+TEST(ZipArchive, RejectsCorruptionAndTooManyEntries) {
   std::string archive = write_zip({{"a", "head", "body"}});
   archive[archive.find("body")] ^= 1;
   const ZipReader zip(archive, 1, "z:");

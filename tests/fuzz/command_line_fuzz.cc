@@ -34,7 +34,7 @@ void parse(std::uint8_t program, const std::vector<std::string>& words) {
         return static_cast<void>(node::parse_command_line(words));
     }
   } catch (const program::Completion& asked) {
-    GRADMILL_CHECK(!program::shell_answer(asked).empty());
+    GRADMILL_CHECK(!program::completion_response(asked).empty());
   } catch (const Error& error) {
     GRADMILL_CHECK(error.code() == ErrorCode::kInvalidInput);
     check_message(error.what());

@@ -17,7 +17,7 @@
 #include "base/descriptor.h"
 #include "fuzz/target.h"
 #include "rpc/framed_transport.h"
-#include "rpc/guard.h"
+#include "rpc/guarded_processor.h"
 #include "rpc/protocol.h"
 #include "rpc/socket.h"
 
@@ -184,10 +184,10 @@ std::vector<Answer> serve(apache::thrift::TProcessorFactory& handlers, std::stri
 
   const auto socket = std::make_shared<rpc::Socket>(
       std::make_unique<rpc::PlainStream>(std::move(pipe.server)), "fuzz");
-  const rpc::FrameBounds bounds{.drain = never, .abort = never};
+  const rpc::ConnectionLimits bounds{.drain = never, .abort = never};
   const auto protocol =
       std::make_shared<rpc::Protocol>(std::make_shared<rpc::FramedTransport>(socket, bounds));
-  rpc::Guard processor(handlers.getProcessor({protocol, protocol, socket}), {});
+  rpc::GuardedProcessor processor(handlers.getProcessor({protocol, protocol, socket}), {});
   std::string answers;
   try {
     while (processor.process(protocol, protocol, nullptr)) {

@@ -26,7 +26,7 @@ class GivenBytes final : public rpc::Stream {
     return {.bytes = bytes};
   }
   /// Once behind each piece, so that frames of a WebSocket are cut anywhere.
-  bool quiet() const noexcept override { return std::exchange(is_quiet_, false); }
+  bool is_idle() const noexcept override { return std::exchange(is_quiet_, false); }
   rpc::StreamStep handshake() override { return {}; }
   void close() noexcept override {}
   int fd() const noexcept override { return -1; }
@@ -40,7 +40,7 @@ class GivenBytes final : public rpc::Stream {
 
 class Echo final : public Handler {
  public:
-  Response answer(Exchange& exchange) override {
+  Response handle(Exchange& exchange) override {
     constexpr std::size_t kBodyBytesMax = 100;
     const Request& request = exchange.request();
     fuzz::check_message(request.method + request.path + request.query);
@@ -50,7 +50,7 @@ class Echo final : public Handler {
     GRADMILL_CHECK(request.header("content-length").empty() ||
                    request.header("transfer-encoding").empty());
     for (const auto& [name, value] : request.parameters()) {
-      GRADMILL_CHECK(unescaped(escaped(value)) == value);
+      GRADMILL_CHECK(percent_decode(percent_encode(value)) == value);
     }
     if (request.path == "/events") {
       return {.stream = [](EventStream& stream) {
@@ -64,7 +64,7 @@ class Echo final : public Handler {
     return {.body = body + request.media_type().append(request.cookie("a"))};
   }
 
-  Response explain(const Request& /*request*/, const Refusal& refusal) const override {
+  Response error_response(const Request& /*request*/, const HttpError& refusal) const override {
     fuzz::check_message(refusal.what());
     return {.status = refusal.status};
   }
@@ -80,7 +80,7 @@ int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   std::string_view input = fuzz::text_of(data, size);
   const std::size_t piece = 1U + fuzz::take_byte(input);
   try {
-    http::conversation([]() -> http::Handler& { return echo; })
+    http::make_protocol([]() -> http::Handler& { return echo; })
         .serve(std::make_shared<rpc::Socket>(std::make_unique<http::GivenBytes>(input, piece),
                                              "fuzz:1"),
                {.drain = never, .abort = never},

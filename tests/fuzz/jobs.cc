@@ -27,7 +27,7 @@ Blob shard() {
 std::shared_ptr<const JobSpecification> specification() {
   auto job = std::make_shared<JobSpecification>();
   job->training().rule.topology.units = {1, 1, 2};
-  job->training().rule.eta = 0.5;
+  job->training().rule.learning_rate = 0.5;
   job->training().rule.epochs = 1;
   job->training().rounds = kRounds;
   job->shards = {shard().ref};

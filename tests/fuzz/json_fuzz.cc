@@ -16,12 +16,13 @@ namespace gradmill::coordinator::web {
 namespace {
 
 table::Encoder mixed_encoder() {
-  table::NumberInput date;
+  table::NumericInput date;
   date.date_format = "%Y-%m-%d";
   date.periods = {86'400};
-  return {
-      {},
-      {{"x", table::NumberInput()}, {"word", table::CategoryInput{{"True", "a"}}}, {"day", date}}};
+  return {{},
+          {{"x", table::NumericInput()},
+           {"word", table::CategoricalInput{{"True", "a"}}},
+           {"day", date}}};
 }
 
 void check_body(std::string_view input) {

@@ -104,7 +104,8 @@ JobSpecification full_specification() {
   job.training().rule.label_smoothing = 0.1;
   job.training().rule.schedule = ml::Schedule::kOneCycle;
   job.training().rule.standardization = {.mean = {0.5}, .deviation = {2}};
-  job.training().server = {.optimizer = ml::ServerOptimizer::kAdam, .eta = 0.01, .momentum = 0.9};
+  job.training().server = {
+      .optimizer = ml::ServerOptimizer::kAdam, .learning_rate = 0.01, .momentum = 0.9};
   job.training().early_stop = 1;
   job.training().quorum = 1;
   job.training().round_deadline = std::chrono::milliseconds(1);

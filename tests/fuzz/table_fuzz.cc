@@ -34,7 +34,7 @@ class MemoryFile {
 
 table::Table table_of(std::string_view content) {
   if (!content.starts_with("\x1F\x8B")) {  // Files alone are unpacked.
-    return table::table_of_text(content, "input");
+    return table::parse_table(content, "input");
   }
   const MemoryFile file(content);
   const std::array<std::string, 1> path = {file.path()};
@@ -59,7 +59,7 @@ std::string csv_of(const table::Table& table) {
   for (std::size_t row = 0; row < table.rows(); ++row) {
     for (std::size_t n = 0; n < table.columns.size(); ++n) {
       const table::Column& column = table.columns[n];
-      const std::string words = column.in_words(column.cells[row]);
+      const std::string words = column.format_cell(column.cells[row]);
       text += (n == 0 ? "" : ",") + (column.cells[row].is_text() ? in_quotes(words) : words);
     }
     text += '\n';
@@ -75,7 +75,7 @@ void check(const table::Table& table) {
     return;  // A row that is a gap alone is a blank line.
   }
   const table::Table again =
-      table::table_of_text(csv_of(table), "again", std::array{std::string("name of column 0")});
+      table::parse_table(csv_of(table), "again", std::array{std::string("name of column 0")});
   GRADMILL_CHECK(again.rows() == table.rows());
   GRADMILL_CHECK(again.columns.size() == table.columns.size());
 }
@@ -88,7 +88,7 @@ int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   try {
     const table::Table table = fuzz::table_of(fuzz::text_of(data, size));
     fuzz::check(table);
-    static_cast<void>(table::schema_of(table, {}));
+    static_cast<void>(table::infer_schema(table, {}));
   } catch (const Error& error) {
     fuzz::check_message(error.what());
   }

@@ -22,12 +22,12 @@ template <class T>
 class BlockKernelTest : public testing::Test {};
 TYPED_TEST_SUITE(BlockKernelTest, Precisions, PrecisionNames);
 
-TYPED_TEST(BlockKernelTest, HasTheSameBitsForAnyNumberOfThreads) {
+TYPED_TEST(BlockKernelTest, IsBitIdenticalForAnyThreadCount) {
   for (const Units& units : {Units{16, 24, 26}, {5, 33, 17, 4}, {3, 130, 2}}) {
     for (const Activation activation : kActivations) {
       const Net net{{units}, activation};
       const Shard shard = random_shard(1700, net.topology, 51);
-      const auto parameters = sound_parameters<TypeParam>(net.topology, 52);
+      const auto parameters = scaled_parameters<TypeParam>(net.topology, 52);
       const auto one = block_gradient<TypeParam>(net, shard, parameters, 1);
       for (const int threads : {0, 2, 3, 5}) {
         EXPECT_EQ(block_gradient<TypeParam>(net, shard, parameters, threads), one)
@@ -37,42 +37,42 @@ TYPED_TEST(BlockKernelTest, HasTheSameBitsForAnyNumberOfThreads) {
   }
 }
 
-// Sums of many blocks are made and added in waves.
-TYPED_TEST(BlockKernelTest, HasTheSameBitsWhenBlocksComeInWaves) {
+// The kernel processes 16 blocks at a time, so this shard needs several groups.
+TYPED_TEST(BlockKernelTest, IsBitIdenticalForAnyThreadCountWithManyBlocks) {
   const Net net{{{3, 5, 2}}};
   const Shard shard = random_shard(40 * 384 + 1, net.topology, 53);
-  const auto parameters = sound_parameters<TypeParam>(net.topology, 54);
+  const auto parameters = scaled_parameters<TypeParam>(net.topology, 54);
   const auto one = block_gradient<TypeParam>(net, shard, parameters, 1);
   EXPECT_EQ(block_gradient<TypeParam>(net, shard, parameters, 3), one);
   EXPECT_EQ(block_gradient<TypeParam>(net, shard, parameters, 19), one);
 }
 
-TYPED_TEST(BlockKernelTest, GivesTheSameBitsWhenUsedAgain) {
+TYPED_TEST(BlockKernelTest, IsBitIdenticalWhenReused) {
   const Topology topology{{4, 9, 3}};
   const SampleBlocks<TypeParam> samples(random_shard(800, topology, 55), {});
   const SampleBlocks<TypeParam> longer(random_shard(9000, topology, 56), {});
   BlockKernel<TypeParam> kernel(topology, Activation::kRelu, 2);
-  const auto first = sound_parameters<TypeParam>(topology, 56);
-  const auto other = sound_parameters<TypeParam>(topology, 57);
-  std::vector<TypeParam> descent(first.size());
+  const auto first = scaled_parameters<TypeParam>(topology, 56);
+  const auto other = scaled_parameters<TypeParam>(topology, 57);
+  std::vector<TypeParam> negative_gradient(first.size());
   std::vector<TypeParam> again(first.size());
-  const double loss = kernel.pass(samples, first, descent);
+  const double loss = kernel.pass(samples, first, negative_gradient);
   static_cast<void>(kernel.pass(longer, other, again));
-  static_cast<void>(classes_by(kernel, longer, other));
+  static_cast<void>(predicted_classes(kernel, longer, other));
   BlockKernel<TypeParam> moved = std::move(kernel);
   EXPECT_EQ(moved.pass(samples, first, again), loss);
-  EXPECT_EQ(again, descent);
+  EXPECT_EQ(again, negative_gradient);
 }
 
-TYPED_TEST(BlockKernelTest, OfNoRowsIsZero) {
+TYPED_TEST(BlockKernelTest, EmptyShardHasZeroLossAndGradient) {
   const Net net{{{4, 3, 2}}};
   const auto result = block_gradient<TypeParam>(
-      net, random_shard(0, net.topology, 1), sound_parameters<TypeParam>(net.topology, 1), 2);
+      net, random_shard(0, net.topology, 1), scaled_parameters<TypeParam>(net.topology, 1), 2);
   EXPECT_EQ(result.loss, 0);
-  EXPECT_EQ(result.descent, std::vector<TypeParam>(result.descent.size()));
+  EXPECT_EQ(result.negative_gradient, std::vector<TypeParam>(result.negative_gradient.size()));
 }
 
-TYPED_TEST(BlockKernelTest, GivesTiesToTheLowestClass) {
+TYPED_TEST(BlockKernelTest, BreaksTiesByLowestClass) {
   const Topology topology{{1, 4}};
   const Shard shard = random_shard(500, topology, 61);
   const SampleBlocks<TypeParam> samples(shard, {});
@@ -82,13 +82,14 @@ TYPED_TEST(BlockKernelTest, GivesTiesToTheLowestClass) {
     std::vector<TypeParam> parameters(4);
     parameters.insert(parameters.end(), bias.begin(), bias.end());
     BlockKernel<TypeParam> kernel(topology, Activation::kRelu, 1);
-    EXPECT_EQ(classes_by(kernel, samples, parameters), std::vector<std::int32_t>(shard.rows, best));
+    EXPECT_EQ(predicted_classes(kernel, samples, parameters),
+              std::vector<std::int32_t>(shard.rows, best));
   }
 }
 
-// Finite parameters may still be so large that sums overflow and infinities cancel to NaN. That
-// must show in the result, where all_finite finds it, not end as some finite loss and gradient.
-TYPED_TEST(BlockKernelTest, OverflowShowsInTheLossAndInTheDescent) {
+// Finite parameters can overflow, and opposite infinities then give NaN. The NaN must reach the
+// result so that all_finite() detects the divergence.
+TYPED_TEST(BlockKernelTest, OverflowPropagatesToLossAndGradient) {
   constexpr TypeParam kHuge = std::numeric_limits<TypeParam>::max() / 2;
   Net net{{{1, 2, 1, 2}}};
   Shard shard = random_shard(400, net.topology, 63);
@@ -99,13 +100,13 @@ TYPED_TEST(BlockKernelTest, OverflowShowsInTheLossAndInTheDescent) {
     net.activation = activation;
     const auto result = block_gradient<TypeParam>(net, shard, parameters);
     EXPECT_TRUE(std::isnan(result.loss));
-    EXPECT_TRUE(std::any_of(result.descent.begin(), result.descent.end(), [](TypeParam value) {
-      return std::isnan(value);
-    }));
+    EXPECT_TRUE(std::any_of(result.negative_gradient.begin(),
+                            result.negative_gradient.end(),
+                            [](TypeParam value) { return std::isnan(value); }));
   }
 }
 
-TYPED_TEST(BlockKernelTest, DiesOfSizesThatDoNotFit) {
+TYPED_TEST(BlockKernelTest, AbortsOnMismatchedSizes) {
   const Topology topology{{4, 3, 2}};
   const SampleBlocks<TypeParam> samples(random_shard(5, topology, 1), {});
   const SampleBlocks<TypeParam> narrower(random_shard(5, 3, 2, 1), {});
@@ -115,7 +116,7 @@ TYPED_TEST(BlockKernelTest, DiesOfSizesThatDoNotFit) {
   EXPECT_DEATH(static_cast<void>(kernel.pass(samples, wrong, right)), "gradmill: bug:");
   EXPECT_DEATH(static_cast<void>(kernel.pass(samples, right, wrong)), "gradmill: bug:");
   EXPECT_DEATH(static_cast<void>(kernel.pass(narrower, right, right)), "gradmill: bug:");
-  EXPECT_DEATH(static_cast<void>(classes_by(kernel, samples, wrong)), "gradmill: bug:");
+  EXPECT_DEATH(static_cast<void>(predicted_classes(kernel, samples, wrong)), "gradmill: bug:");
 }
 
 }  // namespace

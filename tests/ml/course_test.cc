@@ -1,5 +1,5 @@
-// The course's letter recognition, over its own files: published validation errors, digit for
-// digit, and the bits that belong to this kernel's id.
+// Reproduces the published validation errors of the course's letter recognition task exactly, and
+// pins the weight hashes of the current kernel id.
 #include <cstddef>
 #include <cstdint>
 #include <stdexcept>
@@ -32,7 +32,7 @@ struct Run {
 };
 
 struct Outcome {
-  std::vector<double> errors;  ///< On the validation file, after each round.
+  std::vector<double> errors;  ///< The validation error after each round.
   std::string parameters;
 };
 
@@ -41,7 +41,7 @@ Outcome train(const Run& run) {
   rule.topology.units = {16, run.hidden, 26};
   rule.activation = run.activation;
   rule.precision = run.precision;
-  rule.eta = 1e-4;
+  rule.learning_rate = 1e-4;
   rule.epochs = run.epochs;
   std::vector<Samples> shards;
   for (int file = 1; file <= run.shards; ++file) {
@@ -85,32 +85,32 @@ TEST(Course, Relu5Rounds15Epochs) {
   EXPECT_EQ(train({Activation::kRelu, 5, 15, 20}).errors.back(), 0.7691428571428571);
 }
 
-// The client's own example, in its default precision. Equal kernel ids promise equal bits, on any
-// instruction set and at any level of optimisation: change the id along with this digest. Float
-// rounding is amplified: with the rows in twelve orders, both kernels and the twin came to errors
-// of 0.362 up to 0.410, where double stays at 0.379.
-TEST(Course, TheExamplesBitsBelongToTheKernelId) {
+// The positional client's example in its default precision. Equal kernel ids guarantee
+// bit-identical results for any instruction set and optimisation level, so change the id whenever
+// this digest changes. Training amplifies float rounding: over twelve row orders, the kernels and
+// the reference gave errors from 0.362 to 0.410, whereas double stays at 0.379.
+TEST(Course, ExampleWeightHashMatchesTheKernelId) {
   const Outcome outcome = train({Activation::kRelu, 3, 75, 24, 11, Precision::kFloat});
   EXPECT_STREQ(kernel_id(), "lanes64-2");
   EXPECT_EQ(sha256(outcome.parameters).hex().substr(0, 16), "00b40ee706c57080");
   EXPECT_NEAR(outcome.errors.back(), 0.38, 0.04);
 }
 
-// The longer rows; under a sanitizer they would take minutes and find nothing more.
+// These longer runs would take minutes under a sanitizer without covering more code.
 #ifndef __SANITIZE_ADDRESS__
 
 TEST(Course, MlPy25Rounds15Epochs) {
   EXPECT_EQ(train({Activation::kMlPy, 25, 15, 20}).errors.back(), 0.324);
 }
 
-// The second is recorded with one digit fewer, as 0.4528571428571428.
+// The second value was recorded with one digit fewer, as 0.4528571428571428.
 TEST(Course, MlPy3Rounds75Epochs) {
   EXPECT_EQ(train({Activation::kMlPy, 3, 75, 24}).errors,
             (std::vector<double>{0.6517142857142857, 0.45285714285714285, 0.37}));
 }
 
-// 1327 or 1328 of the 3500 rows, by summation order.
-TEST(Course, TheClientsExampleInDouble) {
+// Either 1327 or 1328 of the 3500 rows are misclassified, depending on the summation order.
+TEST(Course, ExampleInDoublePrecision) {
   const Outcome outcome = train({Activation::kRelu, 3, 75, 24});
   EXPECT_GE(outcome.errors.back(), 1327.0 / 3500);
   EXPECT_LE(outcome.errors.back(), 1328.0 / 3500);
@@ -123,8 +123,8 @@ TEST(Course, Relu25Rounds15Epochs) {
   EXPECT_LE(error, 0.37);
 }
 
-// Published as 0.27. The step is near its limit of stability, so 750 epochs amplify rounding: plain
-// NumPy with the rows in other orders came to 0.2526 up to 0.2749, this kernel to 0.2771.
+// The published error is 0.27. The learning rate is near the stability limit, so 750 epochs amplify
+// rounding: NumPy gives 0.2526 to 0.2749 depending on row order, and this kernel gives 0.2771.
 TEST(Course, MlPy15Rounds50Epochs) {
   const double error = train({Activation::kMlPy, 15, 50, 24}).errors.back();
   EXPECT_GE(error, 0.24);

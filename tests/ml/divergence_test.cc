@@ -1,4 +1,4 @@
-// Steps so large that nothing finite comes of them: the task says so, and gives no delta.
+// A task whose learning rate is far too high reports divergence and returns no update.
 #include <cmath>
 #include <cstdint>
 #include <limits>
@@ -24,12 +24,12 @@ class DivergenceTest : public testing::Test {
  protected:
   static constexpr double kHuge = sizeof(T) == sizeof(double) ? 1e300 : 1e37;
 
-  static TrainingRule rule_of(Optimizer optimizer, double eta, std::uint32_t hidden = 8) {
+  static TrainingRule rule_of(Optimizer optimizer, double learning_rate, std::uint32_t hidden = 8) {
     TrainingRule rule;
     rule.topology.units = {6, hidden, hidden, 4};
     rule.precision = kPrecisionOf<T>;
     rule.optimizer = optimizer;
-    rule.eta = eta;
+    rule.learning_rate = learning_rate;
     rule.epochs = 10;
     rule.batch_size = optimizer == Optimizer::kGd ? 0 : 8;
     rule.min_loss_change = 0;
@@ -41,7 +41,7 @@ class DivergenceTest : public testing::Test {
     return train_shard(rule, prepare_samples(shard, rule), bytes_from<T>(start), {}, 1, {});
   }
   static TrainingResult train(const TrainingRule& rule) {
-    return train(rule, sound_parameters<T>(rule.topology, 2));
+    return train(rule, scaled_parameters<T>(rule.topology, 2));
   }
 };
 TYPED_TEST_SUITE(DivergenceTest, Precisions, PrecisionNames);
@@ -57,16 +57,16 @@ TYPED_TEST(DivergenceTest, IsReportedWithoutADelta) {
   }
 }
 
-// Whatever the step and the function of the units: a finite delta, or none.
-TYPED_TEST(DivergenceTest, NeverLetsNanThrough) {
+// For any learning rate and activation, the update is either finite or absent.
+TYPED_TEST(DivergenceTest, NeverReturnsNan) {
   for (const Optimizer optimizer : kAllOptimizers) {
     for (const Activation activation : kActivations) {
-      for (double eta = 1e-2; eta < this->kHuge; eta *= 1e3) {
-        TrainingRule rule = this->rule_of(optimizer, eta);
+      for (double learning_rate = 1e-2; learning_rate < this->kHuge; learning_rate *= 1e3) {
+        TrainingRule rule = this->rule_of(optimizer, learning_rate);
         rule.activation = activation;
         rule.weight_decay = optimizer == Optimizer::kAdam ? 0.1 : 0;
         const TrainingResult result = this->train(rule);
-        SCOPED_TRACE(std::to_string(eta) + " " + name_of(activation));
+        SCOPED_TRACE(std::to_string(learning_rate) + " " + name_of(activation));
         EXPECT_EQ(result.delta.empty(), result.diverged);
         EXPECT_TRUE(all_finite(result.delta, rule.precision));
         EXPECT_TRUE(result.diverged || std::isfinite(result.loss));
@@ -81,7 +81,7 @@ TYPED_TEST(DivergenceTest, IsReportedForParametersThatAreNotFinite) {
     for (const Activation activation : kActivations) {
       TrainingRule rule = this->rule_of(optimizer, 0.01);
       rule.activation = activation;
-      const std::vector<TypeParam> sound = sound_parameters<TypeParam>(rule.topology, 2);
+      const std::vector<TypeParam> sound = scaled_parameters<TypeParam>(rule.topology, 2);
       for (const TypeParam value : {Limits::quiet_NaN(), Limits::infinity(), -Limits::infinity()}) {
         for (const std::size_t place : {std::size_t{0}, sound.size() / 2, sound.size() - 1}) {
           std::vector<TypeParam> start = sound;
@@ -95,14 +95,14 @@ TYPED_TEST(DivergenceTest, IsReportedForParametersThatAreNotFinite) {
   }
 }
 
-// The last step may be the one that goes too far: no loss comes after it.
-TYPED_TEST(DivergenceTest, IsSeenInTheParametersOfTheLastStep) {
+// No loss is computed after the last step, so the parameters themselves must be checked.
+TYPED_TEST(DivergenceTest, IsDetectedAfterTheLastStep) {
   for (const Optimizer optimizer : kAllOptimizers) {
     TrainingRule rule = this->rule_of(optimizer, std::numeric_limits<TypeParam>::max());
     rule.epochs = optimizer == Optimizer::kGd ? 1 : 0;
     rule.steps_per_round = optimizer == Optimizer::kGd ? 0 : 1;
     rule.weight_decay = optimizer == Optimizer::kGd ? 0 : 2;
-    std::vector<TypeParam> start = sound_parameters<TypeParam>(rule.topology, 2);
+    std::vector<TypeParam> start = scaled_parameters<TypeParam>(rule.topology, 2);
     const TrainingResult result = this->train(rule, start);
     EXPECT_EQ(result.delta.empty(), result.diverged) << static_cast<int>(optimizer);
     EXPECT_TRUE(std::isfinite(result.loss));

@@ -23,7 +23,7 @@ Factors factors_of(const Dropout& dropout,
   return factors;
 }
 
-// A second implementation, in Python, of the draws.
+// The expected masks come from an independent Python implementation.
 TEST(Dropout, IsTheSameOnEveryMachine) {
   EXPECT_THAT(factors_of(Dropout(0.5, 1, 0, 0), 10),
               testing::ElementsAre(2, 2, 0, 2, 2, 0, 2, 2, 2, 0));
@@ -31,27 +31,27 @@ TEST(Dropout, IsTheSameOnEveryMachine) {
               testing::ElementsAre(0, 0, 2, 0, 2, 0, 0, 2, 0, 2));
 }
 
-TEST(Dropout, LeavesOutItsShareAndScalesTheOthers) {
+TEST(Dropout, DropsUnitsAtTheGivenRateAndRescalesTheRest) {
   constexpr std::size_t kUnits = 100'000;
-  for (const double share : {0.01, 0.25, 0.9}) {
-    std::size_t left_out = 0;
-    for (const double factor : factors_of(Dropout(share, 1, 2, 3), kUnits)) {
-      EXPECT_TRUE(factor == 0 || factor == 1 / (1 - share));
-      left_out += factor == 0 ? 1U : 0U;
+  for (const double rate : {0.01, 0.25, 0.9}) {
+    std::size_t dropped = 0;
+    for (const double factor : factors_of(Dropout(rate, 1, 2, 3), kUnits)) {
+      EXPECT_TRUE(factor == 0 || factor == 1 / (1 - rate));
+      dropped += factor == 0 ? 1U : 0U;
     }
-    const double deviation = std::sqrt(kUnits * share * (1 - share));
-    EXPECT_NEAR(static_cast<double>(left_out), kUnits * share, 6 * deviation);
+    const double deviation = std::sqrt(kUnits * rate * (1 - rate));
+    EXPECT_NEAR(static_cast<double>(dropped), kUnits * rate, 6 * deviation);
   }
 }
 
-TEST(Dropout, OfNothingChangesNothing) {
-  EXPECT_TRUE(Dropout().is_none());
-  EXPECT_TRUE(Dropout(0, 1, 2, 3).is_none());
-  EXPECT_FALSE(Dropout(1e-9, 1, 2, 3).is_none());
+TEST(Dropout, RateZeroChangesNothing) {
+  EXPECT_TRUE(Dropout().is_disabled());
+  EXPECT_TRUE(Dropout(0, 1, 2, 3).is_disabled());
+  EXPECT_FALSE(Dropout(1e-9, 1, 2, 3).is_disabled());
   EXPECT_EQ(factors_of(Dropout(0, 1, 2, 3), 50), Factors(50, 1));
 }
 
-TEST(Dropout, DrawsAnewForEachPartOfItsKey) {
+TEST(Dropout, MaskDependsOnEveryKeyComponent) {
   constexpr std::size_t kUnits = 64;
   const std::set<Factors> seen = {factors_of(Dropout(0.5, 1, 2, 3), kUnits),
                                   factors_of(Dropout(0.5, 2, 2, 3), kUnits),
@@ -62,7 +62,7 @@ TEST(Dropout, DrawsAnewForEachPartOfItsKey) {
   EXPECT_EQ(seen.size(), 6U);
 }
 
-TEST(Dropout, DoesNotDependOnHowUnitsAndRowsAreTaken) {
+TEST(Dropout, MaskIsIndependentOfChunking) {
   const Dropout dropout(0.3, 1, 2, 3);
   const Factors whole = factors_of(dropout, 100, 2, 9);
   Factors parts(100, 1);

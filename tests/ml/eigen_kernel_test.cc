@@ -40,7 +40,7 @@ class EigenKernelTest : public testing::Test {
       rule.activation = kActivations[rules.size() % 3];
       rule.precision = kPrecisionOf<T>;
       rule.optimizer = optimizer;
-      rule.eta = is_full ? 1e-4 : 1e-2;
+      rule.learning_rate = is_full ? 1e-4 : 1e-2;
       rule.epochs = 3;
       rule.batch_size = is_full ? 0 : 200;
       rule.weight_decay = is_full ? 0 : 0.01;
@@ -52,7 +52,7 @@ class EigenKernelTest : public testing::Test {
   }
 
   TrainingResult train(const TrainingRule& rule, int threads = 1) const {
-    const std::string start = bytes_from<T>(sound_parameters<T>(rule.topology, 2));
+    const std::string start = bytes_from<T>(scaled_parameters<T>(rule.topology, 2));
     return train_shard(rule, prepare_samples(shard_, rule), start, {}, threads, {});
   }
 
@@ -113,7 +113,7 @@ TYPED_TEST(EigenKernelTest, SaysOfARowWhatItSaysOfItAlone) {
     network.topology.units = units;
     network.activation = Activation::kTanh;
     network.precision = kPrecisionOf<TypeParam>;
-    network.parameters = bytes_from<TypeParam>(sound_parameters<TypeParam>(network.topology, 3));
+    network.parameters = bytes_from<TypeParam>(scaled_parameters<TypeParam>(network.topology, 3));
     const Shard shard = random_shard(300, network.topology, 4);
     Predictor predictor(std::make_shared<const PreparedNetwork>(network));
     const auto predict = [&](std::uint32_t at_once) {
@@ -149,12 +149,12 @@ TYPED_TEST(EigenKernelTest, CountsTheErrorsOfItsTwin) {
     rule.topology.units = {6, 10, 7};
     rule.activation = activation;
     rule.precision = kPrecisionOf<TypeParam>;
-    const auto parameters = sound_parameters<TypeParam>(rule.topology, 5);
+    const auto parameters = scaled_parameters<TypeParam>(rule.topology, 5);
     const Shard shard = random_shard(1100, rule.topology, 6);
     Evaluator evaluator(rule, bytes_from<TypeParam>(parameters), 1);
     EXPECT_EQ(
         errors_of(evaluator.evaluate(prepare_samples(shard, rule))),
-        count_errors_naive<TypeParam>(rule.topology, activation, shard, std::span(parameters)));
+        count_errors_reference<TypeParam>(rule.topology, activation, shard, std::span(parameters)));
   }
 }
 
@@ -163,7 +163,7 @@ TYPED_TEST(EigenKernelTest, NoticesWhatIsNoLongerFinite) {
   constexpr auto kNan = std::numeric_limits<TypeParam>::quiet_NaN();
   for (TrainingRule rule : this->rules()) {
     rule.activation = Activation::kRelu;
-    rule.eta = sizeof(TypeParam) == sizeof(double) ? 1e300 : 1e37;
+    rule.learning_rate = sizeof(TypeParam) == sizeof(double) ? 1e300 : 1e37;
     EXPECT_TRUE(this->train(rule).diverged) << static_cast<int>(rule.optimizer);
     for (const Activation activation : kActivations) {
       rule.activation = activation;

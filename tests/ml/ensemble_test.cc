@@ -29,21 +29,21 @@ TrainingRule rule_of_ensemble() {
   rule.topology.units = {5, 16, 12, 3};
   rule.precision = Precision::kDouble;
   rule.optimizer = Optimizer::kAdam;
-  rule.eta = 0.01;
+  rule.learning_rate = 0.01;
   rule.batch_size = 8;
   rule.epochs = 1;
   rule.members = 4;
   return rule;
 }
 
-TEST(Ensemble, AMemberIsAPlainTrainingWithoutItsFold) {
+TEST(Ensemble, MemberEqualsASingleNetworkTrainedWithoutItsFold) {
   const TrainingRule rule = rule_of_ensemble();
   const Shard all = random_shard(30, rule.topology, 1);
   const std::vector<double> member = parameters_from<double>(
       train_shard(rule, prepare_samples(all, rule), initial_parameter_bytes(rule), {2, 4, 1}, 1, {})
           .delta);
 
-  TrainingRule plain = rule_of_member(rule, 2);
+  TrainingRule plain = member_rule(rule, 2);
   plain.members = 0;
   std::vector<std::uint32_t> rows;
   for (std::uint32_t row = 0; row < all.rows; ++row) {
@@ -61,10 +61,10 @@ TEST(Ensemble, AMemberIsAPlainTrainingWithoutItsFold) {
   }
 }
 
-TEST(Ensemble, ASmoothStartEnlargesTheWeightsOfWhatIsNoBin) {
+TEST(Ensemble, SmoothStartEnlargesOnlyNonBinWeights) {
   TrainingRule rule = rule_of_ensemble();
   rule.smooth_start = 2;
-  rule.eta = 1e-12;
+  rule.learning_rate = 1e-12;
   Shard shard = random_shard(30, rule.topology, 1);
   auto& values = std::get<std::vector<float>>(shard.values);
   const auto is_bin = [](std::size_t n) { return n % 5 != 0 && n % 5 != 4; };
@@ -82,7 +82,7 @@ TEST(Ensemble, ASmoothStartEnlargesTheWeightsOfWhatIsNoBin) {
   }
 }
 
-TEST(Ensemble, TellsTheMeanOfItsMembersProbabilities) {
+TEST(Ensemble, PredictsTheMeanOfMemberProbabilities) {
   const TrainingRule rule = rule_of_ensemble();
   const Shard shard = random_shard(1, rule.topology, 2);
   const std::string bytes = initial_parameter_bytes(rule);
@@ -102,14 +102,14 @@ TEST(Ensemble, TellsTheMeanOfItsMembersProbabilities) {
   }
   RowsView view = {1, 5, {}};
   std::visit([&](const auto& values) { view.values = values.data(); }, shard.values);
-  std::vector<double> said(3);
+  std::vector<double> predicted(3);
   Predictor(std::make_shared<PreparedNetwork>(
                 Network{rule.topology, rule.objective, rule.activation, rule.precision, {}, bytes}))
-      .tell(view, said.data());
-  EXPECT_THAT(said, testing::Pointwise(testing::DoubleNear(1e-12), mean));
+      .predict_outputs(view, predicted.data());
+  EXPECT_THAT(predicted, testing::Pointwise(testing::DoubleNear(1e-12), mean));
 }
 
-TEST(Search, EachCandidateIsTheSameFunctionInTheWholeTopology) {
+TEST(Search, EmbeddingPreservesEachCandidatesFunction) {
   const TrainingRule whole = rule_of_ensemble();
   const Shard shard = random_shard(1, whole.topology, 3);
   const std::vector<std::uint32_t> features = {0, 3, 4};
@@ -129,7 +129,7 @@ TEST(Search, EachCandidateIsTheSameFunctionInTheWholeTopology) {
                               Activation::kRelu,
                               shard,
                               0,
-                              embedded<double>(own, part, features, whole.topology))
+                              embed_network<double>(own, part, features, whole.topology))
                     .logits,
                 testing::Pointwise(testing::DoubleNear(1e-12),
                                    plain_forward(part, Activation::kRelu, fewer, 0, own).logits));
@@ -137,7 +137,7 @@ TEST(Search, EachCandidateIsTheSameFunctionInTheWholeTopology) {
   EXPECT_EQ(depths.size(), 3U);
 }
 
-TEST(Search, KeepsTheBestAndTheRuleItselfAndBreaksTiesByNumber) {
+TEST(Search, PromotesTheBestAndTheBaselineAndBreaksTiesByIndex) {
   TrainingRule rule = rule_of_ensemble();
   rule.search = 6;
   const std::vector<double> scores = {9, 2, 2, 2, 8, 1, /* the second rung: */ 5, 4, 3};
@@ -147,15 +147,15 @@ TEST(Search, KeepsTheBestAndTheRuleItselfAndBreaksTiesByNumber) {
               testing::ElementsAre(0, 1, 5));
   EXPECT_THAT(finalists(rule, std::vector<double>{9, 2, 2, 2, 8, 1, 5, 4.9, 3}),
               testing::ElementsAre(0, 5, 0))
-      << "hardly better";
+      << "a marginal improvement does not qualify";
   EXPECT_THAT(finalists(rule, std::vector<double>{0, 2, 2, 2, 8, 1, 5, 4, 3}),
               testing::ElementsAre(0, 0, 0))
-      << "better on one fold alone";
+      << "winning only one rung does not qualify";
   EXPECT_THAT((std::vector{end_of_rung(rule, 5), end_of_rung(rule, 6), end_of_rung(rule, 9)}),
               testing::ElementsAre(6, 9, 21));
 }
 
-TEST(RowOrder, DrawsRowsAsOftenAsTheirWeightsSay) {
+TEST(RowOrder, SamplesRowsInProportionToTheirWeights) {
   const std::vector<float> weights = {100, 0.5, 5, 1, 1.5};
   const std::vector<std::uint32_t> rows = {1, 2, 3, 4};
   constexpr int kEpochs = 10'000;
@@ -166,7 +166,7 @@ TEST(RowOrder, DrawsRowsAsOftenAsTheirWeightsSay) {
       drawn[row] += 1.0 / kEpochs;
     }
   }
-  // An epoch is off by less than one draw, so that a deviation of the mean is at most 0.005.
+  // Each epoch's count is within 1 of its expectation, so the standard error is at most 0.005.
   EXPECT_THAT(drawn, testing::Pointwise(testing::DoubleNear(0.03), {0.0, 0.25, 2.5, 0.5, 0.75}));
 }
 

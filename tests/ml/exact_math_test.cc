@@ -7,7 +7,7 @@
 namespace gradmill::ml {
 namespace {
 
-TEST(ExactMath, IsThatOfTheLibraryButForTheLastDigits) {
+TEST(ExactMath, MatchesTheStandardLibraryWithinTolerance) {
   for (double x = 0; x > -690; x -= 0.37) {
     EXPECT_NEAR(exact_exp(x) / std::exp(x), 1, 2e-13) << x;
   }
@@ -18,8 +18,8 @@ TEST(ExactMath, IsThatOfTheLibraryButForTheLastDigits) {
   EXPECT_EQ(exact_log(1), 0);
 }
 
-// Bits that have another value on some machine would make other models there.
-TEST(ExactMath, HasTheSameBitsEverywhere) {
+// A machine that computed different values would train different models.
+TEST(ExactMath, IsBitIdenticalOnEveryMachine) {
   EXPECT_EQ(exact_exp(-1.25), 0x1.25618372a584fp-2);
   EXPECT_EQ(exact_log(0.3), -0x1.34378fcbda72p+0);
 }

@@ -1,5 +1,4 @@
-// The kernels' gradients against central differences of the loss, for every parameter of small
-// nets.
+// Checks every gradient element of small networks against central differences of the loss.
 #include <cmath>
 #include <cstddef>
 #include <cstdint>
@@ -14,7 +13,7 @@ namespace {
 
 constexpr double kStep = 1e-5;
 
-/// The sum over the rows and classes of -target * log(probability), without a floor.
+/// Returns the summed label-smoothed cross-entropy, without the kernels' 1e-6 probability floor.
 double smoothed_loss(const Net& net, const Shard& shard, const std::vector<double>& parameters) {
   double loss = 0;
   const double classes = net.topology.classes();
@@ -34,19 +33,19 @@ double smoothed_loss(const Net& net, const Shard& shard, const std::vector<doubl
   return loss;
 }
 
-/// Whether a step of any parameter leaves every hidden sum on its side of the kink.
+/// Returns whether all pre-activations are too far from zero for a perturbation to flip a sign.
 bool clear_of_kinks(const Net& net, const Shard& shard, const std::vector<double>& parameters) {
   for (std::size_t row = 0; row < shard.rows; ++row) {
     const PlainRow plain =
         plain_forward(net.topology, net.activation, shard, row, parameters, net.dropout);
-    if (plain.least_sum < 100 * kStep) {
+    if (plain.min_abs_preactivation < 100 * kStep) {
       return false;
     }
   }
   return true;
 }
 
-/// The differences of all parameters, at the first seed whose sums stay clear of the kinks.
+/// Checks the full gradient, using the first seed whose pre-activations avoid ReLU's kink.
 void expect_differences(const Net& net, std::uint32_t rows) {
   SCOPED_TRACE(name_of(net, rows));
   const Shard shard = random_shard(rows, net.topology, 71);
@@ -60,9 +59,9 @@ void expect_differences(const Net& net, std::uint32_t rows) {
   const auto block = block_gradient<double>(net, shard, parameters);
   Net plain = net;
   plain.label_smoothing = 0;
-  // The floor of 1e-6 takes at most 1e-6 / probability of a row's loss.
+  // The probability floor changes a row's loss by at most 1e-6 / probability.
   EXPECT_NEAR(batch.loss, smoothed_loss(plain, shard, parameters), 1e-4 * rows);
-  if (net.dropout.is_none()) {
+  if (net.dropout.is_disabled()) {
     EXPECT_NEAR(block.loss, smoothed_loss(plain, shard, parameters), 1e-4 * rows);
   }
   for (std::size_t k = 0; k < parameters.size(); ++k) {
@@ -72,10 +71,10 @@ void expect_differences(const Net& net, std::uint32_t rows) {
     moved[k] = parameters[k] - kStep;
     const double below = smoothed_loss(net, shard, moved);
     const double expected = -(above - below) / (2 * kStep);
-    // Truncation is of order step^2 a row, rounding of order 1e-16 / step.
-    EXPECT_NEAR(batch.descent[k], expected, 1e-8 * rows) << "parameter " << k;
+    // Per row, the truncation error is O(step^2) and the rounding error is O(1e-16 / step).
+    EXPECT_NEAR(batch.negative_gradient[k], expected, 1e-8 * rows) << "parameter " << k;
     if (net.is_plain()) {
-      EXPECT_NEAR(block.descent[k], expected, 1e-8 * rows) << "parameter " << k;
+      EXPECT_NEAR(block.negative_gradient[k], expected, 1e-8 * rows) << "parameter " << k;
     }
   }
 }
@@ -112,18 +111,18 @@ TEST(FiniteDifferences, AgreeForSmoothedLabels) {
   expect_differences({{{4, 3}}, Activation::kRelu, 0.3}, 20);
 }
 
-// The draws depend on the step and not on the weights, so that the loss is a function of these.
-TEST(FiniteDifferences, AgreeWithTheUnitsThatDropoutLeaves) {
+// The dropout mask does not depend on the weights, so the loss remains differentiable.
+TEST(FiniteDifferences, AgreeWithDropout) {
   for (const Activation activation : kDifferentiable) {
-    for (const double share : {0.2, 0.6}) {
-      expect_differences({{{3, 5, 4}}, activation, 0, Dropout(share, 1, 2, 3)}, 20);
-      expect_differences({{{3, 5, 6, 3}}, activation, 0.1, Dropout(share, 4, 5, 6)}, 12);
+    for (const double rate : {0.2, 0.6}) {
+      expect_differences({{{3, 5, 4}}, activation, 0, Dropout(rate, 1, 2, 3)}, 20);
+      expect_differences({{{3, 5, 6, 3}}, activation, 0.1, Dropout(rate, 4, 5, 6)}, 12);
     }
   }
 }
 
-// ml-py is not the derivative of its forward pass, except where every hidden sum is above zero.
-TEST(FiniteDifferences, AgreeForMlPyWithPositiveSums) {
+// The backward pass of ml-py is the true derivative only where all pre-activations are positive.
+TEST(FiniteDifferences, AgreeForMlPyWithPositivePreActivations) {
   const Net net{{{2, 3, 4}}, Activation::kMlPy};
   const Shard shard = random_shard(20, net.topology, 73);
   std::vector<double> parameters = random_parameters<double>(net.topology, 1, 74);
@@ -138,8 +137,8 @@ TEST(FiniteDifferences, AgreeForMlPyWithPositiveSums) {
     const double above = smoothed_loss(net, shard, moved);
     moved[k] = parameters[k] - kStep;
     const double expected = -(above - smoothed_loss(net, shard, moved)) / (2 * kStep);
-    EXPECT_NEAR(batch.descent[k], expected, 1e-8 * shard.rows) << "parameter " << k;
-    EXPECT_NEAR(block.descent[k], expected, 1e-8 * shard.rows) << "parameter " << k;
+    EXPECT_NEAR(batch.negative_gradient[k], expected, 1e-8 * shard.rows) << "parameter " << k;
+    EXPECT_NEAR(block.negative_gradient[k], expected, 1e-8 * shard.rows) << "parameter " << k;
   }
 }
 

@@ -1,5 +1,5 @@
-// Runs of an independent NumPy implementation: tests/data/make_golden_losses.py has the rule and
-// the format.
+// Compares training with an independent NumPy implementation. tests/data/make_golden_losses.py
+// defines the configuration and the file format.
 #include <cmath>
 #include <cstddef>
 #include <cstdint>
@@ -26,7 +26,7 @@ struct Golden {
   std::vector<double> parameters;
 };
 
-/// What follows `name` on the next line of `file`.
+/// Reads the next line, which must start with `name`, and returns its remaining fields.
 std::istringstream line_of(std::istream& file, const std::string& name) {
   std::string line;
   std::getline(file, line);
@@ -54,7 +54,7 @@ std::vector<Golden> read_golden() {
     Golden golden;
     std::istringstream fields = line_of(file, "case");
     std::string activation;
-    fields >> activation >> golden.rule.eta >> golden.rule.epochs >> golden.rows;
+    fields >> activation >> golden.rule.learning_rate >> golden.rule.epochs >> golden.rows;
     golden.rule.activation = activation == "relu" ? Activation::kRelu : Activation::kMlPy;
     golden.rule.min_loss_change = 0;
     for (std::uint32_t units = 0; fields >> units;) {
@@ -67,7 +67,7 @@ std::vector<Golden> read_golden() {
   return cases;
 }
 
-/// The script's made_shard.
+/// Builds the same synthetic shard as made_shard() in make_golden_losses.py.
 Shard made_shard(std::uint32_t rows, const Topology& topology) {
   Shard shard;
   shard.rows = rows;

@@ -1,4 +1,5 @@
-// Losses and gradients of both kernels and of their twin, all in the layout of layer_views().
+// Helpers that compute losses and gradients with each kernel and with the reference implementation.
+// All gradients use the layout of layer_views().
 #pragma once
 
 #include <algorithm>
@@ -15,7 +16,7 @@
 
 #include "ml/batch_kernel.h"
 #include "ml/block_kernel.h"
-#include "ml/gradient_naive.h"
+#include "ml/gradient_reference.h"
 #include "ml/plain_forward.h"
 #include "ml/random_shard.h"
 
@@ -44,8 +45,8 @@ struct Net {
   double label_smoothing = 0;
   Dropout dropout{};
 
-  /// Whether BlockKernel can train it as well.
-  [[nodiscard]] bool is_plain() const { return label_smoothing == 0 && dropout.is_none(); }
+  /// Returns whether the network has no regularisation, as BlockKernel requires.
+  [[nodiscard]] bool is_plain() const { return label_smoothing == 0 && dropout.is_disabled(); }
 };
 
 inline std::string name_of(const Net& net, std::uint32_t rows) {
@@ -60,28 +61,28 @@ inline std::string name_of(const Net& net, std::uint32_t rows) {
 template <class T>
 struct Gradient {
   double loss = 0;
-  std::vector<T> descent;
+  std::vector<T> negative_gradient;
   friend bool operator==(const Gradient&, const Gradient&) = default;
 };
 
-inline Gradient<double> naive_gradient(const Net& net,
-                                       const Shard& shard,
-                                       const std::vector<double>& parameters) {
+inline Gradient<double> reference_gradient(const Net& net,
+                                           const Shard& shard,
+                                           const std::vector<double>& parameters) {
   Gradient<double> result{0, std::vector<double>(parameters.size())};
-  result.loss = gradient_naive<double>(net.topology,
-                                       net.activation,
-                                       {net.label_smoothing, net.dropout},
-                                       shard,
-                                       parameters,
-                                       result.descent);
+  result.loss = gradient_reference<double>(net.topology,
+                                           net.activation,
+                                           {net.label_smoothing, net.dropout},
+                                           shard,
+                                           parameters,
+                                           result.negative_gradient);
   return result;
 }
 
-/// The twin's answer in double, whatever the precision of the parameters.
-inline Gradient<double> naive_gradient(const Net& net,
-                                       const Shard& shard,
-                                       const std::vector<float>& parameters) {
-  return naive_gradient(net, shard, std::vector<double>(parameters.begin(), parameters.end()));
+/// Computes the reference gradient of float parameters in double precision.
+inline Gradient<double> reference_gradient(const Net& net,
+                                           const Shard& shard,
+                                           const std::vector<float>& parameters) {
+  return reference_gradient(net, shard, std::vector<double>(parameters.begin(), parameters.end()));
 }
 
 template <class T>
@@ -92,15 +93,15 @@ Gradient<T> block_gradient(const Net& net,
                            const Kernels& set = kernels()) {
   Gradient<T> result{0, std::vector<T>(parameters.size(), T(99))};
   BlockKernel<T> kernel(net.topology, net.activation, threads, set);
-  result.loss = kernel.pass(SampleBlocks<T>(shard, {}), parameters, result.descent);
+  result.loss = kernel.pass(SampleBlocks<T>(shard, {}), parameters, result.negative_gradient);
   return result;
 }
 
-/// The classes that a kernel of either kind puts `samples` in.
+/// Returns the classes that `kernel` predicts for `samples`.
 template <class Kernel, class Samples, class Parameters>
-std::vector<std::int32_t> classes_by(Kernel& kernel,
-                                     const Samples& samples,
-                                     const Parameters& parameters) {
+std::vector<std::int32_t> predicted_classes(Kernel& kernel,
+                                            const Samples& samples,
+                                            const Parameters& parameters) {
   std::vector<std::int32_t> classes(samples.rows());
   kernel.classify(samples, parameters, classes);
   return classes;
@@ -112,26 +113,26 @@ inline std::vector<std::uint32_t> all_rows(const Shard& shard) {
   return rows;
 }
 
-/// Of the given rows of a shard, without a step.
+/// Returns the loss and gradient of the given rows without updating the parameters.
 template <class T>
-Gradient<T> gradient_by(GradientKernel<T>&& kernel,
-                        const Shard& shard,
-                        const std::vector<std::uint32_t>& rows,
-                        const std::vector<T>& parameters,
-                        const Dropout& dropout = {}) {
+Gradient<T> kernel_gradient(GradientKernel<T>&& kernel,
+                            const Shard& shard,
+                            const std::vector<std::uint32_t>& rows,
+                            const std::vector<T>& parameters,
+                            const Dropout& dropout = {}) {
   AlignedArray<T> block(kernel.size());
-  AlignedArray<T> descent(kernel.size());
-  std::fill_n(descent.data(), descent.size(), T(99));
+  AlignedArray<T> negative_gradient(kernel.size());
+  std::fill_n(negative_gradient.data(), negative_gradient.size(), T(99));
   kernel.import_parameters(parameters, block.data());
   Gradient<T> result{0, std::vector<T>(parameters.size(), T(99))};
   result.loss = kernel.batch(
       SampleRows<T>(shard, {}),
       rows,
       block.data(),
-      descent.data(),
-      [](const auto& /*piece*/) {},
+      negative_gradient.data(),
+      [](const auto& /*chunk*/) {},
       dropout);
-  kernel.export_parameters(descent.data(), result.descent);
+  kernel.export_parameters(negative_gradient.data(), result.negative_gradient);
   return result;
 }
 
@@ -142,7 +143,7 @@ Gradient<T> batch_gradient(const Net& net,
                            const std::vector<T>& parameters,
                            int threads = 1,
                            const Kernels& set = kernels()) {
-  return gradient_by<T>(
+  return kernel_gradient<T>(
       BatchKernel<T>(net.topology, net.activation, net.label_smoothing, threads, set),
       shard,
       rows,
@@ -150,7 +151,7 @@ Gradient<T> batch_gradient(const Net& net,
       net.dropout);
 }
 
-/// The given rows of `shard` as a shard of their own.
+/// Copies the given rows of `shard` into a new shard.
 inline Shard shard_of_rows(const Shard& shard, const std::vector<std::uint32_t>& rows) {
   Shard result = shard;
   result.rows = static_cast<std::uint32_t>(rows.size());
@@ -166,9 +167,9 @@ inline Shard shard_of_rows(const Shard& shard, const std::vector<std::uint32_t>&
   return result;
 }
 
-/// Weights and biases that keep the sums of every layer around one.
+/// Returns random parameters scaled so that every layer's pre-activations are of order 1.
 template <class T>
-std::vector<T> sound_parameters(const Topology& topology, std::uint32_t seed) {
+std::vector<T> scaled_parameters(const Topology& topology, std::uint32_t seed) {
   Draw draw(seed);
   std::vector<T> parameters(parameter_count(topology));
   for (const LayerView& layer : layer_views(topology)) {
@@ -183,7 +184,7 @@ std::vector<T> sound_parameters(const Topology& topology, std::uint32_t seed) {
   return parameters;
 }
 
-/// Rounding errors of a sum of rows through a net, in units of T: one for each term of each sum.
+/// Returns a relative rounding error bound: one machine epsilon per unit and per row.
 template <class T>
 double rounding(const Topology& topology, std::uint32_t rows) {
   const double terms =
@@ -191,7 +192,7 @@ double rounding(const Topology& topology, std::uint32_t rows) {
   return terms * static_cast<double>(std::numeric_limits<T>::epsilon());
 }
 
-/// A shard none of whose hidden sums is so close to a kink that rounding could take it across.
+/// Returns a random shard whose pre-activations are too far from zero for rounding to flip a sign.
 template <class T>
 Shard shard_off_kinks(std::uint32_t rows,
                       const Net& net,
@@ -201,9 +202,8 @@ Shard shard_off_kinks(std::uint32_t rows,
   Draw draw(seed + 1);
   const double margin = 10 * rounding<T>(net.topology, 1);
   for (std::uint32_t row = 0; row < rows; ++row) {
-    while (
-        plain_forward(net.topology, net.activation, shard, row, parameters, net.dropout).least_sum <
-        margin) {
+    while (plain_forward(net.topology, net.activation, shard, row, parameters, net.dropout)
+               .min_abs_preactivation < margin) {
       for (std::size_t feature = 0; feature < shard.features; ++feature) {
         std::get<std::vector<float>>(shard.values)[row * shard.features + feature] =
             static_cast<float>(draw.between(-1, 1));
@@ -213,23 +213,26 @@ Shard shard_off_kinks(std::uint32_t rows,
   return shard;
 }
 
-/// One rounding error a term, of the layer's largest element or of the 1 in 1 - probability. A lost
-/// or doubled row is far beyond it in double.
+/// Expects a gradient to match the reference within rounding error, relative to each layer's
+/// largest element (at least 1). In double precision, a missing or duplicated row far exceeds this
+/// tolerance.
 template <class T>
-void expect_near_twin(const Gradient<T>& actual,
-                      const Gradient<double>& expected,
-                      const Topology& topology,
-                      std::uint32_t rows) {
+void expect_near_reference(const Gradient<T>& actual,
+                           const Gradient<double>& expected,
+                           const Topology& topology,
+                           std::uint32_t rows) {
   const double tolerance = rounding<T>(topology, rows);
   EXPECT_NEAR(actual.loss, expected.loss, tolerance * std::max(1.0, expected.loss));
   for (const LayerView& layer : layer_views(topology)) {
     const std::size_t end = layer.bias + layer.out;
     double largest = 1;
     for (std::size_t k = layer.weight; k < end; ++k) {
-      largest = std::max(largest, std::fabs(expected.descent[k]));
+      largest = std::max(largest, std::fabs(expected.negative_gradient[k]));
     }
     for (std::size_t k = layer.weight; k < end; ++k) {
-      ASSERT_NEAR(static_cast<double>(actual.descent[k]), expected.descent[k], tolerance * largest)
+      ASSERT_NEAR(static_cast<double>(actual.negative_gradient[k]),
+                  expected.negative_gradient[k],
+                  tolerance * largest)
           << "parameter " << k;
     }
   }

@@ -21,16 +21,16 @@ TEST(Hyperparameters, AreFoundByTheirNames) {
 TEST(Hyperparameters, HaveAFieldEach) {
   TrainingRule rule;
   for (const Hyperparameter& one : hyperparameters()) {
-    EXPECT_NE(one.in(rule), other_value(one)) << one.name << " shares a field";
+    EXPECT_NE(one.get(rule), other_value(one)) << one.name << " shares a field";
     one.set(rule, other_value(one));
-    EXPECT_EQ(one.in(rule), other_value(one)) << one.name;
+    EXPECT_EQ(one.get(rule), other_value(one)) << one.name;
   }
 }
 
 TEST(Hyperparameters, StayInRange) {
   TrainingRule rule;
   for (const Hyperparameter& one : hyperparameters()) {
-    EXPECT_TRUE(!one.fallback || one.range.contains(*one.fallback)) << one.name;
+    EXPECT_TRUE(!one.default_value || one.range.contains(*one.default_value)) << one.name;
     for (const double wrong : {-1.0, std::nan(""), HUGE_VAL}) {
       try {
         one.set(rule, wrong);
@@ -46,9 +46,9 @@ TEST(Hyperparameters, StayInRange) {
 // Jobs without it would change their digests, and nodes that lack it would refuse them.
 TEST(Hyperparameters, ThatCanBeLeftOutStartAtNone) {
   for (const Hyperparameter& one : hyperparameters()) {
-    if (one.none_at_zero) {
-      EXPECT_EQ(one.in(TrainingRule{}), 0) << one.name;
-      EXPECT_EQ(one.fallback.value_or(0), 0) << one.name;
+    if (one.zero_disables) {
+      EXPECT_EQ(one.get(TrainingRule{}), 0) << one.name;
+      EXPECT_EQ(one.default_value.value_or(0), 0) << one.name;
     }
   }
 }

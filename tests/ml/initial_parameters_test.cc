@@ -20,7 +20,7 @@ TrainingRule course_rule(const Topology& topology, std::uint64_t seed) {
   return rule;
 }
 
-/// One layer of a flat block as the course's matrix: row 0 is the bias, row i + 1 is input i.
+/// Views a layer in the course program's layout: row 0 holds the biases and row i + 1 input i.
 struct CourseMatrix {
   const std::vector<double>& block;
   LayerView view;
@@ -32,7 +32,7 @@ struct CourseMatrix {
 
 // NumPy 1.24: r = RandomState(1); V = r.uniform(-0.01, 0.01, (25, 26)), then
 // W = r.uniform(-0.01, 0.01, (17, 24)).
-TEST(InitialParameters, AreTheCourseProgramsVThenW) {
+TEST(InitialParameters, MatchTheCourseProgramsMatrices) {
   const Topology topology{{16, 24, 26}};
   const std::vector<double> block = initial_parameters<double>(course_rule(topology, 1));
   ASSERT_EQ(block.size(), parameter_count(topology));
@@ -92,7 +92,7 @@ TEST(InitialParameters, StayWithinAHundredth) {
   const auto [least, greatest] = std::minmax_element(block.begin(), block.end());
   EXPECT_GE(*least, -0.01);
   EXPECT_LT(*greatest, 0.01);
-  // 20,200 draws: one within a hundredth of either end is missed with probability e^-100.
+  // With 20,200 draws, each of these checks fails by chance with probability e^-100.
   EXPECT_LT(*least, -0.0099);
   EXPECT_GT(*greatest, 0.0099);
 }
@@ -109,9 +109,9 @@ Extent extent_of(const std::vector<double>& block, std::size_t first, std::size_
   return {*least, *greatest};
 }
 
-// He's bounds before relu, Glorot's for the others and for the last layer. With 3,000 draws and
-// more, one within a hundredth of either end is missed with probability e^-15.
-TEST(InitialParameters, OfBatchedRulesFillTheBoundsOfTheirLayers) {
+// ReLU layers use He initialisation and all others use Glorot. With at least 3,000 draws, the
+// chance that none falls within 1 % of a bound is e^-15.
+TEST(InitialParameters, MiniBatchOptimizersUseHeAndGlorotBounds) {
   for (const Optimizer optimizer : {Optimizer::kSgd, Optimizer::kMomentum, Optimizer::kAdam}) {
     for (const Activation activation :
          {Activation::kRelu, Activation::kTanh, Activation::kSigmoid}) {
@@ -138,9 +138,9 @@ TEST(InitialParameters, OfBatchedRulesFillTheBoundsOfTheirLayers) {
   }
 }
 
-// NumPy: RandomState(1).uniform(-b, b, 6) with b = sqrt(6 / 5), the first number 0.417022004702574
-// of [0, 1).
-TEST(InitialParameters, OfBatchedRulesDrawTheLastLayersWeightsFirst) {
+// NumPy: RandomState(1).uniform(-b, b, 6) with b = sqrt(6 / 5). The generator's first value in [0,
+// 1) is 0.417022004702574.
+TEST(InitialParameters, MiniBatchOptimizersDrawTheLastLayerFirst) {
   TrainingRule rule = course_rule({{4, 2, 3}}, 1);
   rule.optimizer = Optimizer::kSgd;
   const std::vector<double> block = initial_parameters<double>(rule);

@@ -14,7 +14,7 @@
 namespace gradmill::ml {
 namespace {
 
-/// f of one number, taken from the last lane.
+/// Applies the SIMD function `f` to a scalar and returns the last lane.
 template <class T, class F>
 T one_lane(T x, const F& f) {
   alignas(kLaneBytes) std::array<T, Lanes<T>::kCount> values;
@@ -62,14 +62,14 @@ class LaneMathTest : public testing::Test {
 };
 TYPED_TEST_SUITE(LaneMathTest, Precisions, PrecisionNames);
 
-// In units of epsilon: two for the polynomial and the result, and the rounding of log2(e), which
-// the size of x multiplies.
-TYPED_TEST(LaneMathTest, ExpIsCloseToTheLibrarysForItsArgument) {
+// The error bound is 2 epsilon for the polynomial and the final rounding, plus a term proportional
+// to |x| for the rounding of log2(e).
+TYPED_TEST(LaneMathTest, ExpIsWithinItsErrorBound) {
   Draw draw(21);
   long double worst = 0;
   long double worst_of_one = 0;
   for (int i = 0; i < TestFixture::kDraws; ++i) {
-    // Half of the draws all over the range, half close to zero, where softmax has its large terms.
+    // Half of the inputs cover the full range. The rest are near zero, which dominates softmax.
     const double least = static_cast<double>(LaneMathConstants<TypeParam>::kExpMin);
     const double x = i % 2 == 0 ? draw.between(least, 0) : -std::exp2(draw.between(-40, 3));
     const auto rounded = static_cast<TypeParam>(x);
@@ -81,16 +81,16 @@ TYPED_TEST(LaneMathTest, ExpIsCloseToTheLibrarysForItsArgument) {
   const auto epsilon = static_cast<long double>(std::numeric_limits<TypeParam>::epsilon());
   this->RecordProperty("worst", std::to_string(worst / epsilon));
   EXPECT_LE(worst, epsilon);
-  // Of the sum in a softmax, which is one or more.
+  // The absolute error matters in softmax, whose denominator is at least 1.
   this->RecordProperty("worst_of_one", std::to_string(worst_of_one / epsilon));
   EXPECT_LE(worst_of_one, 2 * epsilon);
 }
 
-TYPED_TEST(LaneMathTest, LogIsWithinAFewUnitsOfTheLibrarys) {
+TYPED_TEST(LaneMathTest, LogIsWithinThreeUlp) {
   Draw draw(22);
   long double worst = 0;
   for (int i = 0; i < TestFixture::kDraws; ++i) {
-    // Half of the draws where the loss has them, half all over the normal numbers.
+    // Half of the inputs are probabilities. The rest cover all normal floats.
     const double y = i % 2 == 0 ? 1e-6 + draw.between(0, 1) : std::exp2(draw.between(-125, 127));
     const auto rounded = static_cast<TypeParam>(y);
     worst = std::max(worst, ulps(log_of(rounded), std::log(static_cast<long double>(rounded))));
@@ -104,7 +104,7 @@ TYPED_TEST(LaneMathTest, ExpOfZeroIsOne) {
   EXPECT_EQ(exp_of(TypeParam(-0.0)), 1);
 }
 
-TYPED_TEST(LaneMathTest, ExpOfLessThanItsLeastArgumentIsATinyNormalNumber) {
+TYPED_TEST(LaneMathTest, ExpClampsToATinyNormalNumber) {
   const TypeParam least = exp_of(LaneMathConstants<TypeParam>::kExpMin);
   EXPECT_TRUE(std::isnormal(least));
   EXPECT_LT(least, TypeParam(1e-37));
@@ -113,7 +113,7 @@ TYPED_TEST(LaneMathTest, ExpOfLessThanItsLeastArgumentIsATinyNormalNumber) {
   EXPECT_EQ(exp_of(-std::numeric_limits<TypeParam>::infinity()), least);
 }
 
-TYPED_TEST(LaneMathTest, ExpNeverFalls) {
+TYPED_TEST(LaneMathTest, ExpIsMonotonic) {
   const double least = static_cast<double>(LaneMathConstants<TypeParam>::kExpMin);
   TypeParam last = 0;
   for (int i = 0; i <= 100'000; ++i) {
@@ -132,13 +132,13 @@ TYPED_TEST(LaneMathTest, LogOfPowersOfTwoIsExactlyRounded) {
   }
 }
 
-TYPED_TEST(LaneMathTest, ReciprocalRootIsWithinAFewUnitsOfTheLibrarys) {
+TYPED_TEST(LaneMathTest, ReciprocalRootIsWithinFourUlp) {
   Draw draw(23);
   const double least = std::numeric_limits<TypeParam>::min_exponent;
   const double most = std::numeric_limits<TypeParam>::max_exponent;
   long double worst = 0;
   for (int i = 0; i < TestFixture::kDraws; ++i) {
-    // Half of the draws all over the normal numbers, half over one period of the guess.
+    // Half of the inputs cover all normal numbers, and half one period of the initial estimate.
     const double power = i % 2 == 0 ? draw.between(least, most - 1) : draw.between(-1, 1);
     const auto y = static_cast<TypeParam>(std::exp2(power));
     worst = std::max(worst, ulps(root_of(y), 1 / std::sqrt(static_cast<long double>(y))));
@@ -147,14 +147,14 @@ TYPED_TEST(LaneMathTest, ReciprocalRootIsWithinAFewUnitsOfTheLibrarys) {
   EXPECT_LE(worst, 4.0L);
 }
 
-TYPED_TEST(LaneMathTest, ReciprocalRootHoldsAtTheEndsOfTheNormalNumbers) {
+TYPED_TEST(LaneMathTest, ReciprocalRootIsAccurateForExtremeNormalNumbers) {
   for (const TypeParam y :
        {std::numeric_limits<TypeParam>::min(), std::numeric_limits<TypeParam>::max()}) {
     EXPECT_LE(ulps(root_of(y), 1 / std::sqrt(static_cast<long double>(y))), 4.0L);
   }
 }
 
-TYPED_TEST(LaneMathTest, TanhIsCloseToTheLibrarys) {
+TYPED_TEST(LaneMathTest, TanhHasASmallRelativeError) {
   Draw draw(24);
   double worst = 0;
   for (int i = 0; i < TestFixture::kDraws; ++i) {
@@ -164,11 +164,11 @@ TYPED_TEST(LaneMathTest, TanhIsCloseToTheLibrarys) {
     const double error = std::fabs(static_cast<double>(tanh_one(x)) - expected);
     worst = std::max(worst, error / std::max(std::fabs(expected), 1e-3));
   }
-  // Near zero, 1 - exp(-2 |x|) has the rounding errors of 1: a thousand units of 1e-3.
+  // Near zero, 1 - exp(-2 |x|) cancels: an absolute error of epsilon is 1000 epsilon of 1e-3.
   EXPECT_LE(worst, 1500 * static_cast<double>(std::numeric_limits<TypeParam>::epsilon()));
 }
 
-TYPED_TEST(LaneMathTest, TanhIsWithinAUnitOfOneOfTheLibrarys) {
+TYPED_TEST(LaneMathTest, TanhHasASmallAbsoluteError) {
   Draw draw(25);
   for (int i = 0; i < TestFixture::kDraws; ++i) {
     const auto x = static_cast<TypeParam>(draw.between(-20, 20));
@@ -179,7 +179,7 @@ TYPED_TEST(LaneMathTest, TanhIsWithinAUnitOfOneOfTheLibrarys) {
   }
 }
 
-TYPED_TEST(LaneMathTest, TanhIsOddAndEndsAtOne) {
+TYPED_TEST(LaneMathTest, TanhIsOddAndSaturatesAtOne) {
   EXPECT_EQ(tanh_one(TypeParam(0)), 0);
   for (const double x : {1e-30, 0.1, 1.0, 5.0, 30.0, 1e3, 1e30}) {
     const auto value = static_cast<TypeParam>(x);
@@ -191,8 +191,8 @@ TYPED_TEST(LaneMathTest, TanhIsOddAndEndsAtOne) {
   EXPECT_EQ(tanh_one(-std::numeric_limits<TypeParam>::infinity()), -1);
 }
 
-// Above zero to a few roundings of one, below to those of exp.
-TYPED_TEST(LaneMathTest, SigmoidIsCloseToTheLibrarysForItsArgument) {
+// The bound is a few epsilon for positive inputs, and grows like that of exp for negative inputs.
+TYPED_TEST(LaneMathTest, SigmoidIsWithinItsErrorBound) {
   Draw draw(26);
   const double range = -static_cast<double>(LaneMathConstants<TypeParam>::kExpMin);
   long double worst = 0;
@@ -208,7 +208,7 @@ TYPED_TEST(LaneMathTest, SigmoidIsCloseToTheLibrarysForItsArgument) {
   EXPECT_LE(worst, epsilon);
 }
 
-TYPED_TEST(LaneMathTest, SigmoidEndsAtZeroAndOne) {
+TYPED_TEST(LaneMathTest, SigmoidSaturatesAtZeroAndOne) {
   EXPECT_EQ(sigmoid_one(TypeParam(0)), TypeParam(0.5));
   for (const TypeParam x : {TypeParam(1e30), std::numeric_limits<TypeParam>::infinity()}) {
     EXPECT_EQ(sigmoid_one(x), 1);
@@ -217,7 +217,7 @@ TYPED_TEST(LaneMathTest, SigmoidEndsAtZeroAndOne) {
   }
 }
 
-TYPED_TEST(LaneMathTest, NanStaysNan) {
+TYPED_TEST(LaneMathTest, NanPropagates) {
   const TypeParam nan = std::numeric_limits<TypeParam>::quiet_NaN();
   for (const TypeParam value : {nan, -nan}) {
     EXPECT_TRUE(std::isnan(exp_of(value)));

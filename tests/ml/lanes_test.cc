@@ -31,7 +31,7 @@ class LanesTest : public testing::Test {
   static T first_of(Lanes<T> lanes) { return values_of(lanes)[0]; }
   static Lanes<T> splat(T value) { return Lanes<T>::splat(value); }
 
-  /// Lanes of magnitudes 2^-12 to 2^12, so that every order of additions has a sum of its own.
+  /// Returns values with magnitudes from 2^-12 to 2^12, so that the summation order matters.
   Values random_values() {
     Values values;
     for (T& value : values) {
@@ -101,7 +101,7 @@ TYPED_TEST(LanesTest, SplatKeepsTheSignOfZeroAndInfinity) {
   }
 }
 
-/// Lane i plus lane i + n/2, and so on, by recursion over strides: a second way to say the order.
+/// An independent, recursive implementation of the pairwise summation order.
 template <class T>
 T tree(const T* values, std::size_t count, std::size_t stride) {
   return count == 1
@@ -109,7 +109,7 @@ T tree(const T* values, std::size_t count, std::size_t stride) {
              : tree(values, count / 2, stride * 2) + tree(values + stride, count / 2, stride * 2);
 }
 
-TYPED_TEST(LanesTest, TreeSumAddsHalvesToHalves) {
+TYPED_TEST(LanesTest, TreeSumIsAPairwiseReduction) {
   int differ_from_a_plain_sum = 0;
   for (int repeat = 0; repeat < 1000; ++repeat) {
     const auto values = this->random_values();
@@ -121,7 +121,7 @@ TYPED_TEST(LanesTest, TreeSumAddsHalvesToHalves) {
     }
     differ_from_a_plain_sum += plain != sum ? 1 : 0;
   }
-  EXPECT_GT(differ_from_a_plain_sum, 100) << "the values do not tell one order from another";
+  EXPECT_GT(differ_from_a_plain_sum, 100) << "the inputs do not distinguish summation orders";
 }
 
 TYPED_TEST(LanesTest, TreeSumsAddsInTheOrderOfTreeSum) {

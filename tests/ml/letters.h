@@ -1,4 +1,4 @@
-// The letters, for tests and benchmarks of the kernels, which need no reader of tables.
+// A minimal reader of the letters dataset, so that kernel tests need not link the table parser.
 #pragma once
 
 #include <cstddef>
@@ -12,7 +12,7 @@
 
 namespace gradmill::ml {
 
-/// A file of data/letters: rows of 16 integers and a label, with commas between.
+/// Reads a file from data/letters. Each row has 16 comma-separated integers and a label.
 inline Shard read_letters(const std::string& path) {
   Shard shard;
   shard.features = 16;

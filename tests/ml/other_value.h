@@ -1,14 +1,14 @@
-// For tests that go through the whole table of hyper-parameters.
+// Helpers for tests that iterate over all hyperparameters.
 #pragma once
 
 #include "ml/hyperparameters.h"
 
 namespace gradmill::ml {
 
-/// One in range that no rule starts with.
+/// Returns a valid value for the hyperparameter that differs from its default.
 inline double other_value(const Hyperparameter& one) { return one.range.whole ? 3 : 0.25; }
 
-/// Gives the rule such a value, and what must go with it.
+/// Sets the hyperparameter to a non-default value and adjusts dependent settings to stay valid.
 inline void set_other_value(const Hyperparameter& one, TrainingRule& rule) {
   if (one.name == "epochs" || one.name == "members" || one.name == "search") {
     rule.steps_per_round = 0;

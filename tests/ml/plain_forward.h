@@ -1,5 +1,5 @@
-// A perceptron's forward pass by plain loops in double, for tests: a second twin that shares
-// nothing with the kernels or with gradient_naive, but which units dropout leaves out.
+// An independent double-precision forward pass for tests. It shares only the dropout mask with the
+// kernels and with gradient_reference().
 #pragma once
 
 #include <algorithm>
@@ -15,10 +15,10 @@
 
 namespace gradmill::ml {
 
-/// What one row comes to.
+/// The result of the forward pass for one row.
 struct PlainRow {
   std::vector<double> logits;
-  double least_sum = 1e9;  ///< The hidden sum closest to zero, where relu and ml-py have a kink.
+  double min_abs_preactivation = 1e9;  ///< The smallest absolute pre-activation of any hidden unit.
 };
 
 inline double plain_unit(Activation activation, double sum) {
@@ -58,7 +58,7 @@ PlainRow plain_forward(const Topology& topology,
     }
     if (layer.bias + layer.out < parameters.size()) {
       for (double& sum : sums) {
-        result.least_sum = std::min(result.least_sum, std::fabs(sum));
+        result.min_abs_preactivation = std::min(result.min_abs_preactivation, std::fabs(sum));
         sum = plain_unit(activation, sum);
       }
       dropout.apply(std::span(sums), 0, number++, row);

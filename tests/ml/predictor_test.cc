@@ -37,7 +37,7 @@ RowsView view_of(const Shard& shard, std::size_t first, std::size_t rows) {
   return view;
 }
 
-/// All rows of the shard, so many at a time.
+/// Predicts all rows of the shard in batches of `at_once` rows.
 Predictions predicted(Predictor& predictor, const Shard& shard, std::size_t at_once) {
   Predictions result{std::vector<std::uint16_t>(shard.rows), std::vector<float>(shard.rows)};
   for (std::size_t first = 0; first < shard.rows; first += at_once) {
@@ -54,11 +54,11 @@ Shard with_labels(Shard shard, const std::vector<std::uint16_t>& labels) {
   return shard;
 }
 
-/// Softmax of the logits that plain loops give, in double.
-std::vector<double> probabilities_naive(const Net& net,
-                                        const Shard& shard,
-                                        const std::vector<double>& parameters,
-                                        std::size_t row) {
+/// Computes one row's class probabilities with plain loops in double precision.
+std::vector<double> reference_probabilities(const Net& net,
+                                            const Shard& shard,
+                                            const std::vector<double>& parameters,
+                                            std::size_t row) {
   std::vector<double> input;
   for (std::size_t k = 0; k < shard.features; ++k) {
     input.push_back(shard.value(row, k));
@@ -102,17 +102,17 @@ class PredictorTest : public testing::Test {
 };
 TYPED_TEST_SUITE(PredictorTest, Precisions, PrecisionNames);
 
-// The second is beyond BlockKernel.
+// The second topology is too large for BlockKernel.
 const std::vector<Units>& predicted_shapes() {
   static const std::vector<Units> kShapes = {{16, 24, 26}, {70, 130, 11}, {1, 2}, {3, 5, 4, 97}};
   return kShapes;
 }
 
-TYPED_TEST(PredictorTest, SaysTheSameWhateverRowsAreAskedAboutTogether) {
+TYPED_TEST(PredictorTest, IsIndependentOfBatchSize) {
   for (const Units& units : predicted_shapes()) {
     const Net net{{units}, Activation::kTanh};
     const Shard shard = random_shard(1100, net.topology, 3);
-    const auto parameters = sound_parameters<TypeParam>(net.topology, 4);
+    const auto parameters = scaled_parameters<TypeParam>(net.topology, 4);
     const auto network = std::make_shared<const PreparedNetwork>(this->network_of(net, parameters));
     Predictor predictor(network);
     const Predictions all = predicted(predictor, shard, 1100);
@@ -124,16 +124,16 @@ TYPED_TEST(PredictorTest, SaysTheSameWhateverRowsAreAskedAboutTogether) {
   }
 }
 
-TYPED_TEST(PredictorTest, AgreesWithItsTwin) {
+TYPED_TEST(PredictorTest, MatchesTheReference) {
   for (const Units& units : predicted_shapes()) {
     const Net net{{units}, Activation::kTanh};
     const Shard shard = random_shard(300, net.topology, 5);
-    const auto parameters = sound_parameters<TypeParam>(net.topology, 6);
+    const auto parameters = scaled_parameters<TypeParam>(net.topology, 6);
     Predictor predictor(std::make_shared<const PreparedNetwork>(this->network_of(net, parameters)));
     const Predictions got = predicted(predictor, shard, 300);
     const std::vector<double> wide(parameters.begin(), parameters.end());
     for (std::size_t row = 0; row < shard.rows; ++row) {
-      const std::vector<double> expected = probabilities_naive(net, shard, wide, row);
+      const std::vector<double> expected = reference_probabilities(net, shard, wide, row);
       const double best = *std::max_element(expected.begin(), expected.end());
       EXPECT_NEAR(got.probabilities[row], best, 1e-5);
       EXPECT_NEAR(expected[got.classes[row]], best, 1e-5);
@@ -141,14 +141,13 @@ TYPED_TEST(PredictorTest, AgreesWithItsTwin) {
   }
 }
 
-// Labels that are the predictions are met without an error by both kernels: their arithmetic is
-// the predictor's.
-TYPED_TEST(PredictorTest, SaysWhatValidationSays) {
+// With the predictions used as labels, the evaluator must find no errors with either kernel.
+TYPED_TEST(PredictorTest, AgreesWithTheEvaluator) {
   for (const Units& units : predicted_shapes()) {
     for (const Activation activation : kActivations) {
       const Net net{{units}, activation};
       const Shard shard = random_shard(900, net.topology, 7);
-      const auto parameters = sound_parameters<TypeParam>(net.topology, 8);
+      const auto parameters = scaled_parameters<TypeParam>(net.topology, 8);
       Network network = this->network_of(net, parameters);
       network.standardization = standardization_of(std::vector<Shard>{shard});
       Predictor predictor(std::make_shared<const PreparedNetwork>(network));
@@ -169,11 +168,11 @@ TYPED_TEST(PredictorTest, SaysWhatValidationSays) {
   }
 }
 
-/// Parameters that make infinities, of both signs, of the first two features unless these are 0.
-/// Units whose values are bounded take them for their limits.
+/// Returns parameters that overflow to both infinities when the first two features are large.
+/// Bounded activations saturate instead of propagating the overflow.
 template <class T>
-std::vector<T> explosive_parameters(const Topology& topology, std::uint32_t seed) {
-  std::vector<T> parameters = sound_parameters<T>(topology, seed);
+std::vector<T> overflowing_parameters(const Topology& topology, std::uint32_t seed) {
+  std::vector<T> parameters = scaled_parameters<T>(topology, seed);
   const LayerView first = layer_views(topology).front();
   for (std::size_t unit = 0; unit < first.out; ++unit) {
     const T huge = std::numeric_limits<T>::max() / 2;
@@ -183,7 +182,7 @@ std::vector<T> explosive_parameters(const Topology& topology, std::uint32_t seed
   return parameters;
 }
 
-TYPED_TEST(PredictorTest, RowsBeyondTheArithmeticHaveNoPredictionAndChangeNoOther) {
+TYPED_TEST(PredictorTest, OverflowingRowsGetNanAndDoNotAffectOtherRows) {
   const std::uint32_t none = std::bit_cast<std::uint32_t>(std::numeric_limits<float>::quiet_NaN());
   for (const Units& units : {Units{16, 24, 26}, Units{70, 130, 11}}) {
     for (const Activation activation : kActivations) {
@@ -201,7 +200,7 @@ TYPED_TEST(PredictorTest, RowsBeyondTheArithmeticHaveNoPredictionAndChangeNoOthe
         changed[row * odd.features] = std::numeric_limits<float>::lowest();
         changed[row * odd.features + 1] = 1e30F;
       }
-      const auto parameters = explosive_parameters<TypeParam>(net.topology, 13);
+      const auto parameters = overflowing_parameters<TypeParam>(net.topology, 13);
       Predictor predictor(
           std::make_shared<const PreparedNetwork>(this->network_of(net, parameters)));
       const Predictions expected = predicted(predictor, plain, 500);
@@ -219,7 +218,7 @@ TYPED_TEST(PredictorTest, RowsBeyondTheArithmeticHaveNoPredictionAndChangeNoOthe
       }
       const bool is_bounded = activation == Activation::kTanh || activation == Activation::kSigmoid;
       EXPECT_EQ(without > 0, !is_bounded) << name_of(net, odd.rows);
-      // They are wrong for validation, whatever their label.
+      // Validation counts overflowing rows as errors, whatever their label.
       TrainingRule rule;
       rule.topology = net.topology;
       rule.activation = activation;
@@ -235,7 +234,7 @@ TYPED_TEST(PredictorTest, RowsBeyondTheArithmeticHaveNoPredictionAndChangeNoOthe
   }
 }
 
-TYPED_TEST(PredictorTest, BytesAreTheirNumbers) {
+TYPED_TEST(PredictorTest, ByteAndFloatInputsAgree) {
   const Net net{{{16, 24, 26}}};
   Shard bytes = random_shard(700, net.topology, 9);
   std::vector<std::uint8_t> values(std::size_t{700} * 16);
@@ -245,7 +244,7 @@ TYPED_TEST(PredictorTest, BytesAreTheirNumbers) {
   bytes.values = values;
   Shard floats = bytes;
   floats.values = std::vector<float>(values.begin(), values.end());
-  const auto parameters = sound_parameters<TypeParam>(net.topology, 10);
+  const auto parameters = scaled_parameters<TypeParam>(net.topology, 10);
   for (const bool standardized : {false, true}) {
     Network network = this->network_of(net, parameters);
     if (standardized) {
@@ -256,7 +255,7 @@ TYPED_TEST(PredictorTest, BytesAreTheirNumbers) {
   }
 }
 
-TYPED_TEST(PredictorTest, GivesTiesToTheLowestClass) {
+TYPED_TEST(PredictorTest, BreaksTiesByLowestClass) {
   for (const std::uint32_t features : {1U, 3000U}) {
     const Net net{{{features, 4}}};
     std::vector<TypeParam> parameters(parameter_count(net.topology));
@@ -268,10 +267,10 @@ TYPED_TEST(PredictorTest, GivesTiesToTheLowestClass) {
   }
 }
 
-TYPED_TEST(PredictorTest, DiesOfRowsThatDoNotFit) {
+TYPED_TEST(PredictorTest, AbortsOnAMismatchedFeatureCount) {
   const Net net{{{4, 3, 2}}};
   Predictor predictor(std::make_shared<const PreparedNetwork>(
-      this->network_of(net, sound_parameters<TypeParam>(net.topology, 1))));
+      this->network_of(net, scaled_parameters<TypeParam>(net.topology, 1))));
   const Shard narrower = random_shard(5, 3, 2, 1);
   EXPECT_DEATH(predicted(predictor, narrower, 5), "gradmill: bug:");
 }

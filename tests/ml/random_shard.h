@@ -1,4 +1,4 @@
-// Made-up shards and parameters, the same for a seed on every machine and with every library.
+// Synthetic shards and parameters, reproducible from a seed on every platform.
 #pragma once
 
 #include <cstddef>
@@ -12,23 +12,23 @@
 
 namespace gradmill::ml {
 
-/// Seeded numbers; std's distributions may differ between libraries, its MT19937 does not.
+/// A portable seeded generator. It avoids the standard distributions, which vary between libraries.
 class Draw {
  public:
   explicit Draw(std::uint32_t seed) : generator_(seed) {}
-  /// Uniform in [low, high), one of 2^24 steps.
+  /// Returns a uniform value in [low, high) with 24 bits of resolution.
   double between(double low, double high) {
     const auto step = static_cast<std::uint32_t>(generator_() >> 8U);
     return low + (high - low) * (step / 16777216.0);
   }
-  /// Uniform in [0, end), for small `end`.
+  /// Returns a uniform integer in [0, end). `end` must be much smaller than 2^24.
   std::uint32_t below(std::uint32_t end) { return static_cast<std::uint32_t>(between(0, end)); }
 
  private:
   std::mt19937 generator_;
 };
 
-/// Features uniform in [-1, 1), labels uniform in [0, classes).
+/// Returns a shard with features uniform in [-1, 1) and labels uniform in [0, classes).
 inline Shard random_shard(std::uint32_t rows,
                           std::uint32_t features,
                           std::uint32_t classes,
@@ -49,12 +49,12 @@ inline Shard random_shard(std::uint32_t rows,
   return shard;
 }
 
-/// As random_shard for the ends of `topology`.
+/// Returns a random shard with the feature and class counts of `topology`.
 inline Shard random_shard(std::uint32_t rows, const Topology& topology, std::uint32_t seed) {
   return random_shard(rows, topology.features(), topology.classes(), seed);
 }
 
-/// Parameters uniform in [-range, range).
+/// Returns parameters uniform in [-range, range).
 template <class T>
 std::vector<T> random_parameters(const Topology& topology, double range, std::uint32_t seed) {
   Draw draw(seed);

@@ -1,4 +1,4 @@
-// A job cut into rounds is the job in one: the order of rows and the schedule go on.
+// Splitting a job into rounds does not change its result: the row order and schedule continue.
 #include <cmath>
 #include <cstddef>
 #include <cstdint>
@@ -16,8 +16,8 @@
 namespace gradmill::ml {
 namespace {
 
-/// Jobs of one shard by sgd, which has no state to lose between rounds. Parameters are near one and
-/// steps are small: deltas are exact then, and the weights pass through the rounds unchanged.
+/// Runs single-shard jobs with SGD, which has no state to lose between rounds. Parameters near 1
+/// and small steps make the deltas exact, so aggregation adds no rounding error.
 template <class T>
 class RoundsTest : public testing::Test {
  protected:
@@ -26,7 +26,7 @@ class RoundsTest : public testing::Test {
     rule_.activation = Activation::kTanh;
     rule_.precision = kPrecisionOf<T>;
     rule_.optimizer = Optimizer::kSgd;
-    rule_.eta = 0.01;
+    rule_.learning_rate = 0.01;
     rule_.batch_size = 8;
     rule_.label_smoothing = 0.1;
     start_ = random_parameters<T>(rule_.topology, 0.25, 2);
@@ -69,8 +69,8 @@ TYPED_TEST_SUITE(RoundsTest, Precisions, PrecisionNames);
 
 constexpr Schedule kSchedules[] = {Schedule::kConstant, Schedule::kCosine, Schedule::kOneCycle};
 
-// Positions are multiples of powers of two here, so that they are exact too.
-TYPED_TEST(RoundsTest, OfSomeEpochsAreOneRoundOfAll) {
+// Step counts are powers of two, so schedule positions are exact too.
+TYPED_TEST(RoundsTest, WholeEpochRoundsEqualASingleRound) {
   for (const Schedule schedule : kSchedules) {
     this->rule_.schedule = schedule;
     const std::string one = this->run_epochs(1, 4);
@@ -80,7 +80,7 @@ TYPED_TEST(RoundsTest, OfSomeEpochsAreOneRoundOfAll) {
 }
 
 // Eight steps are an epoch.
-TYPED_TEST(RoundsTest, OfLessThanAnEpochAreOneRoundOfAll) {
+TYPED_TEST(RoundsTest, PartialEpochRoundsEqualASingleRound) {
   for (const Schedule schedule : kSchedules) {
     this->rule_.schedule = schedule;
     const std::string one = this->run_epochs(1, 4);
@@ -97,15 +97,15 @@ TYPED_TEST(RoundsTest, MayEndInTheMiddleOfAnEpoch) {
   EXPECT_EQ(this->run_steps(3, 10), one);
 }
 
-TYPED_TEST(RoundsTest, WalkOnAlsoWhereBatchesDoNotFillTheEpoch) {
+TYPED_TEST(RoundsTest, ContinueAcrossAPartialLastBatch) {
   this->shard_ = random_shard(61, 5, 4, 3);
   const std::string one = this->run_steps(1, 24);
   EXPECT_EQ(this->run_steps(3, 8), one);
   EXPECT_EQ(this->run_steps(8, 3), one);
 }
 
-// What the tests above rest on: the rows and the schedule do matter to the bits.
-TYPED_TEST(RoundsTest, DifferByRowsAndSchedule) {
+// Without this dependence, the tests above would pass trivially.
+TYPED_TEST(RoundsTest, ResultDependsOnRowOrderAndSchedule) {
   const std::string constant = this->run_epochs(1, 1);
   this->rule_.seed = 2;
   const std::string other_rows = this->run_epochs(1, 1);
@@ -114,7 +114,7 @@ TYPED_TEST(RoundsTest, DifferByRowsAndSchedule) {
   EXPECT_NE(this->run_epochs(1, 1), other_rows);
 }
 
-TYPED_TEST(RoundsTest, ShardsTakeTheirRowsInOrdersOfTheirOwn) {
+TYPED_TEST(RoundsTest, EachShardHasItsOwnRowOrder) {
   this->rule_.epochs = 1;
   const Samples samples = prepare_samples(this->shard_, this->rule_);
   const std::string start = bytes_from<TypeParam>(this->start_);

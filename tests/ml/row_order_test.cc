@@ -19,7 +19,7 @@ namespace {
 using testing::ElementsAre;
 using Order = std::vector<std::uint32_t>;
 
-/// The whole of one epoch.
+/// Returns the complete row order of one epoch.
 Order epoch_order(std::uint64_t seed,
                   std::uint64_t epoch,
                   std::uint32_t shard,
@@ -34,7 +34,7 @@ Order next_batch(RowOrder& order) {
   return {batch.begin(), batch.end()};
 }
 
-// A second implementation, in Python, of SplitMix64 and of Fisher's and Yates' shuffle.
+// The expected orders come from a Python implementation of SplitMix64 and Fisher-Yates.
 TEST(RowOrder, IsTheSameOnEveryMachine) {
   EXPECT_THAT(epoch_order(1, 0, 0, 10), ElementsAre(5, 2, 1, 0, 7, 9, 4, 6, 3, 8));
   EXPECT_THAT(epoch_order(1, 1, 0, 10), ElementsAre(0, 2, 8, 3, 1, 9, 4, 6, 5, 7));
@@ -86,7 +86,7 @@ TEST(RowOrder, DiffersBetweenEpochsShardsAndSeeds) {
   EXPECT_EQ(std::unique(orders.begin(), orders.end()), orders.end());
 }
 
-TEST(RowOrder, StartedAtAStepIsTheWalkThere) {
+TEST(RowOrder, SeekingToAStepMatchesIteration) {
   for (const std::uint32_t batch_size : {1U, 4U, 10U, 13U, 99U}) {
     constexpr std::uint64_t kSteps = 40;
     std::vector<Order> walk;
@@ -103,7 +103,7 @@ TEST(RowOrder, StartedAtAStepIsTheWalkThere) {
   }
 }
 
-TEST(RowOrder, ReachesFarStepsAtOnce) {
+TEST(RowOrder, SeeksToDistantStepsInConstantTime) {
   RowOrder order(1, 0, 10, 3, 4'000'000'000'000'000'003U);
   EXPECT_EQ(next_batch(order).size(), 1);
   EXPECT_EQ(next_batch(order).size(), 3);
@@ -122,15 +122,16 @@ double chi_squared(const std::vector<std::size_t>& counts) {
   return sum;
 }
 
-/// What chi-squared exceeds with a probability of about 1e-5, by Wilson and Hilferty.
+/// Returns the chi-squared critical value for p = 1e-5 (Wilson-Hilferty approximation).
 double chi_squared_limit(double freedom) {
   const double part = 2 / (9 * freedom);
   return freedom * std::pow(1 - part + 4.26 * std::sqrt(part), 3);
 }
 
-/// Counts of each of the 24 orders of four rows over what `order_of` gives for 0, 1, 2 …
+/// Returns the chi-squared statistic of order_of(0), order_of(1), ... over the 24 permutations of
+/// four rows.
 template <class F>
-double spread_of_four(const F& order_of) {
+double permutation_chi_squared(const F& order_of) {
   std::map<Order, std::size_t> counts;
   for (std::uint32_t k = 0; k < 24'000; ++k) {
     ++counts[order_of(k)];
@@ -143,22 +144,22 @@ double spread_of_four(const F& order_of) {
   return chi_squared(values);
 }
 
-TEST(RowOrder, TakesEveryPermutationAlikeOverTheEpochs) {
-  EXPECT_LT(spread_of_four([](std::uint32_t k) { return epoch_order(1, k, 0, 4); }),
+TEST(RowOrder, PermutationsAreUniformOverEpochs) {
+  EXPECT_LT(permutation_chi_squared([](std::uint32_t k) { return epoch_order(1, k, 0, 4); }),
             chi_squared_limit(23));
 }
 
-TEST(RowOrder, TakesEveryPermutationAlikeOverTheShards) {
-  EXPECT_LT(spread_of_four([](std::uint32_t k) { return epoch_order(1, 0, k, 4); }),
+TEST(RowOrder, PermutationsAreUniformOverShards) {
+  EXPECT_LT(permutation_chi_squared([](std::uint32_t k) { return epoch_order(1, 0, k, 4); }),
             chi_squared_limit(23));
 }
 
-TEST(RowOrder, TakesEveryPermutationAlikeOverTheSeeds) {
-  EXPECT_LT(spread_of_four([](std::uint32_t k) { return epoch_order(k, 0, 0, 4); }),
+TEST(RowOrder, PermutationsAreUniformOverSeeds) {
+  EXPECT_LT(permutation_chi_squared([](std::uint32_t k) { return epoch_order(k, 0, 0, 4); }),
             chi_squared_limit(23));
 }
 
-TEST(RowOrder, PutsEveryRowInEveryPlaceAlike) {
+TEST(RowOrder, RowPositionsAreUniform) {
   constexpr std::uint32_t kRows = 13;
   std::vector<std::size_t> counts(std::size_t{kRows} * kRows);
   for (std::uint64_t epoch = 0; epoch < 13'000; ++epoch) {
@@ -170,7 +171,7 @@ TEST(RowOrder, PutsEveryRowInEveryPlaceAlike) {
   EXPECT_LT(chi_squared(counts), chi_squared_limit((kRows - 1.0) * (kRows - 1.0)));
 }
 
-TEST(RowOrder, OfAnEpochSaysNothingOfTheNext) {
+TEST(RowOrder, ConsecutiveEpochsAreIndependent) {
   constexpr std::uint32_t kRows = 8;
   std::vector<std::size_t> counts(std::size_t{kRows} * kRows);
   Order last = epoch_order(3, 0, 0, kRows);

@@ -38,7 +38,7 @@ TYPED_TEST(SampleBlocksTest, HoldEachSampleInAColumnAndPadTheLastBlock) {
   }
 }
 
-TYPED_TEST(SampleBlocksTest, TakeBytesAsNumbers) {
+TYPED_TEST(SampleBlocksTest, ConvertBytesToFloatingPoint) {
   Shard shard;
   shard.rows = 2;
   shard.features = 2;
@@ -52,8 +52,8 @@ TYPED_TEST(SampleBlocksTest, TakeBytesAsNumbers) {
   EXPECT_EQ(blocks.features_of(0)[kBlockRows + 1], 1);
 }
 
-// More and fewer rows and features than a square of bytes that is transposed in registers.
-TYPED_TEST(SampleBlocksTest, TakeManyBytesAsNumbers) {
+// The sizes straddle the 16 x 16 tile that is transposed in registers.
+TYPED_TEST(SampleBlocksTest, ConvertByteMatricesOfAnyShape) {
   for (const std::uint32_t rows : {1U, 15U, 16U, 33U, 384U, 401U}) {
     for (const std::uint32_t features : {1U, 15U, 16U, 17U, 48U}) {
       Shard shard = random_shard(rows, features, 2, 1);
@@ -81,7 +81,7 @@ TYPED_TEST(SampleBlocksTest, KeepTheLargestLabelExactly) {
   EXPECT_EQ(SampleBlocks<TypeParam>(shard, {}).labels_of(0)[0], 65535);
 }
 
-TYPED_TEST(SampleBlocksTest, AreAlignedForTheLanes) {
+TYPED_TEST(SampleBlocksTest, AreSimdAligned) {
   SampleBlocks<TypeParam> blocks(random_shard(900, 5, 2, 1), {});
   const SampleBlocks<TypeParam> moved = std::move(blocks);
   for (std::size_t block = 0; block < moved.blocks(); ++block) {
@@ -90,7 +90,7 @@ TYPED_TEST(SampleBlocksTest, AreAlignedForTheLanes) {
   }
 }
 
-TYPED_TEST(SampleBlocksTest, OfNoRowsAreNoBlocks) {
+TYPED_TEST(SampleBlocksTest, EmptyShardHasNoBlocks) {
   EXPECT_EQ(SampleBlocks<TypeParam>(random_shard(0, 3, 2, 1), {}).blocks(), 0);
 }
 

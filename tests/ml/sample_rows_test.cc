@@ -20,7 +20,7 @@ class SampleRowsTest : public testing::Test {
 };
 TYPED_TEST_SUITE(SampleRowsTest, Precisions, PrecisionNames);
 
-TYPED_TEST(SampleRowsTest, StridesAreTheLeastOddNumberOfVectors) {
+TYPED_TEST(SampleRowsTest, StrideIsTheSmallestOddNumberOfVectors) {
   constexpr std::size_t kVector = TestFixture::kLanes;
   EXPECT_EQ(row_stride<TypeParam>(1), kVector);
   EXPECT_EQ(row_stride<TypeParam>(kVector), kVector);
@@ -46,7 +46,7 @@ TYPED_TEST(SampleRowsTest, HoldEachSampleInARowPaddedWithZeros) {
   }
 }
 
-TYPED_TEST(SampleRowsTest, TakeBytesAsNumbers) {
+TYPED_TEST(SampleRowsTest, ConvertBytesToFloatingPoint) {
   Shard shard;
   shard.rows = 2;
   shard.features = 2;
@@ -61,7 +61,7 @@ TYPED_TEST(SampleRowsTest, TakeBytesAsNumbers) {
   EXPECT_EQ(rows.labels()[1], 65535);
 }
 
-TYPED_TEST(SampleRowsTest, AreAlignedForTheLanes) {
+TYPED_TEST(SampleRowsTest, AreSimdAligned) {
   SampleRows<TypeParam> rows(random_shard(15, 5, 2, 1), {});
   const SampleRows<TypeParam> moved = std::move(rows);
   for (std::size_t row = 0; row < moved.rows(); ++row) {

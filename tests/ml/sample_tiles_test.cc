@@ -1,4 +1,4 @@
-// The products with samples in lanes, as this build's own instruction set has them.
+// Tests the sample-vectorised products, compiled for this build's default instruction set.
 #include "ml/kernel/sample_tiles.h"
 
 #include <algorithm>
@@ -20,11 +20,11 @@ namespace {
 using testing::ElementsAre;
 using Order = std::vector<std::uint32_t>;
 
-constexpr std::size_t kLd = 80;       // of which
-constexpr std::size_t kSamples = 64;  // are used: an even number of vectors in either precision,
-constexpr std::size_t kFewer = 48;    // and an odd one in float.
+constexpr std::size_t kLd = 80;       // the leading dimension
+constexpr std::size_t kSamples = 64;  // an even number of SIMD vectors in both precisions
+constexpr std::size_t kFewer = 48;    // an odd number of SIMD vectors in float
 
-TEST(DenseOrder, LaysATileOutInputByInput) {
+TEST(DenseOrder, PacksEachTileInInputMajorOrder) {
   constexpr std::size_t kOut = 2 * kDenseOuts + 1;
   constexpr std::size_t kIn = 3;
   Order order(kOut * kIn);
@@ -39,15 +39,15 @@ TEST(DenseOrder, LaysATileOutInputByInput) {
   });
 }
 
-TEST(DenseOrder, TakesATransposedMatrixByItsStrides) {
+TEST(DenseOrder, SupportsTransposedStrides) {
   Order order(6);
-  dense_order(order.data(), 3, 2, 1, 3);  // Of a matrix [2][3].
+  dense_order(order.data(), 3, 2, 1, 3);  // The source matrix is [2][3].
   EXPECT_THAT(order, ElementsAre(0, 1, 2, 3, 4, 5));
-  dense_order(order.data(), 3, 2, 2, 1);  // Of a matrix [3][2].
+  dense_order(order.data(), 3, 2, 2, 1);  // The source matrix is [3][2].
   EXPECT_THAT(order, ElementsAre(0, 2, 4, 1, 3, 5));
 }
 
-TEST(OuterOrder, NamesEachElementOnce) {
+TEST(OuterOrder, IsAPermutation) {
   for (std::size_t out = 1; out <= 2 * kOuterOuts + 1; ++out) {
     for (std::size_t in = 1; in <= 2 * kOuterIns + 1; ++in) {
       Order order(out * in);
@@ -89,7 +89,7 @@ class SampleTilesTest : public testing::Test {
     return sum;
   }
 
-  /// Calls check(out, in, samples) for sizes around those of tiles and strips.
+  /// Calls check(out, in, samples) for sizes around the tile and strip boundaries.
   template <class F>
   static void for_sizes(const F& check) {
     for (std::size_t out = 1; out <= 2 * kDenseOuts + 2; ++out) {
@@ -152,7 +152,7 @@ TYPED_TEST(SampleTilesTest, DenseBackwardMultipliesByTheDerivativeAtTheOutputs) 
   });
 }
 
-TYPED_TEST(SampleTilesTest, OuterProductsReduceToSumsOverSamplesAndWriteNoFurther) {
+TYPED_TEST(SampleTilesTest, OuterProductSumsOverSamplesAndStaysInBounds) {
   constexpr std::size_t kCount = Lanes<TypeParam>::kCount;
   for (std::size_t out = 1; out <= 2 * kOuterOuts + 1; ++out) {
     for (std::size_t in = 1; in <= 2 * kOuterIns + 1; ++in) {
@@ -185,7 +185,7 @@ TYPED_TEST(SampleTilesTest, OuterProductsReduceToSumsOverSamplesAndWriteNoFurthe
   }
 }
 
-TYPED_TEST(SampleTilesTest, RowSumsAreASumForEachLane) {
+TYPED_TEST(SampleTilesTest, RowSumsAccumulatePerLane) {
   constexpr std::size_t kCount = Lanes<TypeParam>::kCount;
   for (std::size_t out = 1; out <= 17; ++out) {
     const auto left = this->whole_numbers(out * kLd);

@@ -27,8 +27,8 @@ TEST(UsesBlocks, ForFullBatchesOnSmallNetworks) {
   }
 }
 
-// Six parameters a hidden unit and two more.
-TEST(UsesBlocks, UpToTheirLargestNetwork) {
+// These networks have 6 * hidden + 2 parameters.
+TEST(UsesBlocks, UpToTheParameterLimit) {
   EXPECT_TRUE(uses_blocks(rule_of(Precision::kFloat, Optimizer::kGd, 1365)));
   EXPECT_FALSE(uses_blocks(rule_of(Precision::kFloat, Optimizer::kGd, 1366)));
 }
@@ -53,7 +53,7 @@ TEST(PrepareSamples, LaysOutForTheKernelAndPrecisionOfTheRule) {
       holds_alternative<SampleRows<double>>(layout_of(Precision::kDouble, Optimizer::kAdam)));
 }
 
-TEST(SamplesKey, TellsLayoutsPrecisionsAndStandardizationsApart) {
+TEST(SamplesKey, DistinguishesLayoutPrecisionAndStandardization) {
   std::set<std::string> keys;
   for (const Precision precision : {Precision::kFloat, Precision::kDouble}) {
     for (const Optimizer optimizer : {Optimizer::kGd, Optimizer::kSgd}) {
@@ -68,12 +68,12 @@ TEST(SamplesKey, TellsLayoutsPrecisionsAndStandardizationsApart) {
   EXPECT_EQ(keys.size(), 12);
 }
 
-TEST(SamplesKey, IsEqualForRulesThatCanShare) {
+TEST(SamplesKey, IgnoresSettingsThatDoNotAffectTheLayout) {
   TrainingRule rule = rule_of(Precision::kFloat, Optimizer::kSgd, 24);
   rule.standardization = {{1, 2, 3}, {4, 5, 6}};
   TrainingRule other = rule_of(Precision::kFloat, Optimizer::kAdam, 80);
   other.standardization = rule.standardization;
-  other.eta = 1;
+  other.learning_rate = 1;
   other.seed = 9;
   EXPECT_EQ(samples_key(rule), samples_key(other));
 }

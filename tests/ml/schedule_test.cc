@@ -13,26 +13,26 @@ double constant(double position) { return schedule_factor(Schedule::kConstant, p
 double cosine(double position) { return schedule_factor(Schedule::kCosine, position); }
 double one_cycle(double position) { return schedule_factor(Schedule::kOneCycle, position); }
 
-TEST(ScheduleFactor, OfConstantIsOne) {
+TEST(ScheduleFactor, ConstantIsOne) {
   for (const double position : {0.0, 0.3, 1.0}) {
     EXPECT_EQ(constant(position), 1);
   }
 }
 
-TEST(ScheduleFactor, OfCosineFallsFromOneToZero) {
+TEST(ScheduleFactor, CosineFallsFromOneToZero) {
   EXPECT_NEAR(cosine(0), 1, 1e-15);
   EXPECT_EQ(cosine(0.5), 0.5);
   EXPECT_NEAR(cosine(1), 0, 1e-15);
 }
 
-TEST(ScheduleFactor, OfCosineIsTheLibrarysHalfCosine) {
+TEST(ScheduleFactor, CosineMatchesTheStandardLibrary) {
   for (int k = 0; k <= 10'000; ++k) {
     const double position = k / 10'000.0;
     ASSERT_NEAR(cosine(position), (1 + std::cos(std::numbers::pi * position)) / 2, 1e-15);
   }
 }
 
-TEST(ScheduleFactor, OfCosineNeverRisesOrLeavesZeroToOne) {
+TEST(ScheduleFactor, CosineIsMonotonicAndBounded) {
   double last = 1;
   for (int k = 0; k <= 10'000; ++k) {
     const double factor = cosine(k / 10'000.0);
@@ -42,13 +42,13 @@ TEST(ScheduleFactor, OfCosineNeverRisesOrLeavesZeroToOne) {
   }
 }
 
-TEST(ScheduleFactor, OfOneCycleHasItsThreeCorners) {
+TEST(ScheduleFactor, OneCycleHasTheExpectedStartPeakAndEnd) {
   EXPECT_NEAR(one_cycle(0), 1.0 / 25, 1e-15);
   EXPECT_NEAR(one_cycle(0.3), 1, 1e-15);
   EXPECT_NEAR(one_cycle(1), 1e-4 / 25, 1e-15);
 }
 
-TEST(ScheduleFactor, OfOneCycleIsTwoHalfCosines) {
+TEST(ScheduleFactor, OneCycleIsTwoHalfCosines) {
   const auto between = [](double from, double to, double x) {
     return to + (from - to) * (1 + std::cos(std::numbers::pi * x)) / 2;
   };
@@ -60,7 +60,7 @@ TEST(ScheduleFactor, OfOneCycleIsTwoHalfCosines) {
   }
 }
 
-TEST(ScheduleFactor, OfOneCycleDoesNotJump) {
+TEST(ScheduleFactor, OneCycleIsContinuous) {
   EXPECT_NEAR(one_cycle(std::nextafter(0.3, 0)), one_cycle(0.3), 1e-15);
   for (int k = 0; k < 10'000; ++k) {
     // The steepest slope is pi / 2 over 0.3.
@@ -76,7 +76,7 @@ TEST(ScheduleFactor, IsNeverNegative) {
   }
 }
 
-TEST(SchedulePosition, GoesOverTheWholeJob) {
+TEST(SchedulePosition, SpansTheWholeJob) {
   EXPECT_EQ(schedule_position({1, 4, 0}, 0, 8), 0);
   EXPECT_EQ(schedule_position({1, 4, 0}, 4, 8), 0.125);
   EXPECT_EQ(schedule_position({2, 4, 0}, 0, 8), 0.25);
@@ -88,7 +88,7 @@ TEST(SchedulePosition, IsTheSameForEveryShard) {
   EXPECT_EQ(schedule_position({3, 7, 0}, 5, 11), schedule_position({3, 7, 90}, 5, 11));
 }
 
-TEST(SchedulePosition, RisesFromStepToStepAndRoundToRoundAndEndsBelowOne) {
+TEST(SchedulePosition, IncreasesStrictlyAndStaysBelowOne) {
   double last = -1;
   for (std::uint32_t round = 1; round <= 30; ++round) {
     for (std::uint64_t step = 0; step < 47; ++step) {

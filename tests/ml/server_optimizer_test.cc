@@ -59,11 +59,11 @@ class Server {
   ServerState state_;
 };
 
-/// The formulas as the papers have them, an element at a time.
+/// A scalar reference implementation of the server optimisers' published formulas.
 template <class T>
-class ServerTwin {
+class ReferenceServer {
  public:
-  ServerTwin(std::vector<T> weights, const ServerRule& rule)
+  ReferenceServer(std::vector<T> weights, const ServerRule& rule)
       : weights_(std::move(weights)),
         rule_(rule),
         first_(weights_.size()),
@@ -78,7 +78,7 @@ class ServerTwin {
         sum += static_cast<long double>(part.rows) * part.delta[k];
         rows += static_cast<long double>(part.rows);
       }
-      weights_[k] = static_cast<T>(weights_[k] + rule_.eta * direction(k, sum / rows));
+      weights_[k] = static_cast<T>(weights_[k] + rule_.learning_rate * direction(k, sum / rows));
     }
     return weights_;
   }
@@ -139,8 +139,8 @@ TYPED_TEST(ServerStepTest, AddsTheMeanOfTheDeltasWeightedByRows) {
   EXPECT_THAT(average<TypeParam>({10, -1}, {{{1, 2}, 1500}}), ElementsAre(11, 1));
 }
 
-// Element by element, also across the strips in which it works.
-TYPED_TEST(ServerStepTest, IsThePlainLoopForAnySize) {
+// The sizes straddle the strip length of 2048 elements.
+TYPED_TEST(ServerStepTest, MatchesAPlainLoopForAnySize) {
   for (const std::size_t size : {0U, 1U, 2U, 15U, 2047U, 2048U, 2049U, 5000U}) {
     const auto weights = random_values<TypeParam>(size, 91);
     std::vector<Part<TypeParam>> parts;
@@ -168,7 +168,7 @@ TYPED_TEST(ServerStepTest, SumsInTheOrderGiven) {
   EXPECT_THAT(average<TypeParam>({0}, {{{big}}, {{-big}}, {{1}}, {{0}}}), ElementsAre(0.25));
 }
 
-TYPED_TEST(ServerStepTest, TakesRowsBeyondThirtyTwoBits) {
+TYPED_TEST(ServerStepTest, Supports64BitRowCounts) {
   EXPECT_THAT(average<TypeParam>({0}, {{{4}, std::uint64_t{1} << 40U}, {{0}, 1}}),
               ElementsAre(static_cast<TypeParam>(4 * 0x1p40 / (0x1p40 + 1))));
 }
@@ -186,9 +186,8 @@ TEST(ServerStep, RoundsToFloatOnce) {
   EXPECT_THAT(average<float>({1}, parts), ElementsAre(1 + 0x1p-23F));
 }
 
-// With its state over many rounds, across the strips in which it works. Some 40 roundings in
-// another precision than the twin's, of weights of up to 2^5.
-TYPED_TEST(ServerStepTest, FollowsTheTwinOverRounds) {
+// The tolerance allows for 40 rounds of rounding differences on weights of up to 2^5.
+TYPED_TEST(ServerStepTest, MatchesTheReferenceOverManyRounds) {
   const double tolerance = 1024.0 * std::numeric_limits<TypeParam>::epsilon();
   for (const ServerRule& rule : {ServerRule{ServerOptimizer::kAverage, 1, 0},
                                  ServerRule{ServerOptimizer::kAverage, 0.7, 0},
@@ -198,11 +197,11 @@ TYPED_TEST(ServerStepTest, FollowsTheTwinOverRounds) {
                                  ServerRule{ServerOptimizer::kAdam, 0.1, 0}}) {
     const auto weights = random_values<TypeParam>(5000, 7);
     Server<TypeParam> server(weights, rule);
-    ServerTwin<TypeParam> twin(weights, rule);
+    ReferenceServer<TypeParam> reference(weights, rule);
     for (std::uint32_t round = 1; round <= 40; ++round) {
       const auto parts = random_parts<TypeParam>(weights.size(), round);
       const auto& actual = server.step(parts);
-      const auto& expected = twin.step(parts);
+      const auto& expected = reference.step(parts);
       for (std::size_t k = 0; k < weights.size(); ++k) {
         ASSERT_NEAR(actual[k], expected[k], tolerance) << "round " << round << ", " << k;
       }
@@ -210,7 +209,7 @@ TYPED_TEST(ServerStepTest, FollowsTheTwinOverRounds) {
   }
 }
 
-TYPED_TEST(ServerStepTest, MomentumOfZeroIsTheAverageBitForBit) {
+TYPED_TEST(ServerStepTest, ZeroMomentumIsBitIdenticalToAveraging) {
   const auto weights = random_values<TypeParam>(3000, 8);
   Server<TypeParam> plain(weights, {});
   Server<TypeParam> momentum(weights, {ServerOptimizer::kMomentum, 1, 0});
@@ -221,14 +220,14 @@ TYPED_TEST(ServerStepTest, MomentumOfZeroIsTheAverageBitForBit) {
   }
 }
 
-TYPED_TEST(ServerStepTest, MomentumAddsUp) {
+TYPED_TEST(ServerStepTest, MomentumAccumulates) {
   Server<TypeParam> server({0}, {ServerOptimizer::kMomentum, 2, 0.5});
   EXPECT_THAT(server.step({{{4}}}), ElementsAre(8));    // v = 4
   EXPECT_THAT(server.step({{{4}}}), ElementsAre(20));   // v = 6
   EXPECT_THAT(server.step({{{-3}}}), ElementsAre(20));  // v = 0
 }
 
-// Moment and square root of the first round are the delta itself, whatever beta 1.
+// In the first round, the bias-corrected moments are delta and delta^2 for any beta1.
 TYPED_TEST(ServerStepTest, AdamsFirstStepHasAClosedForm) {
   const std::vector<TypeParam> deltas = {0, 1e-3F, -1e-3F, 0.5, -200};
   for (const double beta : {0.0, 0.5, 0.9, 0.99}) {
@@ -243,8 +242,8 @@ TYPED_TEST(ServerStepTest, AdamsFirstStepHasAClosedForm) {
   }
 }
 
-// It is made in parts, of which so many elements take some.
-TYPED_TEST(ServerStepTest, AnElementDoesNotDependOnThoseBeside) {
+// A million elements need several calls to advance().
+TYPED_TEST(ServerStepTest, ElementsAreIndependent) {
   constexpr std::size_t kSize = 1'000'000;
   constexpr std::ptrdiff_t kFirst = 333'333;
   std::vector<TypeParam> weights;
@@ -272,7 +271,7 @@ TYPED_TEST(ServerStepTest, AnElementDoesNotDependOnThoseBeside) {
   }
 }
 
-TYPED_TEST(ServerStepTest, ReadsDeltasThatAreNotInMemoryToTheSameBits) {
+TYPED_TEST(ServerStepTest, StreamedDeltasGiveBitIdenticalResults) {
   const std::string weights = bytes_from<TypeParam>(random_values<TypeParam>(100'000, 7));
   std::vector<std::string> bytes;
   for (std::uint32_t shard = 0; shard < 5; ++shard) {
@@ -310,7 +309,7 @@ TYPED_TEST(ServerStepTest, KeepsOnlyTheStateItsRuleNeeds) {
   EXPECT_EQ(state_after(ServerOptimizer::kAdam).second.size(), 3U);
 }
 
-TEST(ServerStepDeathTest, DiesOfPartsThatDoNotFit) {
+TEST(ServerStepDeathTest, AbortsOnInconsistentArguments) {
   const auto apply = [](std::string_view weights,
                         const std::vector<WeightedDelta>& deltas,
                         ServerState state = {},
@@ -368,7 +367,7 @@ TYPED_TEST(AllFiniteTest, FindsNanAndInfinityAtEveryPosition) {
   }
 }
 
-TYPED_TEST(AllFiniteTest, LooksThroughBytesThatAreNotAligned) {
+TYPED_TEST(AllFiniteTest, AcceptsUnalignedBytes) {
   std::vector<TypeParam> values(9, 1);
   const std::string fine = "x" + bytes_from<TypeParam>(values);
   values[8] = std::numeric_limits<TypeParam>::infinity();

@@ -1,4 +1,4 @@
-// Softmax and the loss at the ends of the range: logits up to 1e30 either way.
+// Tests softmax and cross-entropy with extreme logits of up to 1e30 in magnitude.
 #include <cmath>
 #include <cstddef>
 #include <cstdint>
@@ -15,8 +15,8 @@ namespace {
 template <class T>
 class SoftmaxLimitsTest : public testing::Test {
  protected:
-  /// Of a net without hidden layers and with weights of zero, so that every row has these logits;
-  /// row k has the label k. The descent of a bias is the sum of targets - probabilities.
+  /// Returns each kernel's gradient for each possible label. The model is linear with zero weights
+  /// and `logits` as its biases, so the negative bias gradient is targets - probabilities.
   static std::vector<Gradient<T>> of_logits(const std::vector<double>& logits, double smoothing) {
     const auto classes = static_cast<std::uint32_t>(logits.size());
     const Net net{{{1, classes}}, Activation::kRelu, smoothing};
@@ -37,7 +37,7 @@ class SoftmaxLimitsTest : public testing::Test {
     return results;
   }
 
-  /// Every class as the label in turn, where the probabilities are known.
+  /// Checks the loss and gradient against known probabilities, using each class as the label.
   static void expect_probabilities(const std::vector<double>& logits,
                                    const std::vector<double>& probabilities) {
     for (const double smoothing : {0.0, 0.1}) {
@@ -51,11 +51,11 @@ class SoftmaxLimitsTest : public testing::Test {
         for (std::size_t c = 0; c < logits.size(); ++c) {
           const double off = smoothing / static_cast<double>(logits.size());
           const double target = (c == label ? 1 - smoothing : 0) + off;
-          EXPECT_NEAR(static_cast<double>(results[k].descent[logits.size() + c]),
+          EXPECT_NEAR(static_cast<double>(results[k].negative_gradient[logits.size() + c]),
                       target - probabilities[c],
                       4e-7);
         }
-        for (const T value : results[k].descent) {
+        for (const T value : results[k].negative_gradient) {
           EXPECT_TRUE(std::isfinite(value));
         }
       }
@@ -64,18 +64,18 @@ class SoftmaxLimitsTest : public testing::Test {
 };
 TYPED_TEST_SUITE(SoftmaxLimitsTest, Precisions, PrecisionNames);
 
-TYPED_TEST(SoftmaxLimitsTest, OneHugeLogitTakesAll) {
+TYPED_TEST(SoftmaxLimitsTest, OneHugeLogitGetsProbabilityOne) {
   this->expect_probabilities({1e30, 0, -1e30}, {1, 0, 0});
   this->expect_probabilities({-1e30, 1e30}, {0, 1});
   this->expect_probabilities({0, -1e30, 1, 1e30, 2}, {0, 0, 0, 1, 0});
 }
 
-TYPED_TEST(SoftmaxLimitsTest, EqualHugeLogitsShare) {
+TYPED_TEST(SoftmaxLimitsTest, EqualHugeLogitsGetEqualProbabilities) {
   this->expect_probabilities({1e30, 1e30, -1e30, 1e30, 1e30}, {0.25, 0.25, 0, 0.25, 0.25});
   this->expect_probabilities({-1e30, -1e30}, {0.5, 0.5});
 }
 
-TYPED_TEST(SoftmaxLimitsTest, HugeNegativeLogitsLeaveTheRestAsItWas) {
+TYPED_TEST(SoftmaxLimitsTest, HugeNegativeLogitsDoNotAffectOtherClasses) {
   const double e = std::exp(1);
   this->expect_probabilities({1, 0, -1e30, -1e30}, {e / (e + 1), 1 / (e + 1), 0, 0});
 }
@@ -85,7 +85,7 @@ TYPED_TEST(SoftmaxLimitsTest, LogitsBeyondTheRangeOfExp) {
   this->expect_probabilities({-800, -800, -1000}, {0.5, 0.5, 0});
 }
 
-TYPED_TEST(SoftmaxLimitsTest, TheLastClassOfManyMayBeTheHugeOne) {
+TYPED_TEST(SoftmaxLimitsTest, HandlesAHugeLogitInTheLastClass) {
   for (const std::size_t classes : {15U, 16U, 17U, 26U, 65U}) {
     std::vector<double> logits(classes, -1e30);
     std::vector<double> probabilities(classes);
@@ -95,8 +95,8 @@ TYPED_TEST(SoftmaxLimitsTest, TheLastClassOfManyMayBeTheHugeOne) {
   }
 }
 
-// A model sure of the wrong class: the loss is -log(1e-6) a row, and not infinite.
-TYPED_TEST(SoftmaxLimitsTest, TheLossHasAFloorUnderTheProbability) {
+// A confidently wrong model has a loss of -log(1e-6) per row rather than infinity.
+TYPED_TEST(SoftmaxLimitsTest, ProbabilityFloorKeepsTheLossFinite) {
   const Net net{{{1, 2}}};
   Shard shard = random_shard(3, net.topology, 62);
   shard.labels = {1, 1, 1};
@@ -104,8 +104,8 @@ TYPED_TEST(SoftmaxLimitsTest, TheLossHasAFloorUnderTheProbability) {
   for (const auto& result : {block_gradient<TypeParam>(net, shard, parameters),
                              batch_gradient<TypeParam>(net, shard, {0, 1, 2}, parameters)}) {
     EXPECT_NEAR(result.loss, -3 * std::log(1e-6), 1e-5);
-    EXPECT_EQ(result.descent[2], -3);
-    EXPECT_EQ(result.descent[3], 3);
+    EXPECT_EQ(result.negative_gradient[2], -3);
+    EXPECT_EQ(result.negative_gradient[3], 3);
   }
 }
 

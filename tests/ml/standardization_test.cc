@@ -30,7 +30,7 @@ Shard shard_of(std::uint32_t features, const std::vector<float>& values) {
   return shard;
 }
 
-TEST(StandardizationOf, IsMeanAndDeviationOfThePopulation) {
+TEST(StandardizationOf, ComputesMeanAndPopulationDeviation) {
   const std::vector<Shard> shards = {shard_of(2, {1, 10, 3, 10, 5, 40})};
   const Standardization result = standardization_of(shards);
   EXPECT_THAT(result.mean, ElementsAre(3, 20));
@@ -39,7 +39,7 @@ TEST(StandardizationOf, IsMeanAndDeviationOfThePopulation) {
       ElementsAre(DoubleNear(std::sqrt(8.0 / 3), 1e-15), DoubleNear(std::sqrt(200), 1e-14)));
 }
 
-TEST(StandardizationOf, CountsTheDeviationOfAConstantFeatureAsOne) {
+TEST(StandardizationOf, UsesDeviationOneForAConstantFeature) {
   const std::vector<Shard> shards = {shard_of(2, {0.1F, 1, 0.1F, 2, 0.1F, 3}),
                                      shard_of(2, {0.1F, 9})};
   const Standardization result = standardization_of(shards);
@@ -49,14 +49,14 @@ TEST(StandardizationOf, CountsTheDeviationOfAConstantFeatureAsOne) {
   EXPECT_NE(result.deviation[1], 1);
 }
 
-TEST(StandardizationOf, CountsTheDeviationOfOneRowAsOne) {
+TEST(StandardizationOf, UsesDeviationOneForASingleRow) {
   const std::vector<Shard> shards = {shard_of(2, {5, -7})};
   const Standardization result = standardization_of(shards);
   EXPECT_THAT(result.mean, ElementsAre(5, -7));
   EXPECT_THAT(result.deviation, ElementsAre(1, 1));
 }
 
-TEST(StandardizationOf, SeveralShardsIsThatOfTheirRowsTogether) {
+TEST(StandardizationOf, IsIndependentOfSharding) {
   const Shard whole = random_shard(100, 3, 2, 1);
   const auto& values = std::get<std::vector<float>>(whole.values);
   std::vector<Shard> parts;
@@ -67,7 +67,7 @@ TEST(StandardizationOf, SeveralShardsIsThatOfTheirRowsTogether) {
   EXPECT_EQ(standardization_of(parts), one);
 }
 
-TEST(StandardizationOf, BytesIsThatOfTheSameNumbersAsFloats) {
+TEST(StandardizationOf, ByteAndFloatInputsAgree) {
   Draw draw(2);
   std::vector<std::uint8_t> bytes(50 * 4);
   for (std::uint8_t& byte : bytes) {
@@ -88,7 +88,7 @@ TEST(StandardizationOf, StaysFiniteForTheLargestFloats) {
   EXPECT_NEAR(standardized<double>(-kMost, result, 0), -std::sqrt(3), 1e-12);
 }
 
-TEST(StandardizationOf, TellsTheSmallestFloatsApart) {
+TEST(StandardizationOf, DistinguishesSubnormalFloats) {
   constexpr float kLeast = std::numeric_limits<float>::denorm_min();
   const Standardization result =
       standardization_of(std::vector<Shard>{shard_of(1, {kLeast, 0, kLeast, 0})});
@@ -96,7 +96,7 @@ TEST(StandardizationOf, TellsTheSmallestFloatsApart) {
   EXPECT_EQ(standardized<double>(kLeast, result, 0), 1);
 }
 
-TEST(StandardizationDeathTest, DiesOfNoRowsAndOfShardsOfOtherWidths) {
+TEST(StandardizationDeathTest, AbortsOnNoRowsOrMismatchedWidths) {
   const auto of = [](const std::vector<Shard>& shards) {
     static_cast<void>(standardization_of(shards));
   };
@@ -109,7 +109,7 @@ template <class T>
 class StandardizedTest : public testing::Test {};
 TYPED_TEST_SUITE(StandardizedTest, Precisions, PrecisionNames);
 
-TYPED_TEST(StandardizedTest, LeavesTheFeaturesWithoutLists) {
+TYPED_TEST(StandardizedTest, EmptyStandardizationIsTheIdentity) {
   EXPECT_EQ(standardized<TypeParam>(0.1F, {}, 3), TypeParam(0.1F));
 }
 
@@ -118,7 +118,7 @@ TYPED_TEST(StandardizedTest, RoundsOnce) {
   EXPECT_EQ(standardized<TypeParam>(5, rule, 0), static_cast<TypeParam>((5 - 1.0 / 3) / 0.7));
 }
 
-// As the kernels see them, in either layout.
+// Checks both sample layouts.
 TYPED_TEST(StandardizedTest, FeaturesHaveMeanZeroAndDeviationOne) {
   Shard shard = random_shard(1000, 3, 2, 3);
   auto& values = std::get<std::vector<float>>(shard.values);
@@ -143,7 +143,7 @@ TYPED_TEST(StandardizedTest, FeaturesHaveMeanZeroAndDeviationOne) {
   }
 }
 
-// Many rows of bytes go through a table.
+// Byte shards of at least 256 rows use a lookup table.
 TYPED_TEST(StandardizedTest, BytesAreStandardizedLikeTheSameNumbersAsFloats) {
   Draw draw(7);
   std::vector<std::uint8_t> bytes(300 * 2);

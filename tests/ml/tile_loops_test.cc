@@ -31,7 +31,7 @@ TEST(ForEachTile, DividesEvenly) {
   EXPECT_THAT(tiles_of(27, 13), ElementsAre(Pair(0, 9), Pair(9, 9), Pair(18, 9)));
 }
 
-TEST(ForEachTile, CoversAllOnceInPiecesThatDifferByAtMostOne) {
+TEST(ForEachTile, PartitionsIntoTilesThatDifferByAtMostOne) {
   for (const std::size_t most : {1U, 2U, 3U, 6U, 13U, 24U, 128U}) {
     for (std::size_t size = 1; size <= 300; ++size) {
       const Tiles tiles = tiles_of(size, most);
@@ -49,7 +49,7 @@ TEST(ForEachTile, CoversAllOnceInPiecesThatDifferByAtMostOne) {
   }
 }
 
-TEST(WithConstant, CallsWithTheNumberItself) {
+TEST(WithConstant, PassesTheValueAsACompileTimeConstant) {
   for (std::size_t n = 1; n <= 24; ++n) {
     std::size_t calls = 0;
     with_constant<24>(n, [&]<std::size_t N>(Index<N>) {

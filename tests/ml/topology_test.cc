@@ -10,7 +10,7 @@
 namespace gradmill::ml {
 namespace {
 
-TEST(Topology, NamesItsEnds) {
+TEST(Topology, ReportsFeatureClassAndLayerCounts) {
   const Topology letters{{16, 24, 26}};
   EXPECT_EQ(letters.features(), 16);
   EXPECT_EQ(letters.classes(), 26);
@@ -51,7 +51,7 @@ TEST(ParameterCount, CapsParameters) {
   EXPECT_EQ(parameter_count({std::vector<std::uint32_t>(kLayersMax + 1, kUnitsMax)}), 0);
 }
 
-TEST(LayerViews, LieOneAfterAnotherWithTheWeightBeforeItsBias) {
+TEST(LayerViews, AreContiguousWithWeightsBeforeBiases) {
   const std::vector<LayerView> views = layer_views({{16, 24, 26}});
   ASSERT_EQ(views.size(), 2);
   EXPECT_EQ(views[0].in, 16);
@@ -64,7 +64,7 @@ TEST(LayerViews, LieOneAfterAnotherWithTheWeightBeforeItsBias) {
   EXPECT_EQ(views[1].bias, 17 * 24 + 24 * 26);
 }
 
-TEST(LayerViews, FillTheBlockForAnyTopology) {
+TEST(LayerViews, CoverAllParametersOfAnyTopology) {
   Draw draw(3);
   for (int i = 0; i < 200; ++i) {
     Topology topology;
@@ -81,7 +81,7 @@ TEST(LayerViews, FillTheBlockForAnyTopology) {
   }
 }
 
-TEST(LayerViewsDeathTest, RefuseATopologyBeyondTheCaps) {
+TEST(LayerViewsDeathTest, AbortsOnAnInvalidTopology) {
   EXPECT_DEATH(static_cast<void>(layer_views({})), "gradmill: bug: parameter_count");
   EXPECT_DEATH(static_cast<void>(layer_views({{kUnitsMax, kUnitsMax}})), "gradmill: bug:");
 }

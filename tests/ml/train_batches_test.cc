@@ -1,4 +1,4 @@
-// train_shard where batches make the steps; optimizer_twin_test.cc has the steps themselves.
+// Tests mini-batch train_shard(). optimizer_reference_test.cc tests the update formulas.
 #include <cmath>
 #include <cstddef>
 #include <cstdint>
@@ -26,8 +26,8 @@ class TrainBatchesTest : public testing::Test {
     rule_.topology.units = {6, 8, 4};
     rule_.precision = kPrecisionOf<T>;
     rule_.optimizer = Optimizer::kSgd;
-    rule_.eta = 0.05;
-    rule_.batch_size = 8;  // Seven steps an epoch, the last of two rows.
+    rule_.learning_rate = 0.05;
+    rule_.batch_size = 8;  // Seven steps per epoch; the last batch has two rows.
     rule_.epochs = 3;
   }
 
@@ -36,7 +36,7 @@ class TrainBatchesTest : public testing::Test {
                        const TaskPosition& position = {2, 3, 1}) const {
     return train_shard(rule_,
                        prepare_samples(shard_, rule_),
-                       bytes_from<T>(sound_parameters<T>(rule_.topology, 82)),
+                       bytes_from<T>(scaled_parameters<T>(rule_.topology, 82)),
                        position,
                        threads,
                        stop);
@@ -66,7 +66,7 @@ TYPED_TEST(TrainBatchesTest, MayTakeFewerOrMoreStepsThanAnEpoch) {
   }
 }
 
-TYPED_TEST(TrainBatchesTest, TakesABatchBeyondTheShardAsTheWholeShard) {
+TYPED_TEST(TrainBatchesTest, ClampsTheBatchSizeToTheShardSize) {
   this->rule_.batch_size = 50;
   const TrainingResult whole = this->train();
   EXPECT_EQ(whole.steps, 3);
@@ -79,14 +79,14 @@ TYPED_TEST(TrainBatchesTest, TakesABatchBeyondTheShardAsTheWholeShard) {
   }
 }
 
-// At a step too small to change anything, every epoch has the loss of the start.
-TYPED_TEST(TrainBatchesTest, LossIsTheMeanOverTheRowsOfAllStepsTimesTheRows) {
-  this->rule_.eta = 1e-30;
+// With a negligible learning rate, every epoch has the initial loss.
+TYPED_TEST(TrainBatchesTest, ReportsTheMeanLossTimesTheRowCount) {
+  this->rule_.learning_rate = 1e-30;
   const Net net{this->rule_.topology};
   const double expected =
-      naive_gradient(net, this->shard_, sound_parameters<TypeParam>(net.topology, 82)).loss;
+      reference_gradient(net, this->shard_, scaled_parameters<TypeParam>(net.topology, 82)).loss;
   EXPECT_NEAR(this->train().loss, expected, 1e-5 * expected);
-  // Of one step of two rows, it is 25 times that step's.
+  // The loss of a single step is scaled from its batch size to the shard's 50 rows.
   this->rule_.epochs = 0;
   this->rule_.steps_per_round = 1;
   this->rule_.batch_size = 49;
@@ -100,7 +100,7 @@ TYPED_TEST(TrainBatchesTest, LowersTheLoss) {
     for (const Activation activation : kActivations) {
       this->rule_.optimizer = optimizer;
       this->rule_.activation = activation;
-      this->rule_.eta = 0.01;
+      this->rule_.learning_rate = 0.01;
       this->rule_.epochs = 1;
       const double before = this->train().loss;
       this->rule_.epochs = 40;
@@ -114,7 +114,7 @@ TYPED_TEST(TrainBatchesTest, StandardizesTheFeatures) {
   const TrainingResult plain = this->train();
   auto& values = std::get<std::vector<float>>(this->shard_.values);
   for (float& value : values) {
-    value = 8 * value + 16;  // Exact, but for bits that the addition takes from all alike.
+    value = 8 * value + 16;  // The addition may round, so `back` undoes this transform.
   }
   Shard back = this->shard_;
   for (float& value : std::get<std::vector<float>>(back.values)) {
@@ -128,7 +128,7 @@ TYPED_TEST(TrainBatchesTest, StandardizesTheFeatures) {
   EXPECT_NE(standardized.delta, plain.delta);
 }
 
-TYPED_TEST(TrainBatchesTest, HasTheSameBitsForAnyNumberOfThreads) {
+TYPED_TEST(TrainBatchesTest, IsBitIdenticalForAnyThreadCount) {
   this->rule_.topology.units = {16, 400, 64, 26};
   this->rule_.batch_size = 800;
   this->rule_.epochs = 1;

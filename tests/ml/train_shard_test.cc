@@ -1,4 +1,4 @@
-// train_shard as the course has it: one step a pass over the shard.
+// Tests train_shard() with full-batch gradient descent.
 #include "ml/train_shard.h"
 
 #include <cmath>
@@ -28,14 +28,14 @@ class TrainShardTest : public testing::Test {
   TrainShardTest() : shard_(random_shard(500, 6, 4, 81)) {
     rule_.topology.units = {6, 8, 4};
     rule_.precision = kPrecisionOf<T>;
-    rule_.eta = 1e-3;
+    rule_.learning_rate = 1e-3;
     rule_.epochs = 30;
     rule_.min_loss_change = 0;
-    // Larger than a job's first weights, so that the loss moves from the first step.
+    // Larger than the default initial weights, so that the loss changes from the first step.
     start_ = random_parameters<T>(rule_.topology, 0.5, 82);
   }
 
-  /// One full run by the rule's own words: epochs and losses, never stopping early.
+  /// The losses and parameters of a reference run without early stopping.
   struct History {
     std::vector<double> losses;
     std::vector<std::vector<T>> parameters;  ///< Before each epoch, and after the last.
@@ -51,7 +51,7 @@ class TrainShardTest : public testing::Test {
                                        : batch_gradient<T>(net, shard_, all_rows(shard_), now);
       history.losses.push_back(gradient.loss);
       for (std::size_t k = 0; k < now.size(); ++k) {
-        now[k] += static_cast<T>(rule_.eta) * gradient.descent[k];
+        now[k] += static_cast<T>(rule_.learning_rate) * gradient.negative_gradient[k];
       }
     }
     history.parameters.push_back(now);
@@ -78,7 +78,7 @@ class TrainShardTest : public testing::Test {
 };
 TYPED_TEST_SUITE(TrainShardTest, Precisions, PrecisionNames);
 
-TYPED_TEST(TrainShardTest, StepsOnceAnEpochAndReturnsNewMinusOld) {
+TYPED_TEST(TrainShardTest, StepsOncePerEpochAndReturnsTheDelta) {
   const auto history = this->run();
   const TrainingResult result = this->train();
   EXPECT_EQ(result.epochs, 30);
@@ -90,10 +90,10 @@ TYPED_TEST(TrainShardTest, StepsOnceAnEpochAndReturnsNewMinusOld) {
   EXPECT_LT(result.loss, history.losses.front());
 }
 
-// At each possible place: the loss is compared before the step, so stopping at the loss number k,
-// counted from 0, leaves k steps made.
-TYPED_TEST(TrainShardTest, StopsAtTheFirstChangeNotAboveTheLimitBeforeItsStep) {
-  this->shard_ = random_shard(1500, 6, 4, 81);  // The rows that the limit is of.
+// Tries every stopping point. Convergence is checked before the update, so stopping at the
+// zero-based epoch k leaves k steps taken.
+TYPED_TEST(TrainShardTest, StopsBeforeTheUpdateOnceTheLossConverges) {
+  this->shard_ = random_shard(1500, 6, 4, 81);  // The tolerance is defined for 1500 rows.
   const auto history = this->run();
   std::vector<double> changes;
   for (std::size_t k = 1; k < history.losses.size(); ++k) {
@@ -112,7 +112,7 @@ TYPED_TEST(TrainShardTest, StopsAtTheFirstChangeNotAboveTheLimitBeforeItsStep) {
   }
 }
 
-TYPED_TEST(TrainShardTest, GoesOnWhileTheLossChangesByMore) {
+TYPED_TEST(TrainShardTest, ContinuesWhileTheChangeExceedsTheTolerance) {
   const auto history = this->run();
   double least = std::numeric_limits<double>::infinity();
   for (std::size_t k = 1; k < history.losses.size(); ++k) {
@@ -122,7 +122,7 @@ TYPED_TEST(TrainShardTest, GoesOnWhileTheLossChangesByMore) {
   EXPECT_EQ(this->train().epochs, 30);
 }
 
-TYPED_TEST(TrainShardTest, AThirdOfTheRowsStopsAtANinthOfTheChange) {
+TYPED_TEST(TrainShardTest, ToleranceScalesQuadraticallyForSmallShards) {
   const auto history = this->run();
   const double change = std::abs(history.losses[1] - history.losses[0]);
   this->rule_.min_loss_change = 9.1 * change;
@@ -132,8 +132,8 @@ TYPED_TEST(TrainShardTest, AThirdOfTheRowsStopsAtANinthOfTheChange) {
 }
 
 TYPED_TEST(TrainShardTest, StopsOnARisingLossToo) {
-  this->shard_ = random_shard(1500, 6, 4, 81);  // The rows that the limit is of.
-  this->rule_.eta = -1e-4;                      // Uphill: what counts is the size of the change.
+  this->shard_ = random_shard(1500, 6, 4, 81);  // The tolerance is defined for 1500 rows.
+  this->rule_.learning_rate = -1e-4;            // Gradient ascent makes the loss rise.
   const auto history = this->run();
   ASSERT_GT(history.losses[1], history.losses[0]);
   this->rule_.min_loss_change = (history.losses[1] - history.losses[0]) / 2;
@@ -142,8 +142,8 @@ TYPED_TEST(TrainShardTest, StopsOnARisingLossToo) {
   EXPECT_EQ(this->train().epochs, 1);
 }
 
-TYPED_TEST(TrainShardTest, NeverStopsOnItsOwnWithTheLimitOff) {
-  this->rule_.eta = 1e-30;  // No step changes anything, so the loss stays as it is.
+TYPED_TEST(TrainShardTest, ZeroToleranceDisablesEarlyStopping) {
+  this->rule_.learning_rate = 1e-30;  // Too small to change the loss.
   this->rule_.min_loss_change = 0;
   const TrainingResult result = this->train();
   EXPECT_EQ(result.epochs, 30);
@@ -153,7 +153,7 @@ TYPED_TEST(TrainShardTest, NeverStopsOnItsOwnWithTheLimitOff) {
   EXPECT_EQ(this->train().epochs, 1);
 }
 
-TYPED_TEST(TrainShardTest, MakesItsFirstStepWhateverTheLimit) {
+TYPED_TEST(TrainShardTest, AlwaysTakesTheFirstStep) {
   this->rule_.min_loss_change = std::numeric_limits<double>::infinity();
   EXPECT_EQ(this->train().epochs, 1);
   this->rule_.epochs = 1;
@@ -168,7 +168,7 @@ TYPED_TEST(TrainShardTest, DoesNothingWhenCancelledBeforehand) {
   EXPECT_EQ(result.epochs, 0);
 }
 
-// Billions of epochs: it ends because it looks at `stop` while it runs.
+// With billions of epochs, this test ends only if training polls the stop token.
 TYPED_TEST(TrainShardTest, StopsOnRequestBetweenEpochs) {
   this->rule_.epochs = UINT32_MAX;
   std::stop_source stop;
@@ -176,7 +176,7 @@ TYPED_TEST(TrainShardTest, StopsOnRequestBetweenEpochs) {
   EXPECT_TRUE(this->train(1, stop.get_token()).cancelled);
 }
 
-TYPED_TEST(TrainShardTest, HasTheSameBitsForAnyNumberOfThreads) {
+TYPED_TEST(TrainShardTest, IsBitIdenticalForAnyThreadCount) {
   this->shard_ = random_shard(1700, 6, 4, 83);
   const TrainingResult one = this->train(1);
   for (const int threads : {0, 2, 3, 5}) {
@@ -186,12 +186,12 @@ TYPED_TEST(TrainShardTest, HasTheSameBitsForAnyNumberOfThreads) {
   }
 }
 
-// Networks too large for BlockKernel go through the other one, to the same effect.
-TYPED_TEST(TrainShardTest, StepsAlikeOnLargeNetworks) {
+// Networks that are too large for BlockKernel use BatchKernel.
+TYPED_TEST(TrainShardTest, AppliesTheSameUpdateToLargeNetworks) {
   this->rule_.topology.units = {6, 130, 65, 4};
   this->rule_.epochs = 5;
   this->shard_ = random_shard(50, 6, 4, 84);
-  this->start_ = sound_parameters<TypeParam>(this->rule_.topology, 85);
+  this->start_ = scaled_parameters<TypeParam>(this->rule_.topology, 85);
   ASSERT_FALSE(uses_blocks(this->rule_));
   const auto history = this->run();
   for (const int threads : {1, 3}) {
@@ -202,8 +202,8 @@ TYPED_TEST(TrainShardTest, StepsAlikeOnLargeNetworks) {
   }
 }
 
-// The course's rule takes all rows: neither the place in the job nor the seed of its order matters.
-TYPED_TEST(TrainShardTest, HasTheSameBitsInEveryRoundAndShard) {
+// Full-batch training does not shuffle, so the round and the shard index have no effect.
+TYPED_TEST(TrainShardTest, IsBitIdenticalInEveryRoundAndShard) {
   const Samples samples = prepare_samples(this->shard_, this->rule_);
   const std::string start = bytes_from<TypeParam>(this->start_);
   const TrainingResult first = train_shard(this->rule_, samples, start, {1, 9, 0}, 1, {});
@@ -212,15 +212,15 @@ TYPED_TEST(TrainShardTest, HasTheSameBitsInEveryRoundAndShard) {
   EXPECT_EQ(later.loss, first.loss);
 }
 
-TYPED_TEST(TrainShardTest, CountsErrorsAsTheTwin) {
+TYPED_TEST(TrainShardTest, ErrorCountMatchesTheReference) {
   for (const std::uint32_t hidden : {8U, 130U}) {
     this->rule_.topology.units = {6, hidden, hidden, 4};
-    const auto parameters = sound_parameters<TypeParam>(this->rule_.topology, 86);
+    const auto parameters = scaled_parameters<TypeParam>(this->rule_.topology, 86);
     for (const Activation activation : kActivations) {
       this->rule_.activation = activation;
       Evaluator evaluator(this->rule_, bytes_from<TypeParam>(parameters), 2);
       EXPECT_EQ(errors_of(evaluator.evaluate(prepare_samples(this->shard_, this->rule_))),
-                count_errors_naive<TypeParam>(
+                count_errors_reference<TypeParam>(
                     this->rule_.topology, activation, this->shard_, parameters));
     }
   }
@@ -232,7 +232,7 @@ TYPED_TEST(TrainShardTest, StartsJobsFromTheInitialParameters) {
             initial_parameters<TypeParam>(this->rule_));
 }
 
-TYPED_TEST(TrainShardTest, DiesOfParametersOfAnotherSize) {
+TYPED_TEST(TrainShardTest, AbortsOnAMismatchedParameterCount) {
   this->start_.pop_back();
   EXPECT_DEATH(static_cast<void>(this->train()), "gradmill: bug:");
 }

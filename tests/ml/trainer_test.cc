@@ -1,4 +1,4 @@
-// A trainer that goes from task to task and from job to job.
+// Tests the reuse of a Trainer across tasks and jobs.
 #include "ml/trainer.h"
 
 #include <cstdint>
@@ -15,12 +15,12 @@
 namespace gradmill::ml {
 namespace {
 
-/// Jobs that differ in one thing each, so that what is kept suits some and not others.
+/// Returns configurations that each differ in a setting that invalidates the cached buffers.
 std::vector<TrainingRule> different_rules() {
   TrainingRule rule;
   rule.topology.units = {6, 20, 4};
   rule.optimizer = Optimizer::kAdam;
-  rule.eta = 0.01;
+  rule.learning_rate = 0.01;
   rule.batch_size = 8;
   rule.epochs = 2;
   std::vector<TrainingRule> rules(7, rule);
@@ -30,11 +30,11 @@ std::vector<TrainingRule> different_rules() {
   rules[4].topology.units = {6, 30, 4};
   rules[5].precision = Precision::kDouble;
   rules[6].optimizer = Optimizer::kGd;
-  rules[6].eta = 1e-3;
+  rules[6].learning_rate = 1e-3;
   return rules;
 }
 
-TEST(Trainer, GivesTheSameBitsAsOneForEachTask) {
+TEST(Trainer, IsBitIdenticalToAFreshTrainerPerTask) {
   const Shard shard = random_shard(50, 6, 4, 5);
   Trainer trainer(1);
   for (std::uint32_t round = 1; round <= 2; ++round) {
@@ -52,24 +52,24 @@ TEST(Trainer, GivesTheSameBitsAsOneForEachTask) {
   }
 }
 
-TEST(LongStep, IsGivenUpOnRequest) {
+TEST(LongStep, CanBeCancelled) {
   const TrainingRule rule = different_rules().front();
   const auto kernel = make_gradient_kernel<float>(rule, 1);
   const SampleRows<float> samples(random_shard(10, rule.topology, 1), rule.standardization);
-  const std::vector<std::uint32_t> rows(3 * GradientKernel<float>::kRowsAtOnce, 0);
+  const std::vector<std::uint32_t> rows(3 * GradientKernel<float>::kMaxRowsPerPass, 0);
   AlignedArray<float> block(kernel->size());
-  AlignedArray<float> descent(kernel->size());
+  AlignedArray<float> negative_gradient(kernel->size());
   kernel->import_parameters(std::vector<float>(parameter_count(rule.topology)), block.data());
   const auto loss = [&] {
-    return kernel->batch(samples, rows, block.data(), descent.data(), [](const auto&) {});
+    return kernel->batch(samples, rows, block.data(), negative_gradient.data(), [](const auto&) {});
   };
   std::stop_source stop;
-  kernel->obey(stop.get_token());
+  kernel->set_stop_token(stop.get_token());
   const double whole = loss();
   stop.request_stop();
   EXPECT_LT(loss(), whole / 2);
-  kernel->obey({});
-  EXPECT_EQ(loss(), whole) << "the next task is not touched";
+  kernel->set_stop_token({});
+  EXPECT_EQ(loss(), whole) << "cancellation must not affect the next task";
 }
 
 }  // namespace

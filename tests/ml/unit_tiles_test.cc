@@ -1,4 +1,4 @@
-// The products with units in lanes, as this build's own instruction set has them.
+// Tests the unit-vectorised products, compiled for this build's default instruction set.
 #include "ml/kernel/unit_tiles.h"
 
 #include <algorithm>
@@ -25,7 +25,7 @@ class UnitTilesTest : public testing::Test {
 
   AlignedArray<T> whole_numbers(std::size_t size) { return ml::whole_numbers<T>(draw_, size); }
 
-  /// A matrix [out][in] in panels over the outputs, padded with zeros.
+  /// Packs an [out][in] matrix into zero-padded output panels.
   static AlignedArray<T> panels(const AlignedArray<T>& matrix, std::size_t out, std::size_t in) {
     AlignedArray<T> values(padded(out) * in);
     for (std::size_t o = 0; o < out; ++o) {
@@ -41,7 +41,7 @@ class UnitTilesTest : public testing::Test {
     return first * in + i * width + (o - first);
   }
 
-  /// Samples by units in panels, with a spare row in each.
+  /// A [samples][units] matrix in panel layout, with one spare row per panel.
   struct SamplePanels {
     std::size_t row;
     std::size_t panel;
@@ -67,7 +67,7 @@ TYPED_TEST_SUITE(UnitTilesTest, Precisions, PrecisionNames);
 
 TYPED_TEST(UnitTilesTest, ForwardMultipliesPanelsOrRowsAndAddsTheBias) {
   for (const std::size_t out : this->kSizes) {
-    // The last is deeper than what a tile takes at a time.
+    // The last size exceeds kProductDepth.
     for (const std::size_t in : {1U, 7U, 129U, 260U, 1100U}) {
       for (const std::size_t rows : {1U, 5U, 13U}) {
         const auto matrix = this->whole_numbers(out * in);
@@ -138,7 +138,7 @@ TYPED_TEST(UnitTilesTest, BackwardMultipliesWithoutBiasAndByTheDerivative) {
   }
 }
 
-TYPED_TEST(UnitTilesTest, UnitGradientSumsOverSamplesFromZeroOrFromWhatIsThere) {
+TYPED_TEST(UnitTilesTest, WeightGradientOverwritesOrAccumulates) {
   constexpr std::size_t kVector = TestFixture::kCount;
   for (const std::size_t units : {kVector, 2 * kVector, 3 * kVector, 4 * kVector}) {
     for (const std::size_t inputs : {1U, 5U, 13U, 96U}) {
@@ -174,7 +174,7 @@ TYPED_TEST(UnitTilesTest, UnitGradientSumsOverSamplesFromZeroOrFromWhatIsThere) 
   }
 }
 
-TYPED_TEST(UnitTilesTest, UnitBiasGradientSumsOverSamplesFromZeroOrFromWhatIsThere) {
+TYPED_TEST(UnitTilesTest, BiasGradientOverwritesOrAccumulates) {
   constexpr std::size_t kRows = 70;
   const std::size_t units = kPanelUnits<TypeParam> + TestFixture::kCount;
   auto delta = this->sample_panels(units, kRows);

@@ -1,4 +1,4 @@
-// Matrices of small whole numbers, whose sums of products are exact in any order.
+// Matrices of small integers, whose dot products are exact in any summation order.
 #pragma once
 
 #include <cstddef>
@@ -8,7 +8,7 @@
 
 namespace gradmill::ml {
 
-/// Uniform in -8..8.
+/// Returns `size` integers drawn uniformly from -8 to 8.
 template <class T>
 AlignedArray<T> whole_numbers(Draw& draw, std::size_t size) {
   AlignedArray<T> values(size);

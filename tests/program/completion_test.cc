@@ -10,7 +10,7 @@ namespace {
 
 using Words = std::vector<std::string>;
 
-Completion asked(const Words& words) {
+Completion complete(const Words& words) {
   static constexpr std::array<std::string_view, 3> kColours = {"red", "rose", "blue"};
   CommandLine line("p", "Tests.");
   line.positional("<colour>", "")
@@ -29,7 +29,7 @@ Completion asked(const Words& words) {
   throw std::logic_error("no completion");
 }
 
-std::string answer(const Words& words) { return shell_answer(asked(words)); }
+std::string answer(const Words& words) { return completion_response(complete(words)); }
 
 TEST(Completion, PositionalArgumentsComeInOrder) {
   EXPECT_EQ(answer({"--complete="}), "words\nred\nrose\nblue\n");
@@ -37,10 +37,10 @@ TEST(Completion, PositionalArgumentsComeInOrder) {
   EXPECT_EQ(answer({"--complete=x"}), "words\n");
   EXPECT_EQ(answer({"--complete=", "red"}), "files\n");
   EXPECT_EQ(answer({"--complete=", "--quiet", "--count", "3", "red"}), "files\n");
-  EXPECT_EQ(asked({"--complete=d", "red"}).wanted, "<dir>");
+  EXPECT_EQ(complete({"--complete=d", "red"}).argument, "<dir>");
 }
 
-TEST(Completion, BehindThePositionalArgumentsThereAreOptions) {
+TEST(Completion, OffersOptionsAfterThePositionalArguments) {
   EXPECT_EQ(answer({"--complete=", "red", "dir"}),
             "words\n--help\n--version\n--colour\n--count\n--output\n--quiet\n");
   EXPECT_EQ(answer({"--complete=--co"}), "words\n--colour\n--count\n");
@@ -48,18 +48,18 @@ TEST(Completion, BehindThePositionalArgumentsThereAreOptions) {
             "words\n--help\n--version\n--output\n");
 }
 
-TEST(Completion, AnOptionHasItsValues) {
+TEST(Completion, OffersTheValuesOfAnOption) {
   EXPECT_EQ(answer({"--complete=ro", "--colour"}), "words\nrose\n");
   EXPECT_EQ(answer({"--complete=--colour=r"}), "words\n--colour=red\n--colour=rose\n");
   EXPECT_EQ(answer({"--complete=--", "--output"}), "files\n");
   EXPECT_EQ(answer({"--complete=--output=x"}), "files\n");
   EXPECT_EQ(answer({"--complete=", "--count"}), "words\n");
   EXPECT_EQ(answer({"--complete=--unknown=x"}), "words\n");
-  EXPECT_EQ(asked({"red", "--count", "--complete="}).wanted, "--count");
+  EXPECT_EQ(complete({"red", "--count", "--complete="}).argument, "--count");
 }
 
-TEST(Completion, TellsWhatTheWordsBeforeSay) {
-  const Completion completion = asked({"--complete=", "red", "--count=3", "--output", "f"});
+TEST(Completion, ExposesTheArgumentsBeforeTheCursor) {
+  const Completion completion = complete({"--complete=", "red", "--count=3", "--output", "f"});
   EXPECT_EQ(completion.arguments.text("<colour>"), "red");
   EXPECT_EQ(completion.arguments.text("--count"), "3");
   EXPECT_EQ(completion.arguments.text("--output"), "f");
@@ -67,8 +67,8 @@ TEST(Completion, TellsWhatTheWordsBeforeSay) {
   EXPECT_FALSE(completion.arguments.has("<dir>"));
 }
 
-TEST(Completion, WordsThatAShellWouldReadOtherwiseAreLeftOut) {
-  const Completion completion = asked({"--complete="});
+TEST(Completion, OmitsCandidatesThatNeedShellQuoting) {
+  const Completion completion = complete({"--complete="});
   EXPECT_EQ(candidates(completion,
                        {"a-b_c.d/e:1@2=3,4+5%6",
                         "",

@@ -7,11 +7,11 @@
 namespace gradmill::program {
 namespace {
 
-TEST(PlainOutput, LetsNothingCommandTheTerminal) {
+TEST(PlainOutput, EscapesControlCharacters) {
   std::ostringstream terminal;
   {
     std::ostream stream(terminal.rdbuf());
-    PlainOutput door(stream);
+    PlainOutput filter(stream);
     stream << "label " << std::string("cat\x1b]0;owned\x07\u009b2J\x9b\u202e\r") << ' ' << 0.5
            << '\n'
            << '\x1b' << "Grüße" << std::flush;
@@ -23,29 +23,29 @@ TEST(PlainOutput, LetsNothingCommandTheTerminal) {
             R"(\x1bGrüße)");
 }
 
-TEST(PlainOutput, LeavesTheStreamAsItWas) {
+TEST(PlainOutput, RestoresTheStreamOnDestruction) {
   std::ostringstream terminal;
   std::ostream stream(terminal.rdbuf());
-  { PlainOutput door(stream); }
+  { PlainOutput filter(stream); }
   stream << "\x1b";
   EXPECT_EQ(terminal.str(), "\x1b");
 }
 
-TEST(PlainOutput, ALineMayBeRedrawnAndCannotCommandEither) {
+TEST(PlainOutput, EscapesTheTextOfARedrawnLine) {
   std::ostringstream terminal;
   std::ostream stream(terminal.rdbuf());
-  PlainOutput door(stream);
+  PlainOutput filter(stream);
   stream << RedrawnLine{"round 1\x1b[2J\n"};
   EXPECT_EQ(terminal.str(), "\rround 1\\x1b[2J\\x0a\x1b[K");
 }
 
-/// Takes nothing, as a full disk.
+/// Rejects every write, like a full disk.
 class FullBuffer final : public std::streambuf {};
 
-TEST(PlainOutput, AFailureBehindItIsOneOfTheStream) {
+TEST(PlainOutput, PropagatesWriteFailures) {
   FullBuffer full;
   std::ostream stream(&full);
-  PlainOutput door(stream);
+  PlainOutput filter(stream);
   stream << "a\x1b";
   EXPECT_FALSE(stream.good());
 }

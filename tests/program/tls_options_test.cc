@@ -19,7 +19,7 @@ Arguments server(const Words& words) {
   return line.parse(words).value();
 }
 
-/// What a server on `host` is refused with; "plain" or "TLS" if it is not.
+/// Returns the error message for a server on `host`, or "plain" or "TLS" if the options are valid.
 std::string verdict(const Words& words, const std::string& host = "127.0.0.1") {
   try {
     return read_server_tls_options(server(words), host, {"--tls-names"}) ? "TLS" : "plain";
@@ -31,7 +31,7 @@ std::string verdict(const Words& words, const std::string& host = "127.0.0.1") {
 
 const Words kAll = {"--tls-cert", "c", "--tls-key", "k", "--tls-ca", "a"};
 
-TEST(TlsOptions, GoTogether) {
+TEST(TlsOptions, RequireAllThreeFiles) {
   const std::optional<TlsFiles> files = read_tls_options(server(kAll));
   ASSERT_TRUE(files);
   EXPECT_EQ(files->cert, "c");
@@ -58,7 +58,7 @@ TEST(TlsOptions, LoopbackNeedsNoTls) {
   }
 }
 
-TEST(TlsOptions, OtherHostsDoUnlessTheUserInsists) {
+TEST(TlsOptions, OtherHostsRequireTlsOrInsecure) {
   for (const char* const host : {"0.0.0.0", "10.0.0.1", "128.0.0.1", "::", "fe80::1", "box", ""}) {
     EXPECT_THAT(verdict({}, host), HasSubstr("--insecure on a network that you trust")) << host;
     EXPECT_EQ(verdict({"--insecure"}, host), "plain") << host;
@@ -66,18 +66,18 @@ TEST(TlsOptions, OtherHostsDoUnlessTheUserInsists) {
   }
 }
 
-TEST(TlsOptions, NoHostGarblesItsError) {
+TEST(TlsOptions, EscapeTheHostInErrors) {
   EXPECT_THAT(verdict({}, "a\x1b[31mb\n"), HasSubstr("can reach 'a\\x1b[31mb\\x0a', and"));
 }
 
-TEST(TlsOptions, ContradictWhatMeansNothing) {
+TEST(TlsOptions, RejectConflictingOptions) {
   Words words = kAll;
   words.emplace_back("--insecure");
-  EXPECT_EQ(verdict(words), "--insecure does not go with --tls-cert");
-  EXPECT_EQ(verdict({"--tls-names", "x"}), "--tls-names does not go without --tls-cert");
+  EXPECT_EQ(verdict(words), "--insecure cannot be used with --tls-cert");
+  EXPECT_EQ(verdict({"--tls-names", "x"}), "--tls-names requires --tls-cert");
 }
 
-TEST(TlsOptions, NamesAreDifferentAndNotEmpty) {
+TEST(TlsOptions, NamesMustBeDistinctAndNonEmpty) {
   const auto names = [](const std::string& list) {
     return server({"--tls-names", list}).names("--tls-names");
   };

@@ -45,11 +45,11 @@ TEST(FaultSettings, NamesWhatIsOutOfRange) {
       {"dropped requests", [=](auto& faults) { faults.drop_requests = nan; }},
       {"dropped replies", [](auto& faults) { faults.drop_replies = 1.1; }},
       {"corrupted results", [=](auto& faults) { faults.corrupt = infinity; }},
-      {"the delay", [](auto& faults) { faults.delay = std::chrono::milliseconds(-1); }},
-      {"the delay", [](auto& faults) { ++(faults.delay = kFaultDelayMax); }},
-      {"slow tasks", [](auto& faults) { faults.slow = 0.9; }},
-      {"slow tasks", [=](auto& faults) { faults.slow = nan; }},
-      {"slow tasks", [=](auto& faults) { faults.slow = infinity; }},
+      {"the request delay", [](auto& faults) { faults.delay = std::chrono::milliseconds(-1); }},
+      {"the request delay", [](auto& faults) { ++(faults.delay = kFaultDelayMax); }},
+      {"slowdown factor", [](auto& faults) { faults.slow = 0.9; }},
+      {"slowdown factor", [=](auto& faults) { faults.slow = nan; }},
+      {"slowdown factor", [=](auto& faults) { faults.slow = infinity; }},
       {"before a crash", [](auto& faults) { faults.crash_after = kCrashAfterMax + 1; }},
   };
   for (const auto& [what, change] : wrongs) {
@@ -63,7 +63,7 @@ TEST(FaultSettings, ACoordinatorHasNoResultsAndNoTasks) {
   for (const FaultChange& change : {FaultChange([](auto& faults) { faults.corrupt = 0.5; }),
                                     FaultChange([](auto& faults) { faults.slow = 2; })}) {
     EXPECT_EQ(refusal(check_coordinator_faults, change),
-              "corrupt and slow go with nodes only, not with the coordinator");
+              "the faults corrupt and slow apply only to nodes, not to the coordinator");
   }
 }
 

@@ -21,7 +21,7 @@ JobSpecification letters() {
   job.training().rule = {.topology = {{16, 24, 26}},
                          .activation = ml::Activation::kRelu,
                          .precision = ml::Precision::kFloat,
-                         .eta = 0.0001,
+                         .learning_rate = 0.0001,
                          .epochs = 75,
                          .min_loss_change = 0.2,
                          .seed = 1,
@@ -95,7 +95,7 @@ TEST(JobDigest, ChangesWithEachField) {
        }},
       {"activation", [](auto& job) { job.training().rule.activation = ml::Activation::kMlPy; }},
       {"precision", [](auto& job) { job.training().rule.precision = ml::Precision::kDouble; }},
-      {"eta", [](auto& job) { job.training().rule.eta = 0.00010000000000000002; }},
+      {"eta", [](auto& job) { job.training().rule.learning_rate = 0.00010000000000000002; }},
       {"epochs", [](auto& job) { job.training().rule.epochs = 76; }},
       {"steps",
        [](auto& job) {
@@ -112,7 +112,7 @@ TEST(JobDigest, ChangesWithEachField) {
       {"early stop", [](auto& job) { job.training().early_stop = 1; }},
       {"server optimizer",
        [](auto& job) { job.training().server.optimizer = ml::ServerOptimizer::kAdam; }},
-      {"server eta", [](auto& job) { job.training().server.eta = 0.5; }},
+      {"server eta", [](auto& job) { job.training().server.learning_rate = 0.5; }},
       {"min loss change", [](auto& job) { job.training().rule.min_loss_change = 0; }},
       {"seed", [](auto& job) { job.training().rule.seed = 2; }},
       {"rounds", [](auto& job) { job.training().rounds = 4; }},
@@ -168,7 +168,8 @@ TEST(JobDigest, ChangesWithEachHyperparameterThatItsOptimizerHas) {
       job.training().rule.optimizer = optimizer;
       const Digest before = job_digest(job);
       one.set(job.training().rule, ml::other_value(one));
-      EXPECT_EQ(job_digest(job) != before, one.is_of(optimizer) || job.training().is_ensemble())
+      EXPECT_EQ(job_digest(job) != before,
+                one.applies_to(optimizer) || job.training().is_ensemble())
           << one.name;
     }
   }

@@ -35,17 +35,17 @@ TEST(ModelNameTest, AllowsLettersOfAnyScript) {
 
 TEST(ModelNameTest, NamesWhatIsWrong) {
   EXPECT_EQ(refusal_of_name(""), "the model name '' is empty");
-  EXPECT_EQ(refusal_of_name(".."), "the model name '..' stands for a folder");
-  EXPECT_EQ(refusal_of_name("a/b"), "the model name 'a/b' has a '/'");
-  EXPECT_EQ(refusal_of_name("a@b"), "the model name 'a@b' has a '@'");
-  EXPECT_EQ(refusal_of_name("-v"), "the model name '-v' begins with '-', like an option");
+  EXPECT_EQ(refusal_of_name(".."), "the model name '..' is reserved for directories");
+  EXPECT_EQ(refusal_of_name("a/b"), "the model name 'a/b' must not contain '/'");
+  EXPECT_EQ(refusal_of_name("a@b"), "the model name 'a@b' must not contain '@'");
+  EXPECT_EQ(refusal_of_name("-v"), "the model name '-v' must not start with '-'");
   EXPECT_EQ(refusal_of_name("a\nb"), R"(the model name 'a\x0ab' has a control character)");
   EXPECT_EQ(refusal_of_name(std::string_view("a\0b", 3)),
             R"(the model name 'a\x00b' has a control character)");
   EXPECT_EQ(refusal_of_name("a\xE2\x80\xAE"),
             R"(the model name 'a\u202e' has a control character)");
   for (const char* bytes : {"\xFF", "\xC0\xAF", "\xED\xA0\x80", "\xF5\x80\x80\x80", "\xE2\x82"}) {
-    EXPECT_NE(refusal_of_name(bytes).find("is no UTF-8"), std::string::npos);
+    EXPECT_NE(refusal_of_name(bytes).find("is not valid UTF-8"), std::string::npos);
   }
   EXPECT_NE(refusal_of_name(std::string(256, 'x')).find("has 256 bytes; at most 255"),
             std::string::npos);

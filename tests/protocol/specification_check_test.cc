@@ -23,7 +23,7 @@ BlobRef ref_of(const std::string& content, std::uint64_t bytes) { return {sha256
 JobSpecification by_epochs() {
   JobSpecification job;
   job.training().rule.topology.units = {2, 3, 2};
-  job.training().rule.eta = 0.1;
+  job.training().rule.learning_rate = 0.1;
   job.training().rule.epochs = 1;
   job.training().rounds = 1;
   job.shards = {ref_of("one", 1)};
@@ -86,24 +86,26 @@ TEST(SpecificationCheck, TakesWhatIsSound) {
 TEST(SpecificationCheck, NamesWhatBreaksACapOrARange) {
   const std::vector<std::pair<Change, std::string>> wrong = {
       {[](auto& job) { job.training().rule.topology.units.assign(66, 2); },
-       "the topology breaks a cap: "},
+       "the topology is outside the limits: "},
       {[](auto& job) {
          job.training().rule.topology.units = {2, 65'537, 2};
        },
-       "the topology breaks a cap: "},
+       "the topology is outside the limits: "},
       {[](auto& job) {
          job.training().rule.topology.units = {2, 20'000, 20'000, 2};
        },
-       "the topology breaks a cap: "},
-      {[](auto& job) { job.training().rule.topology.units = {}; }, "the topology breaks a cap: "},
+       "the topology is outside the limits: "},
+      {[](auto& job) { job.training().rule.topology.units = {}; },
+       "the topology is outside the limits: "},
       {[](auto& job) {
          job.training().rule.activation = ml::Activation::kMlPy;
          job.training().rule.topology.units = {2, 3, 3, 2};
        },
-       "activation ml-py is for one hidden layer"},
-      {[](auto& job) { job.training().rule.eta = 0; }, "eta must be a number above 0"},
-      {[](auto& job) { job.training().rule.eta = HUGE_VAL; }, "eta must be a number above 0"},
-      {[](auto& job) { job.training().rule.eta = kNan; }, "eta must be a number above 0"},
+       "activation ml-py requires exactly one hidden layer"},
+      {[](auto& job) { job.training().rule.learning_rate = 0; }, "eta must be a number above 0"},
+      {[](auto& job) { job.training().rule.learning_rate = HUGE_VAL; },
+       "eta must be a number above 0"},
+      {[](auto& job) { job.training().rule.learning_rate = kNan; }, "eta must be a number above 0"},
       {[](auto& job) { job.training().rule.min_loss_change = -1; },
        "min-loss-change must be a number of at least 0"},
       {[](auto& job) { job.training().rule.momentum = 1; },
@@ -119,42 +121,44 @@ TEST(SpecificationCheck, NamesWhatBreaksACapOrARange) {
       {[](auto& job) { job.training().rule.label_smoothing = -0.1; },
        "label-smoothing must be a number of at least 0 and below 1"},
       {[](auto& job) { job.training().rule.batch_size = 0; },
-       "batch-size must be a whole number from 1 to 1000000000"},
+       "batch-size must be an integer from 1 to 1000000000"},
       {[](auto& job) { job.training().rule.batch_size = 1'000'000'001; },
-       "batch-size must be a whole number from 1 to"},
+       "batch-size must be an integer from 1 to"},
       {[](auto& job) { job.training().rule.epochs = 0; },
-       "a round has either epochs or steps-per-round"},
+       "exactly one of epochs and steps-per-round must be set"},
       {[](auto& job) { job.training().rule.steps_per_round = 3; },
-       "a round has either epochs or steps-per-round"},
+       "exactly one of epochs and steps-per-round must be set"},
       {[](auto& job) { job.training().rule.epochs = 1'000'000'001; },
-       "epochs must be a whole number from 1 to 1000000000"},
+       "epochs must be an integer from 1 to 1000000000"},
       {[](auto& job) { job.training().rule.standardization.mean.pop_back(); },
-       "a mean and a deviation a"},
+       "one mean and one standard deviation per column"},
       {[](auto& job) { job.training().rule.standardization.mean.clear(); },
-       "a mean and a deviation a"},
+       "one mean and one standard deviation per column"},
       {[](auto& job) { job.training().rule.standardization.deviation.clear(); },
-       "a mean and a deviation a"},
+       "one mean and one standard deviation per column"},
       {[](auto& job) { job.training().rule.standardization.mean[1] = kNan; },
-       "a mean of the standardization is not finite"},
+       "standardization requires finite means"},
       {[](auto& job) { job.training().rule.standardization.deviation[1] = 0; },
-       "a deviation of the standardization is not above 0"},
+       "standardization requires positive standard deviations"},
       {[](auto& job) { job.training().rule.standardization.deviation[1] = HUGE_VAL; },
-       "a deviation of the standardization is not above 0"},
-      {[](auto& job) { job.training().server.eta = 0; }, "server-eta must be a number above 0"},
-      {[](auto& job) { job.training().server.eta = kNan; }, "server-eta must be a number above 0"},
+       "standardization requires positive standard deviations"},
+      {[](auto& job) { job.training().server.learning_rate = 0; },
+       "server-eta must be a number above 0"},
+      {[](auto& job) { job.training().server.learning_rate = kNan; },
+       "server-eta must be a number above 0"},
       {[](auto& job) { job.training().server.momentum = 1; },
        "server-momentum must be a number of at least 0 and below"},
       {[](auto& job) { job.training().server.optimizer = ml::ServerOptimizer::kAverage; },
-       "server-momentum does not go with server-optimizer average"},
+       "server-momentum cannot be used with server-optimizer average"},
       {[](auto& job) { job.training().rounds = 0; }, "rounds must be 1 to 1000000"},
       {[](auto& job) { job.training().validate_every = 0; }, "validate-every must be 1 to 1000000"},
       {[](auto& job) { job.training().early_stop = 1'000'001; },
        "early-stop must be at most 1000000"},
-      {[](auto& job) { job.shards.clear(); }, "a job has 1 to 50000 training shards"},
+      {[](auto& job) { job.shards.clear(); }, "a job must have 1 to 50000 training shards"},
       {[](auto& job) { job.training().validation.clear(); },
-       "a job has 1 to 50000 validation shards"},
+       "a job must have 1 to 50000 validation shards"},
       {[](auto& job) { job.training().initial_weights = ref_of("x", 16); },
-       "the initial weights do not have the size of the topology"},
+       "the size of the initial weights does not match the topology"},
   };
   for (const auto& [change, message] : wrong) {
     const std::string refused = refusal(by_batches(), change);
@@ -171,7 +175,7 @@ TEST(SpecificationCheck, GradientDescentTakesNothingOfBatches) {
       {[](auto& job) { job.training().rule.schedule = ml::Schedule::kCosine; }, "schedule cosine"},
   };
   for (const auto& [change, field] : wrong) {
-    EXPECT_EQ(refusal(by_epochs(), change), field + " does not go with optimizer gd");
+    EXPECT_EQ(refusal(by_epochs(), change), field + " cannot be used with optimizer gd");
   }
 }
 
@@ -185,8 +189,8 @@ TEST(SpecificationCheck, AQuorumGoesWithADeadline) {
   constexpr std::int64_t kWeek = std::int64_t{7} * 24 * 3'600'000;
   EXPECT_EQ(refusal(by_epochs(), set(1, 1)), "accepted");
   EXPECT_EQ(refusal(by_epochs(), set(1, kWeek)), "accepted");
-  EXPECT_EQ(refusal(by_epochs(), set(1, 0)), "quorum needs round-deadline");
-  EXPECT_EQ(refusal(by_epochs(), set(0, 1)), "round-deadline needs quorum");
+  EXPECT_EQ(refusal(by_epochs(), set(1, 0)), "quorum requires round-deadline");
+  EXPECT_EQ(refusal(by_epochs(), set(0, 1)), "round-deadline requires quorum");
   EXPECT_EQ(refusal(by_epochs(), set(2, 1)),
             "quorum must be at most the number of training shards, 1");
   for (const std::int64_t deadline : {std::int64_t{-1}, kWeek + 1}) {

@@ -23,7 +23,7 @@ std::string pattern(std::size_t bytes) {
   return text;
 }
 
-TEST(BlobReceiver, PutsPiecesTogether) {
+TEST(BlobReceiver, ReassemblesChunks) {
   const Blob blob = make_blob(pattern(1'000));
   BlobReceiver receiver(1'000);
   EXPECT_FALSE(receiver.add(blob.ref, 0, blob.bytes->substr(0, 600)));
@@ -35,21 +35,21 @@ TEST(BlobReceiver, PutsPiecesTogether) {
   EXPECT_EQ(receiver.received(), 0u);
 }
 
-TEST(BlobReceiver, TakesAnEmptyBlobAsOneEmptyPiece) {
+TEST(BlobReceiver, AcceptsEmptyBlobAsOneEmptyChunk) {
   BlobReceiver receiver(0);
   const auto whole = receiver.add(make_blob("").ref, 0, "");
   ASSERT_TRUE(whole);
   EXPECT_TRUE(whole->bytes->empty());
 }
 
-TEST(BlobReceiver, RefusesAWrongDigestAndAnEmptyBlobOfAnotherName) {
+TEST(BlobReceiver, RejectsDigestMismatch) {
   BlobReceiver receiver(100);
   EXPECT_THAT([&] { (void)receiver.add(make_blob("abc").ref, 0, "abd"); },
               ThrowsMessage<Error>(HasSubstr("do not match its digest")));
   EXPECT_THROW((void)receiver.add({make_blob("abc").ref.digest, 0}, 0, ""), Error);
 }
 
-TEST(BlobReceiver, RefusesPiecesThatDoNotFollow) {
+TEST(BlobReceiver, RejectsOutOfOrderChunks) {
   const Blob blob = make_blob("abcdef");
   for (const std::uint64_t offset : {1, 2, 4, 6, 7}) {
     BlobReceiver receiver(100);
@@ -64,7 +64,7 @@ TEST(BlobReceiver, RefusesPiecesThatDoNotFollow) {
   EXPECT_THROW((void)fresh.add(blob.ref, UINT64_MAX, "def"), Error);
 }
 
-TEST(BlobReceiver, RefusesAPieceOfAnotherBlobInBetween) {
+TEST(BlobReceiver, RejectsInterleavedBlobs) {
   const Blob blob = make_blob("abcdef");
   BlobReceiver receiver(100);
   EXPECT_FALSE(receiver.add(blob.ref, 0, "abc"));
@@ -73,7 +73,7 @@ TEST(BlobReceiver, RefusesAPieceOfAnotherBlobInBetween) {
   EXPECT_THROW((void)receiver.add(make_blob("abcxyz").ref, 3, "xyz"), Error);
 }
 
-TEST(BlobReceiver, BeginsAnewAtOffsetZero) {
+TEST(BlobReceiver, RestartsAtOffsetZero) {
   const Blob first = make_blob("abcdef");
   const Blob second = make_blob("uvwxyz");
   BlobReceiver receiver(100);
@@ -83,7 +83,7 @@ TEST(BlobReceiver, BeginsAnewAtOffsetZero) {
   EXPECT_TRUE(receiver.add(second.ref, 3, "xyz"));
 }
 
-TEST(BlobReceiver, RefusesTooMuch) {
+TEST(BlobReceiver, RejectsInvalidSizes) {
   const Blob blob = make_blob("abcdef");
   BlobReceiver receiver(6);
   EXPECT_THAT(
@@ -97,75 +97,75 @@ TEST(BlobReceiver, RefusesTooMuch) {
   EXPECT_THAT([&] { (void)receiver.add(blob.ref, 0, ""); },
               ThrowsMessage<Error>(HasSubstr("empty")));
   BlobReceiver large(1 << 30);
-  const std::string piece(std::size_t{kBlobPieceBytesMax} + 1, 'x');
+  const std::string chunk(std::size_t{kBlobChunkBytesMax} + 1, 'x');
   EXPECT_THAT(
       [&] {
-        (void)large.add({blob.ref.digest, 1 << 30}, 0, piece);
+        (void)large.add({blob.ref.digest, 1 << 30}, 0, chunk);
       },
       ThrowsMessage<Error>(HasSubstr("larger than the limit")));
 }
 
-TEST(BlobReceiver, DoesNotAllocateWhatIsOnlyAnnounced) {
+TEST(BlobReceiver, DoesNotPreallocateDeclaredSize) {
   BlobReceiver receiver(UINT64_MAX);
   EXPECT_FALSE(receiver.add({make_blob("x").ref.digest, std::uint64_t{1} << 62}, 0, "abc"));
 }
 
-TEST(SendPieces, MeetsReceivePieces) {
+TEST(SendChunks, RoundTripsWithReceiveChunks) {
   for (const std::size_t bytes : {0, 1, 4 << 20, (4 << 20) + 1, 9'000'000}) {
     const Blob blob = make_blob(pattern(bytes));
     BlobReceiver receiver(bytes);
     std::optional<Blob> sent;
-    send_pieces(blob, [&](std::uint64_t offset, const std::string& piece) {
-      sent = receiver.add(blob.ref, offset, piece);
-      return static_cast<std::int64_t>(offset + piece.size());
+    send_chunks(blob, [&](std::uint64_t offset, const std::string& chunk) {
+      sent = receiver.add(blob.ref, offset, chunk);
+      return static_cast<std::int64_t>(offset + chunk.size());
     });
     ASSERT_TRUE(sent) << bytes;
     const Blob fetched =
-        receive_pieces(blob.ref, bytes, [&](std::uint64_t offset, std::int32_t bytes_max) {
+        receive_chunks(blob.ref, bytes, [&](std::uint64_t offset, std::int32_t bytes_max) {
           return sent->bytes->substr(offset, static_cast<std::size_t>(bytes_max));
         });
     EXPECT_EQ(*fetched.bytes, *blob.bytes);
   }
 }
 
-TEST(SendPieces, ChecksWhatThePeerAcknowledges) {
+TEST(SendChunks, ChecksAcknowledgedByteCount) {
   const Blob blob = make_blob(pattern(9'000'000));
-  EXPECT_THROW(send_pieces(blob, [](std::uint64_t, const std::string&) { return 5; }), Error);
-  EXPECT_THROW(send_pieces(blob, [](std::uint64_t, const std::string&) { return -1; }), Error);
-  int pieces = 0;
-  send_pieces(blob, [&pieces](std::uint64_t, const std::string&) {
-    ++pieces;
+  EXPECT_THROW(send_chunks(blob, [](std::uint64_t, const std::string&) { return 5; }), Error);
+  EXPECT_THROW(send_chunks(blob, [](std::uint64_t, const std::string&) { return -1; }), Error);
+  int chunks = 0;
+  send_chunks(blob, [&chunks](std::uint64_t, const std::string&) {
+    ++chunks;
     return 9'000'000;
   });
-  EXPECT_EQ(pieces, 1) << "the peer has the whole blob already";
+  EXPECT_EQ(chunks, 1) << "the peer has the whole blob already";
 }
 
-TEST(ReceivePieces, RefusesWrongAnswers) {
+TEST(ReceiveChunks, RejectsInvalidResponses) {
   const Blob blob = make_blob("abcdef");
-  const auto answer_with = [&blob](const std::string& piece) {
-    return [&blob, piece] {
-      (void)receive_pieces(blob.ref, 100, [&](std::uint64_t, std::int32_t) { return piece; });
+  const auto respond_with = [&blob](const std::string& chunk) {
+    return [&blob, chunk] {
+      (void)receive_chunks(blob.ref, 100, [&](std::uint64_t, std::int32_t) { return chunk; });
     };
   };
-  EXPECT_THAT(answer_with(""), ThrowsMessage<Error>(HasSubstr("sent 0 bytes")));
-  EXPECT_THAT(answer_with("abcdefg"), ThrowsMessage<Error>(HasSubstr("asked for 6")));
-  EXPECT_THAT(answer_with("abcdeg"), ThrowsMessage<Error>(HasSubstr("digest")));
+  EXPECT_THAT(respond_with(""), ThrowsMessage<Error>(HasSubstr("sent 0 bytes")));
+  EXPECT_THAT(respond_with("abcdefg"), ThrowsMessage<Error>(HasSubstr("expected 1 to 6")));
+  EXPECT_THAT(respond_with("abcdeg"), ThrowsMessage<Error>(HasSubstr("digest")));
 }
 
-TEST(ReceivePieces, AsksForNothingThatIsTooLarge) {
+TEST(ReceiveChunks, SkipsDownloadOfOversizedOrEmptyBlob) {
   int calls = 0;
   const auto get = [&calls](std::uint64_t, std::int32_t) {
     ++calls;
     return std::string("x");
   };
-  EXPECT_THROW((void)receive_pieces({make_blob("x").ref.digest, 101}, 100, get), Error);
-  EXPECT_TRUE(receive_pieces(make_blob("").ref, 100, get).bytes->empty());
+  EXPECT_THROW((void)receive_chunks({make_blob("x").ref.digest, 101}, 100, get), Error);
+  EXPECT_TRUE(receive_chunks(make_blob("").ref, 100, get).bytes->empty());
   EXPECT_EQ(calls, 0);
 }
 
-class CountedRoom final : public ByteRoom {
+class CountingBudget final : public ByteRoom {
  public:
-  explicit CountedRoom(std::uint64_t bytes) : left(bytes) {}
+  explicit CountingBudget(std::uint64_t bytes) : left(bytes) {}
   void take_room(std::uint64_t bytes) override {
     if (bytes > left) {
       throw Error(ErrorCode::kUnavailable, "full");
@@ -176,62 +176,62 @@ class CountedRoom final : public ByteRoom {
   std::uint64_t left;
 };
 
-TEST(BlobReceiver, TakesRoomForWhatHasComeAndGivesItBack) {
+TEST(BlobReceiver, ReservesAndReleasesMemory) {
   const Blob blob = make_blob(pattern(1'000));
-  CountedRoom room(1'000);
+  CountingBudget budget(1'000);
   {
-    BlobReceiver receiver(1'000, &room);
+    BlobReceiver receiver(1'000, &budget);
     EXPECT_FALSE(receiver.add(blob.ref, 0, blob.bytes->substr(0, 100)));
-    EXPECT_LT(room.left, 1'000U);
-    EXPECT_GE(room.left, 800U);
-    BlobReceiver other(1'000, &room);
+    EXPECT_LT(budget.left, 1'000U);
+    EXPECT_GE(budget.left, 800U);
+    BlobReceiver other(1'000, &budget);
     EXPECT_THAT([&] { (void)other.add(blob.ref, 0, *blob.bytes); },
                 ThrowsMessage<Error>(HasSubstr("full")));
     EXPECT_TRUE(receiver.add(blob.ref, 100, blob.bytes->substr(100)));
-    EXPECT_EQ(room.left, 1'000U);
+    EXPECT_EQ(budget.left, 1'000U);
     EXPECT_FALSE(other.add(blob.ref, 0, blob.bytes->substr(0, 999)));
-    EXPECT_LT(room.left, 1'000U);
+    EXPECT_LT(budget.left, 1'000U);
   }
-  EXPECT_EQ(room.left, 1'000U) << "a receiver that goes takes nothing along";
+  EXPECT_EQ(budget.left, 1'000U) << "the destructor releases the reservation";
 }
 
-TEST(BlobUpload, TakesSmallPiecesOnASlowNetworkAndFewCallsOnAFastOne) {
+TEST(BlobUpload, AdaptsChunkSizeToThroughput) {
   using std::chrono::milliseconds;
-  EXPECT_EQ(internal::next_piece_bytes(1 << 20, milliseconds(0)), kBlobPieceBytesMax);
-  EXPECT_EQ(internal::next_piece_bytes(1 << 20, milliseconds(500)), 2 << 20);
-  EXPECT_EQ(internal::next_piece_bytes(4 << 20, milliseconds(9000)), kBlobPieceBytesMin);
+  EXPECT_EQ(internal::next_chunk_bytes(1 << 20, milliseconds(0)), kBlobChunkBytesMax);
+  EXPECT_EQ(internal::next_chunk_bytes(1 << 20, milliseconds(500)), 2 << 20);
+  EXPECT_EQ(internal::next_chunk_bytes(4 << 20, milliseconds(9000)), kBlobChunkBytesMin);
 
   const Blob blob = make_blob(std::string(16 << 20, 'x'));
   int calls = 0;
-  send_pieces(blob, [&](std::uint64_t offset, const std::string& piece) {
+  send_chunks(blob, [&](std::uint64_t offset, const std::string& chunk) {
     ++calls;
-    return offset + piece.size();
+    return offset + chunk.size();
   });
   EXPECT_LT(calls, 10);
   calls = 0;
   static_cast<void>(
-      receive_pieces(blob.ref, blob.ref.bytes, [&](std::uint64_t offset, std::int32_t bytes) {
+      receive_chunks(blob.ref, blob.ref.bytes, [&](std::uint64_t offset, std::int32_t bytes) {
         ++calls;
         return blob.bytes->substr(offset, static_cast<std::size_t>(bytes));
       }));
   EXPECT_LT(calls, 10);
 }
 
-TEST(BlobUpload, WhoseConnectionWasRenewedIsWorthAnotherTryAndNoBadInput) {
-  const Blob blob = make_blob(std::string(kBlobPieceBytesMin + 1, 'x'));
-  const auto by_new_connections = [&](std::uint64_t offset, const std::string& piece) {
+TEST(BlobUpload, ReconnectIsRetryableButCorruptionIsNot) {
+  const Blob blob = make_blob(std::string(kBlobChunkBytesMin + 1, 'x'));
+  const auto by_new_connections = [&](std::uint64_t offset, const std::string& chunk) {
     BlobReceiver receiver(blob.ref.bytes);
-    static_cast<void>(receiver.add(blob.ref, offset, piece));
+    static_cast<void>(receiver.add(blob.ref, offset, chunk));
     return receiver.received();
   };
-  EXPECT_THROW(send_pieces(blob, by_new_connections), ClosedByServer);
+  EXPECT_THROW(send_chunks(blob, by_new_connections), ClosedByServer);
 
   BlobReceiver receiver(blob.ref.bytes);
-  const auto spoiled = [&](std::uint64_t offset, const std::string& piece) {
-    static_cast<void>(receiver.add(blob.ref, offset, std::string(piece.size(), 'y')));
+  const auto corrupted = [&](std::uint64_t offset, const std::string& chunk) {
+    static_cast<void>(receiver.add(blob.ref, offset, std::string(chunk.size(), 'y')));
     return receiver.received();
   };
-  EXPECT_THAT([&] { send_pieces(blob, spoiled); },
+  EXPECT_THAT([&] { send_chunks(blob, corrupted); },
               testing::Throws<Error>(testing::Property(&Error::code, ErrorCode::kInvalidInput)));
 }
 

@@ -1,4 +1,4 @@
-// Calls that a server fails on purpose.
+// Tests the server's fault injection hooks.
 #include "rpc/call_faults.h"
 
 #include <string>
@@ -26,39 +26,39 @@ class CallFaultsTest : public testing::Test {
       methods_.emplace_back(method);
       return admits_.load();
     };
-    with.faults.answer = [this](std::string_view /*method*/) { return answers_.load(); };
+    with.faults.respond = [this](std::string_view /*method*/) { return responds_.load(); };
     return with;
   }
 
-  World world_;
+  ServiceState service_;
   std::vector<std::string> methods_;
   std::atomic<bool> admits_ = true;
-  std::atomic<bool> answers_ = true;
-  Server server_{faulty(), make_handlers(world_)};
+  std::atomic<bool> responds_ = true;
+  Server server_{faulty(), make_handlers(service_)};
 };
 
-TEST_F(CallFaultsTest, ACallPassesThatNothingStrikes) {
+TEST_F(CallFaultsTest, CallSucceedsWithoutInjectedFault) {
   EXPECT_EQ(hello(server_, "echo"), "echo");
   EXPECT_EQ(methods_, std::vector<std::string>{"hello"});
 }
 
-TEST_F(CallFaultsTest, ADroppedRequestIsNotExecutedAndEndsTheConnection) {
+TEST_F(CallFaultsTest, DroppedRequestIsNotExecuted) {
   admits_ = false;
   EXPECT_THAT([&] { hello(server_, "echo"); },
               ThrowsMessage<Error>(HasSubstr("closed the connection")));
-  EXPECT_EQ(world_.calls, 0);
+  EXPECT_EQ(service_.calls, 0);
   admits_ = true;
   EXPECT_EQ(hello(server_, "echo"), "echo");
 }
 
-TEST_F(CallFaultsTest, ADroppedReplyIsThatOfACallThatWasExecuted) {
-  answers_ = false;
+TEST_F(CallFaultsTest, DroppedResponseStillExecutesRequest) {
+  responds_ = false;
   EXPECT_THAT([&] { hello(server_, "echo"); },
               ThrowsMessage<Error>(HasSubstr("closed the connection")));
-  EXPECT_EQ(world_.calls, 1);
+  EXPECT_EQ(service_.calls, 1);
   EXPECT_THAT([&] { hello(server_, "declared"); },
               ThrowsMessage<Error>(HasSubstr("closed the connection")));
-  answers_ = true;
+  responds_ = true;
   EXPECT_EQ(hello(server_, "echo"), "echo");
 }
 

@@ -1,4 +1,4 @@
-// Calls between a server and connections that mean well.
+// Tests calls between a server and well-behaved clients.
 #include <future>
 #include <stdexcept>
 #include <vector>
@@ -18,7 +18,7 @@ using testing::HasSubstr;
 using testing::StrEq;
 using testing::ThrowsMessage;
 
-// Of a call of putBlob.
+// Returns the serialised size of a putBlob call.
 std::size_t message_bytes(const wire::PutBlobRequest& request) {
   const auto buffer = std::make_shared<apache::thrift::transport::TMemoryBuffer>();
   wire::NodeServiceClient client(
@@ -31,19 +31,19 @@ class Call : public testing::Test {
  protected:
   Call() { server_.start(); }
 
-  World world_;
-  Server server_{options(), make_handlers(world_)};
+  ServiceState service_;
+  Server server_{options(), make_handlers(service_)};
   NodeConnection connection_{address_of(server_)};
 };
 
-TEST_F(Call, IsAnswered) { EXPECT_EQ(hello(connection_, "echo"), "echo"); }
+TEST_F(Call, ReturnsResponse) { EXPECT_EQ(hello(connection_, "echo"), "echo"); }
 
-TEST_F(Call, KeepsTheConnection) {
+TEST_F(Call, ReusesTheConnection) {
   for (int i = 0; i < 100; ++i) {
     hello(connection_, "echo");
   }
-  EXPECT_EQ(world_.connections, 1);
-  EXPECT_EQ(world_.calls, 100);
+  EXPECT_EQ(service_.connections, 1);
+  EXPECT_EQ(service_.calls, 100);
 }
 
 TEST_F(Call, RunsTheHookOnceForEachConnection) {
@@ -58,7 +58,7 @@ TEST_F(Call, RunsTheHookOnceForEachConnection) {
   EXPECT_EQ(hooks, 2);
 }
 
-TEST_F(Call, OfAHookThatThrowsIsNotMade) {
+TEST_F(Call, IsSkippedIfConnectHookThrows) {
   NodeConnection connection(address_of(server_), {}, [](wire::NodeServiceClient& client) {
     wire::HelloRequest request;
     request.program_version = "declared";
@@ -67,10 +67,10 @@ TEST_F(Call, OfAHookThatThrowsIsNotMade) {
   });
   EXPECT_THROW(hello(connection, "echo"), wire::InvalidRequest);
   EXPECT_FALSE(connection.is_open());
-  EXPECT_EQ(world_.calls, 1);
+  EXPECT_EQ(service_.calls, 1);
 }
 
-TEST_F(Call, PassesDeclaredExceptionsAndKeepsTheConnection) {
+TEST_F(Call, PropagatesDeclaredExceptionsAndKeepsConnection) {
   try {
     hello(connection_, "declared");
     FAIL();
@@ -79,24 +79,24 @@ TEST_F(Call, PassesDeclaredExceptionsAndKeepsTheConnection) {
   }
   EXPECT_TRUE(connection_.is_open());
   hello(connection_, "echo");
-  EXPECT_EQ(world_.connections, 1);
+  EXPECT_EQ(service_.connections, 1);
 }
 
-TEST_F(Call, PassesForeignExceptionsAndDropsTheConnection) {
+TEST_F(Call, PropagatesOtherExceptionsAndClosesConnection) {
   hello(connection_, "echo");
-  EXPECT_THROW(connection_.call(kAmple, [](auto&) { throw std::logic_error("mine"); }),
+  EXPECT_THROW(connection_.call(kLongTimeout, [](auto&) { throw std::logic_error("mine"); }),
                std::logic_error);
   EXPECT_FALSE(connection_.is_open());
 }
 
-// Thrift counts the bytes of all messages against the limit of one, unless told otherwise.
-TEST_F(Call, MayCarryMoreThanAnyLimitInAllThroughOneConnection) {
+// By default, Thrift applies its per-message size limit to the sum of all messages.
+TEST_F(Call, SizeLimitAppliesPerMessage) {
   wire::PutBlobRequest put;
-  put.data.assign(kBlobPieceBytesMax, 'x');
+  put.data.assign(kBlobChunkBytesMax, 'x');
   wire::GetBlobRequest get;
-  get.bytes_max = kBlobPieceBytesMax;
+  get.bytes_max = kBlobChunkBytesMax;
   for (int i = 0; i < 50; ++i) {
-    connection_.call(kAmple, [&](wire::NodeServiceClient& client) {
+    connection_.call(kLongTimeout, [&](wire::NodeServiceClient& client) {
       wire::PutBlobResponse stored;
       client.putBlob(stored, put);
       wire::GetBlobResponse fetched;
@@ -107,12 +107,12 @@ TEST_F(Call, MayCarryMoreThanAnyLimitInAllThroughOneConnection) {
   for (int i = 0; i < 20'000; ++i) {  // Small messages fill the counter as well.
     hello(connection_, "echo");
   }
-  EXPECT_EQ(world_.connections, 1);
+  EXPECT_EQ(service_.connections, 1);
 }
 
-TEST_F(Call, TakesTheLargestMessageAndNotOneByteMore) {
+TEST_F(Call, EnforcesExactMessageSizeLimit) {
   const auto put = [this](std::size_t bytes) {
-    return connection_.call(kAmple, [bytes](wire::NodeServiceClient& client) {
+    return connection_.call(kLongTimeout, [bytes](wire::NodeServiceClient& client) {
       wire::PutBlobRequest request;
       request.data.assign(bytes, 'x');
       wire::PutBlobResponse response;
@@ -130,17 +130,17 @@ TEST_F(Call, TakesTheLargestMessageAndNotOneByteMore) {
   EXPECT_EQ(hello(connection_, "echo"), "echo");
 }
 
-TEST_F(Call, OfATooLargeAnswerFailsAlone) {
+TEST_F(Call, OversizedResponseFailsOnlyThatCall) {
   EXPECT_THAT([&] { hello(connection_, "huge"); },
               ThrowsMessage<Error>(StrEq(address_of(server_).text() +
-                                         ": the answer is larger than a message may be")));
+                                         ": the response exceeds the maximum message size")));
   EXPECT_EQ(hello(connection_, "echo"), "echo");
 }
 
-TEST_F(Call, OfAFailingHandlerClosesTheConnectionAndTellsNothing) {
+TEST_F(Call, HandlerFailureClosesConnectionWithoutLeakingDetails) {
   for (const char* const behaviour : {"runtime_error", "int", "bad_alloc"}) {
     RawPeer peer(address_of(server_));
-    peer.send(hello_call(behaviour));
+    peer.send(hello_request(behaviour));
     EXPECT_EQ(peer.finish(), "") << behaviour;
     NodeConnection connection(address_of(server_));
     EXPECT_THAT([&] { hello(connection, behaviour); },
@@ -150,10 +150,10 @@ TEST_F(Call, OfAFailingHandlerClosesTheConnectionAndTellsNothing) {
   }
 }
 
-TEST_F(Call, OfAnUnknownMethodIsAnError) {
+TEST_F(Call, UnknownMethodIsAnError) {
   EXPECT_THAT(
       [&] {
-        connection_.call(kAmple, [](wire::NodeServiceClient& client) {
+        connection_.call(kLongTimeout, [](wire::NodeServiceClient& client) {
           auto& protocol = *client.getOutputProtocol();
           protocol.writeMessageBegin("nonsense", apache::thrift::protocol::T_CALL, 0);
           wire::NodeService_hello_args().write(&protocol);
@@ -163,11 +163,11 @@ TEST_F(Call, OfAnUnknownMethodIsAnError) {
           client.recv_hello(response);
         });
       },
-      ThrowsMessage<Error>(HasSubstr(": does not know the call")));
+      ThrowsMessage<Error>(HasSubstr(": does not support this RPC method")));
   EXPECT_EQ(hello(connection_, "echo"), "echo");
 }
 
-TEST_F(Call, IsIndependentOfOthers) {
+TEST_F(Call, ConcurrentCallsAreIndependent) {
   std::vector<std::future<int>> done;
   done.reserve(8);
   for (int thread = 0; thread < 8; ++thread) {

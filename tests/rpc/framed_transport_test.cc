@@ -24,24 +24,24 @@ class Framed : public testing::Test {
     ::socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0, ends.data());
     peer_ = std::make_unique<RawPeer>(Descriptor(ends[0]));
     socket_ = std::make_shared<Socket>(std::make_unique<PlainStream>(Descriptor(ends[1])), "peer");
-    bounds_.drain = std::make_shared<Interrupt>();
-    bounds_.abort = std::make_shared<Interrupt>();
+    limits_.drain = std::make_shared<Interrupt>();
+    limits_.abort = std::make_shared<Interrupt>();
   }
 
   std::unique_ptr<RawPeer> peer_;
   std::shared_ptr<Socket> socket_;
-  FrameBounds bounds_;
+  ConnectionLimits limits_;
 };
 
-// Messages that nobody answers: Thrift takes an answer for the end of what it counts.
-TEST_F(Framed, CountsEachMessageAlone) {
+// No responses are sent, because flushing one would reset Thrift's byte counter anyway.
+TEST_F(Framed, SizeLimitAppliesPerMessage) {
   const std::string message(5 << 20, 'x');
   const auto sending = std::async(std::launch::async, [&] {
     for (int i = 0; i < 4; ++i) {
       peer_->send(frame(message));
     }
   });
-  FramedTransport transport(socket_, bounds_);
+  FramedTransport transport(socket_, limits_);
   for (int i = 0; i < 4; ++i) {
     std::uint8_t first = 0;
     transport.readAll(&first, 1);
@@ -53,11 +53,11 @@ TEST_F(Framed, CountsEachMessageAlone) {
   }
 }
 
-TEST_F(Framed, AtTheClientAnswersAQuestionOnceOnly) {
+TEST_F(Framed, ClientReadsOneResponsePerRequest) {
   FramedTransport transport(socket_, std::nullopt);
   peer_->send(frame("a") + frame("b"));
   std::uint8_t byte = 0;
-  EXPECT_THROW(transport.readAll(&byte, 1), TTransportException) << "nothing was asked";
+  EXPECT_THROW(transport.readAll(&byte, 1), TTransportException) << "no request was sent";
   transport.write(&byte, 1);
   transport.flush();
   transport.readAll(&byte, 1);
@@ -66,8 +66,8 @@ TEST_F(Framed, AtTheClientAnswersAQuestionOnceOnly) {
   EXPECT_THROW(transport.readAll(&byte, 1), TTransportException);
 }
 
-TEST_F(Framed, SendsNothingOfWhatWasNotFlushed) {
-  FramedTransport transport(socket_, bounds_);
+TEST_F(Framed, CloseDiscardsUnflushedData) {
+  FramedTransport transport(socket_, limits_);
   const std::string half(100'000, 'x');
   transport.write(reinterpret_cast<const std::uint8_t*>(half.data()),
                   static_cast<std::uint32_t>(half.size()));
@@ -75,10 +75,10 @@ TEST_F(Framed, SendsNothingOfWhatWasNotFlushed) {
   EXPECT_EQ(peer_->finish(), "");
 }
 
-// As after a stop of this process between two calls of the system.
-TEST_F(Framed, TimeInWhichTheSocketIsNotUsedIsNotThePeers) {
+// Simulates the process being suspended between two system calls.
+TEST_F(Framed, DeadlineExcludesTimeBetweenOperations) {
   constexpr std::chrono::milliseconds kGiven{100};
-  socket_->bound(Socket::Clock::now() + kGiven, nullptr);
+  socket_->set_deadline(Socket::Clock::now() + kGiven, nullptr);
   std::this_thread::sleep_for(3 * kGiven);
   const auto sending = std::async(std::launch::async, [&] {
     std::this_thread::sleep_for(kGiven / 4);

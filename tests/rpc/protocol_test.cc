@@ -14,7 +14,7 @@ using apache::thrift::TException;
 using apache::thrift::protocol::TType;
 using apache::thrift::transport::TMemoryBuffer;
 
-// A protocol about to read `bytes`, all of a frame.
+// A Protocol that reads `bytes` as the contents of one frame.
 struct Reader {
   explicit Reader(const std::string& bytes) {
     buffer->write(reinterpret_cast<const std::uint8_t*>(bytes.data()),
@@ -25,7 +25,7 @@ struct Reader {
   Protocol protocol{buffer};
 };
 
-TEST(Protocol, AllocatesNoStringThatItsFrameCannotHold) {
+TEST(Protocol, RejectsOversizedStringBeforeAllocating) {
   for (const std::uint32_t size : {5u, 1'000'000u, 0x7fffffffu, 0xffffffffu}) {
     Reader reader(big_endian(size, 4) + "text");
     std::string text;
@@ -38,7 +38,7 @@ TEST(Protocol, AllocatesNoStringThatItsFrameCannotHold) {
   EXPECT_EQ(text, "text");
 }
 
-TEST(Protocol, AnnouncesNoListThatItsFrameCannotHold) {
+TEST(Protocol, RejectsListLargerThanFrame) {
   for (const std::uint32_t size : {10u, 65'536u, 0x7fffffffu, 0xffffffffu}) {
     Reader reader(std::string("\x0c", 1) + big_endian(size, 4) + std::string(4, '\0'));
     TType type = apache::thrift::protocol::T_STOP;
@@ -48,7 +48,7 @@ TEST(Protocol, AnnouncesNoListThatItsFrameCannotHold) {
   }
 }
 
-TEST(Protocol, KnowsNoTypesButThriftsOwn) {
+TEST(Protocol, RejectsInvalidTypeCodes) {
   const std::string known = "\x02\x03\x04\x06\x08\x0a\x0b\x0c\x0d\x0e\x0f";
   for (int type = 1; type < 256; ++type) {
     Reader reader(big_endian(static_cast<std::uint64_t>(type), 1) + big_endian(7, 2));

@@ -1,4 +1,4 @@
-// Calls to a peer by its name while the name server is slow, silent or of another mind.
+// Tests calls by host name while DNS is slow, unavailable or changing.
 #include "rpc/resolver.h"
 
 #include <future>
@@ -12,28 +12,28 @@
 namespace gradmill::rpc::test {
 namespace {
 
-// A server by the name "box", whose lookups wait for the test to answer them.
-class NamedPeer : public testing::Test {
+// Runs a server with the host name "box". Lookups block until the test supplies a result.
+class ResolverTest : public testing::Test {
  protected:
   // Shared with the threads of lookups, which may outlive the test.
   struct NameServer {
     std::mutex mutex;
     std::condition_variable changed;
-    std::optional<Resolver::Answer> answer;  // Nothing: it is silent.
-    std::atomic<int> questions = 0;
+    std::optional<Resolver::Result> result;  // Lookups block while this is unset.
+    std::atomic<int> lookups = 0;
   };
 
-  NamedPeer() { server_.start(); }
-  ~NamedPeer() override { answer_with(Resolver::Answer{{}, "over"}); }
+  ResolverTest() { server_.start(); }
+  ~ResolverTest() override { set_lookup_result(Resolver::Result{{}, "over"}); }
 
-  void answer_with(std::optional<Resolver::Answer> answer) {
+  void set_lookup_result(std::optional<Resolver::Result> result) {
     const std::scoped_lock lock(names_->mutex);
-    names_->answer = std::move(answer);
+    names_->result = std::move(result);
     names_->changed.notify_all();
   }
 
-  // "echo", or the error of a call on a new connection, without the address.
-  std::string call_anew(milliseconds deadline = kAmple) {
+  // Calls on a new connection. Returns "echo", or the error message without its address prefix.
+  std::string call_on_new_connection(milliseconds deadline = kLongTimeout) {
     const Address box{"box", server_.port()};
     NodeConnection connection(box, {.interrupt = interrupt_, .resolver = resolver_});
     try {
@@ -43,59 +43,60 @@ class NamedPeer : public testing::Test {
     }
   }
 
-  const Resolver::Answer here_{{"127.0.0.1"}};
+  const Resolver::Result here_{{"127.0.0.1"}};
   const std::shared_ptr<NameServer> names_ = std::make_shared<NameServer>();
   const std::shared_ptr<Interrupt> interrupt_ = std::make_shared<Interrupt>();
   const std::shared_ptr<Resolver> resolver_ =
       std::make_shared<Resolver>([names = names_](const std::string& /*name*/) {
         std::unique_lock lock(names->mutex);
-        ++names->questions;
-        names->changed.wait(lock, [&] { return names->answer.has_value(); });
-        return names->answer.value_or(Resolver::Answer{});
+        ++names->lookups;
+        names->changed.wait(lock, [&] { return names->result.has_value(); });
+        return names->result.value_or(Resolver::Result{});
       });
-  World world_;
-  Server server_{options(), make_handlers(world_)};
+  ServiceState service_;
+  Server server_{options(), make_handlers(service_)};
 };
 
-TEST_F(NamedPeer, IsNotWaitedForOnceTheCallIsInterrupted) {
-  auto call = std::async(std::launch::async, [&] { return call_anew(); });
-  EXPECT_TRUE(eventually([&] { return names_->questions == 1; }));
+TEST_F(ResolverTest, InterruptCancelsWaitForLookup) {
+  auto call = std::async(std::launch::async, [&] { return call_on_new_connection(); });
+  EXPECT_TRUE(eventually([&] { return names_->lookups == 1; }));
   interrupt_->trigger();
   EXPECT_EQ(call.get(), "the call was interrupted");
 }
 
-TEST_F(NamedPeer, IsReachedThoughItsFirstLookupTakesLongerThanTheCallMay) {
+TEST_F(ResolverTest, DeadlineExcludesLookupTime) {
   constexpr milliseconds kDeadline{2'000};
-  auto call = std::async(std::launch::async, [&] { return call_anew(kDeadline); });
-  EXPECT_EQ(call.wait_for(kDeadline + kShort), std::future_status::timeout);
-  answer_with(here_);
+  auto call = std::async(std::launch::async, [&] { return call_on_new_connection(kDeadline); });
+  EXPECT_EQ(call.wait_for(kDeadline + kShortTimeout), std::future_status::timeout);
+  set_lookup_result(here_);
   EXPECT_EQ(call.get(), "echo");
 }
 
-TEST_F(NamedPeer, IsNotBlamedIfDescriptorsAreWantingForTheLookup) {
-  answer_with(Resolver::Answer{{}, "too many open files", Resolver::Lack::kResources});
-  EXPECT_THROW(static_cast<void>(resolver_->ips_of({"box", 1}, *interrupt_)), OutOfResources);
+TEST_F(ResolverTest, ReportsDescriptorShortageAsLocalError) {
+  set_lookup_result(
+      Resolver::Result{{}, "too many open files", Resolver::FailureKind::kOutOfResources});
+  EXPECT_THROW(static_cast<void>(resolver_->resolve_host({"box", 1}, *interrupt_)), OutOfResources);
 }
 
-TEST_F(NamedPeer, IsReachedAtItsLastAddressWhileTheNameServerFails) {
-  answer_with(here_);
-  ASSERT_EQ(call_anew(), "echo");
-  answer_with(Resolver::Answer{{}, "temporary failure"});
-  EXPECT_EQ(call_anew(), "echo");
-  answer_with(std::nullopt);
+TEST_F(ResolverTest, UsesCachedAddressDuringDnsOutage) {
+  set_lookup_result(here_);
+  ASSERT_EQ(call_on_new_connection(), "echo");
+  set_lookup_result(Resolver::Result{{}, "temporary failure"});
+  EXPECT_EQ(call_on_new_connection(), "echo");
+  set_lookup_result(std::nullopt);
   for (int i = 0; i < 5; ++i) {
-    EXPECT_EQ(call_anew(), "echo");
+    EXPECT_EQ(call_on_new_connection(), "echo");
   }
-  EXPECT_LE(names_->questions, 3);  // One thread waits for all.
+  EXPECT_LE(names_->lookups, 3);  // The last five calls share one pending lookup.
 }
 
-TEST_F(NamedPeer, IsFollowedWhenItMovesAndForgottenWhenItsNameIsGone) {
-  answer_with(Resolver::Answer{{"127.0.0.2"}});
-  EXPECT_EQ(call_anew(), "connection refused");
-  answer_with(here_);
-  EXPECT_TRUE(eventually([&] { return call_anew() == "echo"; }));
-  answer_with(Resolver::Answer{{}, "unknown name", Resolver::Lack::kSuchAName});
-  EXPECT_TRUE(eventually([&] { return call_anew() == "unknown name"; }));
+TEST_F(ResolverTest, FollowsAddressChangesAndForgetsUnknownNames) {
+  set_lookup_result(Resolver::Result{{"127.0.0.2"}});
+  EXPECT_EQ(call_on_new_connection(), "connection refused");
+  set_lookup_result(here_);
+  EXPECT_TRUE(eventually([&] { return call_on_new_connection() == "echo"; }));
+  set_lookup_result(Resolver::Result{{}, "unknown name", Resolver::FailureKind::kUnknownHost});
+  EXPECT_TRUE(eventually([&] { return call_on_new_connection() == "unknown name"; }));
 }
 
 }  // namespace

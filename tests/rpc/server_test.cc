@@ -1,4 +1,4 @@
-// Life and limits of a Server.
+// Tests the lifecycle, logging and timeouts of Server.
 #include "rpc/server.h"
 
 #include <future>
@@ -27,8 +27,8 @@ using testing::StrEq;
 using testing::ThrowsMessage;
 
 TEST(Server, QueuesConnectionsBeforeItStarts) {
-  World world;
-  Server server(options(), make_handlers(world));
+  ServiceState service;
+  Server server(options(), make_handlers(service));
   EXPECT_NE(server.port(), 0);
   auto call = std::async(std::launch::async, [&] { return hello(server, "echo"); });
   EXPECT_EQ(call.wait_for(milliseconds(20)), std::future_status::timeout);
@@ -36,14 +36,14 @@ TEST(Server, QueuesConnectionsBeforeItStarts) {
   EXPECT_EQ(call.get(), "echo");
 }
 
-TEST(Server, SaysWhyItCannotListen) {
-  World world;
-  const Server server(options(), make_handlers(world));
-  const auto listen_on = [&world](const Address& address) {
-    return [&world, address] {
+TEST(Server, ReportsListenErrors) {
+  ServiceState service;
+  const Server server(options(), make_handlers(service));
+  const auto listen_on = [&service](const Address& address) {
+    return [&service, address] {
       ServerOptions there = options();
       there.address = address;
-      const Server second(there, make_handlers(world));
+      const Server second(there, make_handlers(service));
     };
   };
   EXPECT_THAT(listen_on(address_of(server)),
@@ -58,25 +58,25 @@ TEST(Server, SaysWhyItCannotListen) {
 }
 
 TEST(Server, BindsOnlyTheGivenAddress) {
-  World world;
-  Server server(options(), make_handlers(world));
+  ServiceState service;
+  Server server(options(), make_handlers(service));
   server.start();
   NodeConnection other({"127.0.0.2", server.port()});
   EXPECT_THAT([&] { hello(other, "echo"); }, ThrowsMessage<Error>(HasSubstr("connection refused")));
 }
 
-TEST(Server, ServesAgainOnThePortOfItsPredecessor) {
-  World world;
+TEST(Server, RestartsOnTheSamePort) {
+  ServiceState service;
   ServerOptions same = options();
   for (int i = 0; i < 3; ++i) {
-    Server server(same, make_handlers(world));
+    Server server(same, make_handlers(service));
     server.start();
     same.address.port = server.port();
     EXPECT_EQ(hello(server, "echo"), "echo");
   }
 }
 
-// What the log has said while this is there.
+// Captures log output for the lifetime of this object.
 class LogText {
  public:
   LogText()
@@ -87,7 +87,7 @@ class LogText {
   ~LogText() { spdlog::set_default_logger(before_); }
   LogText(const LogText&) = delete;
   LogText& operator=(const LogText&) = delete;
-  // Only while nobody logs.
+  // Must not be called while other threads are logging.
   [[nodiscard]] std::string text() const { return text_.str(); }
 
  private:
@@ -96,104 +96,105 @@ class LogText {
   std::shared_ptr<spdlog::sinks::ostream_sink_mt> sink_;
 };
 
-// What the log says of a peer that sends these bytes and, once it was refused or at once, leaves.
-std::string said_of(const std::string& bytes, bool awaits_refusal) {
+// Returns the server's log for a client that sends `bytes` and then disconnects, optionally after
+// waiting to be rejected.
+std::string log_for_input(const std::string& bytes, bool awaits_refusal) {
   const LogText log;
-  World world;
-  Server server(options(), make_handlers(world));
+  ServiceState service;
+  Server server(options(), make_handlers(service));
   server.start();
   {
     RawPeer peer(address_of(server));
     peer.send(bytes);
-    EXPECT_TRUE(!awaits_refusal || peer.closed_within(kAmple));
+    EXPECT_TRUE(!awaits_refusal || peer.closed_within(kLongTimeout));
   }
   EXPECT_TRUE(eventually([&] { return server.clients() == 0; }));
   EXPECT_TRUE(server.stop());
   return log.text();
 }
 
-TEST(Server, WarnsOfWhatBreaksTheProtocol) {
+TEST(Server, WarnsAboutProtocolViolations) {
   for (const std::string& bytes : {big_endian(0x7fffffff, 4),
                                    big_endian(0, 4),
                                    frame(std::string(40, 'x')),
-                                   frame(hello_call("echo").substr(4) + "more")}) {
-    // Other tests of this process may have had the lines of this second.
+                                   frame(hello_request("echo").substr(4) + "more")}) {
+    // Retry, because earlier tests may have used up this second's log rate limit.
     EXPECT_TRUE(eventually([&] {
-      return said_of(bytes, true).find("warning] refused 127.0.0.1:") != std::string::npos;
+      return log_for_input(bytes, true).find("warning] refused 127.0.0.1:") != std::string::npos;
     }));
   }
 }
 
-TEST(Server, HasNoWarningOfPeersThatLeave) {
-  const std::string call = hello_call("echo");
+TEST(Server, DoesNotWarnAboutDisconnects) {
+  const std::string call = hello_request("echo");
   for (const std::string& bytes : {std::string(), call.substr(0, 2), call.substr(0, 20), call}) {
-    EXPECT_EQ(said_of(bytes, false), "") << bytes.size();
+    EXPECT_EQ(log_for_input(bytes, false), "") << bytes.size();
   }
 }
 
-TEST(Server, CutsAFrameThatComesByteByByte) {
-  World world;
+TEST(Server, TimesOutTrickledFrame) {
+  ServiceState service;
   ServerOptions strict = options();
-  strict.frame_deadline = 2 * kShort;
-  Server server(strict, make_handlers(world));
+  strict.frame_deadline = 2 * kShortTimeout;
+  Server server(strict, make_handlers(service));
   server.start();
   RawPeer peer(address_of(server));
-  peer.send(hello_call("echo"));
+  peer.send(hello_request("echo"));
   peer.receive_frame();
   const auto start = steady_clock::now();
-  for (const char byte : hello_call(std::string(10'000, 'x'))) {
+  for (const char byte : hello_request(std::string(10'000, 'x'))) {
     if (!peer.send({&byte, 1}) || peer.closed_within(milliseconds(10))) {
       break;
     }
   }
-  EXPECT_THAT(steady_clock::now() - start, AllOf(Ge(2 * kShort), Le(20 * kShort)));
-  EXPECT_EQ(world.calls, 1);
+  EXPECT_THAT(steady_clock::now() - start, AllOf(Ge(2 * kShortTimeout), Le(20 * kShortTimeout)));
+  EXPECT_EQ(service.calls, 1);
 }
 
-TEST(Server, GivesALargeMessageTimeWhileItsBytesGoAndNoLonger) {
-  World world;
+TEST(Server, ExtendsDeadlineOnlyWhileTransferProgresses) {
+  ServiceState service;
   ServerOptions strict = options();
   strict.frame_deadline = milliseconds(1000);
-  Server server(strict, make_handlers(world));
+  Server server(strict, make_handlers(service));
   server.start();
-  // Made beforehand: with a sanitizer that takes seconds, which would be a silence of the peer.
+  // Build the messages first: under a sanitizer this takes long enough to look like a stall.
   const std::string text(7 << 20, 'x');
-  const std::string call = hello_call(text);
-  const std::size_t answer = hello_answer(text).size();
+  const std::string call = hello_request(text);
+  const std::size_t response = hello_response(text).size();
   RawPeer peer(address_of(server));
   ASSERT_TRUE(peer.send_slowly(call, 64 << 10));
-  EXPECT_EQ(peer.receive_slowly(answer).size(), answer);
+  EXPECT_EQ(peer.receive_slowly(response).size(), response);
   ASSERT_TRUE(peer.send(std::string_view(call).substr(0, call.size() - 1)));
-  EXPECT_TRUE(peer.closed_within(kAmple / 2)) << "what has come is no credit for a silence";
+  EXPECT_TRUE(peer.closed_within(kLongTimeout / 2)) << "earlier progress must not excuse a stall";
 }
 
-TEST(Server, CutsALargeMessageThatComesTooSlowly) {
-  World world;
+TEST(Server, TimesOutBelowMinimumThroughput) {
+  ServiceState service;
   ServerOptions strict = options();
   strict.frame_deadline = milliseconds(2000);
-  Server server(strict, make_handlers(world));
+  Server server(strict, make_handlers(service));
   server.start();
   RawPeer peer(address_of(server));
-  EXPECT_FALSE(peer.send_slowly(hello_call(std::string(100'000, 'x')), 200));
+  EXPECT_FALSE(peer.send_slowly(hello_request(std::string(100'000, 'x')), 200));
 }
 
-TEST(Server, CutsAConnectionThatSaysNothingAtFirst) {
-  World world;
+TEST(Server, TimesOutWaitingForFirstRequest) {
+  ServiceState service;
   ServerOptions strict = options();
-  strict.frame_deadline = kShort;
-  Server server(strict, make_handlers(world));
+  strict.frame_deadline = kShortTimeout;
+  Server server(strict, make_handlers(service));
   server.start();
   RawPeer peer(address_of(server));
-  EXPECT_TRUE(peer.closed_within(20 * kShort));
+  EXPECT_TRUE(peer.closed_within(20 * kShortTimeout));
 }
 
-TEST(Server, CutsAPeerThatDoesNotReadItsAnswers) {
-  World world;
+TEST(Server, DisconnectsClientThatDoesNotRead) {
+  ServiceState service;
   ServerOptions strict = options();
-  strict.frame_deadline = kShort;
-  Server server(strict, make_handlers(world));
+  strict.frame_deadline = kShortTimeout;
+  Server server(strict, make_handlers(service));
   server.start();
-  const std::string large = hello_call(std::string(kFrameBytesMax / 2, 'x'));
+  const std::string large = hello_request(std::string(kFrameBytesMax / 2, 'x'));
   RawPeer peer(address_of(server));
   while (peer.send(large)) {
   }
@@ -201,9 +202,9 @@ TEST(Server, CutsAPeerThatDoesNotReadItsAnswers) {
   EXPECT_EQ(hello(server, "echo"), "echo");
 }
 
-TEST(Server, ReturnsThreadsAndDescriptors) {
-  World world;
-  Server server(options(), make_handlers(world));
+TEST(Server, ReleasesThreadsAndDescriptors) {
+  ServiceState service;
+  Server server(options(), make_handlers(service));
   server.start();
   hello(server, "echo");
   ASSERT_TRUE(eventually([&] { return server.clients() == 0; }));
@@ -226,54 +227,54 @@ TEST(Server, ReturnsThreadsAndDescriptors) {
       << " threads, " << descriptor_count() << " descriptors";
 }
 
-TEST(ServerStop, ClosesIdleConnectionsAtOnce) {
-  World world;
-  Server server(options(), make_handlers(world));
+TEST(ServerStop, ClosesIdleConnectionsImmediately) {
+  ServiceState service;
+  Server server(options(), make_handlers(service));
   server.start();
   std::vector<RawPeer> peers;
   for (int i = 0; i < 20; ++i) {
     peers.emplace_back(address_of(server));
-    peers.back().send(hello_call("echo"));
+    peers.back().send(hello_request("echo"));
     peers.back().receive_frame();
   }
   const auto start = steady_clock::now();
   EXPECT_TRUE(server.stop());
   EXPECT_LE(steady_clock::now() - start, milliseconds(1'500));
   for (RawPeer& peer : peers) {
-    EXPECT_TRUE(peer.closed_within(kShort));
+    EXPECT_TRUE(peer.closed_within(kShortTimeout));
   }
 }
 
-TEST(ServerStop, LetsCallsFinishAndTakesNoMore) {
-  World world;
-  Server server(options(), make_handlers(world));
+TEST(ServerStop, DrainsActiveCallsAndRejectsNewCalls) {
+  ServiceState service;
+  Server server(options(), make_handlers(service));
   server.start();
   RawPeer peer(address_of(server));
-  peer.send(hello_call("wait") + hello_call("echo"));
-  world.gate.await_arrivals(1);
+  peer.send(hello_request("wait") + hello_request("echo"));
+  service.gate.await_arrivals(1);
   auto stopped = std::async(std::launch::async, [&] { return server.stop(); });
   NodeConnection late(address_of(server));
   int before_the_stop = 0;
   ASSERT_TRUE(eventually([&] {
     try {
-      hello(late, "echo", kShort);
+      hello(late, "echo", kShortTimeout);
       ++before_the_stop;
       return false;
     } catch (const Error&) {
       return true;
     }
   }));
-  world.gate.open();
+  service.gate.open();
   EXPECT_THAT(peer.receive_frame(), HasSubstr("wait"));
   EXPECT_TRUE(stopped.get());
-  EXPECT_EQ(world.calls, 1 + before_the_stop);
+  EXPECT_EQ(service.calls, 1 + before_the_stop);
 }
 
-TEST(ServerStop, LeavesBehindAHandlerThatDoesNotEnd) {
-  World world;
+TEST(ServerStop, DetachesStuckHandler) {
+  ServiceState service;
   ServerOptions brief = options();
-  brief.drain_timeout = kShort;
-  auto handlers = make_handlers(world);
+  brief.drain_timeout = kShortTimeout;
+  auto handlers = make_handlers(service);
   const std::weak_ptr<apache::thrift::TProcessorFactory> alive = handlers;
   auto server = std::make_unique<Server>(brief, std::move(handlers));
   server->start();
@@ -281,52 +282,52 @@ TEST(ServerStop, LeavesBehindAHandlerThatDoesNotEnd) {
     NodeConnection connection(address);
     return hello(connection, "wait");
   });
-  world.gate.await_arrivals(1);
+  service.gate.await_arrivals(1);
   const auto start = steady_clock::now();
   EXPECT_FALSE(server->stop());
-  EXPECT_LE(steady_clock::now() - start, kShort + milliseconds(3'000));
+  EXPECT_LE(steady_clock::now() - start, kShortTimeout + milliseconds(3'000));
   server.reset();
   EXPECT_FALSE(alive.expired());
-  world.gate.open();
+  service.gate.open();
   EXPECT_EQ(call.get(), "wait");
   EXPECT_TRUE(eventually([&] { return alive.expired(); }));
 }
 
-TEST(ServerStop, CutsAPeerThatReadsNothing) {
-  World world;
+TEST(ServerStop, DisconnectsClientThatDoesNotRead) {
+  ServiceState service;
   ServerOptions brief = options();
-  brief.drain_timeout = kShort;
-  Server server(brief, make_handlers(world));
+  brief.drain_timeout = kShortTimeout;
+  Server server(brief, make_handlers(service));
   server.start();
   RawPeer peer(address_of(server));
   auto sending = std::async(std::launch::async, [&peer] {
-    const std::string large = hello_call(std::string(kFrameBytesMax / 2, 'x'));
+    const std::string large = hello_request(std::string(kFrameBytesMax / 2, 'x'));
     while (peer.send(large)) {
     }
   });
-  ASSERT_TRUE(eventually([&] { return world.calls >= 1; }));
+  ASSERT_TRUE(eventually([&] { return service.calls >= 1; }));
   const auto start = steady_clock::now();
   EXPECT_TRUE(server.stop());
-  EXPECT_LE(steady_clock::now() - start, kShort + milliseconds(2'000));
+  EXPECT_LE(steady_clock::now() - start, kShortTimeout + milliseconds(2'000));
 }
 
-TEST(ServerStop, MayComeFirstAndOften) {
-  World world;
-  Server never_started(options(), make_handlers(world));
+TEST(ServerStop, IsIdempotentAndMayPrecedeStart) {
+  ServiceState service;
+  Server never_started(options(), make_handlers(service));
   EXPECT_TRUE(never_started.stop());
   EXPECT_TRUE(never_started.stop());
-  Server started_late(options(), make_handlers(world));
+  Server started_late(options(), make_handlers(service));
   EXPECT_TRUE(started_late.stop());
   started_late.start();
   EXPECT_TRUE(started_late.stop());
   EXPECT_TRUE(started_late.stop());
 }
 
-TEST(ServerStop, WorksAtTheLimitOfClients) {
-  World world;
+TEST(ServerStop, WorksAtConnectionLimit) {
+  ServiceState service;
   ServerOptions small = options();
   small.clients_max = 1;
-  Server server(small, make_handlers(world));
+  Server server(small, make_handlers(service));
   server.start();
   NodeConnection connection(address_of(server));
   hello(connection, "echo");

@@ -33,13 +33,13 @@ wire::InvalidRequest declared_error() {
 
 class Handler final : public wire::NodeServiceNull {
  public:
-  explicit Handler(World& world) : world_(world) { ++world_.connections; }
+  explicit Handler(ServiceState& service) : service_(service) { ++service_.connections; }
 
   void hello(wire::HelloResponse& response, const wire::HelloRequest& request) override {
-    ++world_.calls;
+    ++service_.calls;
     const std::string& behaviour = request.program_version;
     if (behaviour.starts_with("wait")) {
-      world_.gate.pass();
+      service_.gate.pass();
     } else if (behaviour == "runtime_error") {
       throw std::runtime_error("secret detail");
     } else if (behaviour == "int") {
@@ -64,19 +64,19 @@ class Handler final : public wire::NodeServiceNull {
   }
 
  private:
-  World& world_;
+  ServiceState& service_;
 };
 
 class HandlerFactory final : public apache::thrift::TProcessorFactory {
  public:
-  explicit HandlerFactory(World& world) : world_(world) {}
+  explicit HandlerFactory(ServiceState& service) : service_(service) {}
   std::shared_ptr<apache::thrift::TProcessor> getProcessor(
       const apache::thrift::TConnectionInfo& /*connection*/) override {
-    return std::make_shared<wire::NodeServiceProcessor>(std::make_shared<Handler>(world_));
+    return std::make_shared<wire::NodeServiceProcessor>(std::make_shared<Handler>(service_));
   }
 
  private:
-  World& world_;
+  ServiceState& service_;
 };
 
 }  // namespace
@@ -99,8 +99,8 @@ void Gate::open() {
   changed_.notify_all();
 }
 
-std::shared_ptr<apache::thrift::TProcessorFactory> make_handlers(World& world) {
-  return std::make_shared<HandlerFactory>(world);
+std::shared_ptr<apache::thrift::TProcessorFactory> make_handlers(ServiceState& service) {
+  return std::make_shared<HandlerFactory>(service);
 }
 
 ServerOptions options() {
@@ -182,13 +182,14 @@ bool RawPeer::send_slowly(std::string_view bytes, std::size_t part) {
 
 std::string RawPeer::receive_slowly(std::size_t bytes) {
   constexpr int kPart = 64 << 10;
-  // Else the kernel would take megabytes at once.
+  // Shrink the receive buffer, or the kernel would accept megabytes immediately.
   ::setsockopt(fd_.get(), SOL_SOCKET, SO_RCVBUF, &kPart, sizeof kPart);
   std::string received;
-  received.reserve(bytes);  // To grow by megabytes would be a pause.
+  received.reserve(bytes);  // Reallocating megabytes would stall the transfer.
   while (received.size() < bytes) {
     std::this_thread::sleep_for(milliseconds(20));
-    const std::string part = receive(std::min<std::size_t>(kPart, bytes - received.size()), kAmple);
+    const std::string part =
+        receive(std::min<std::size_t>(kPart, bytes - received.size()), kLongTimeout);
     if (part.empty()) {
       break;
     }
@@ -198,13 +199,13 @@ std::string RawPeer::receive_slowly(std::size_t bytes) {
 }
 
 std::string RawPeer::receive_frame() {
-  std::string header = receive(4, kAmple);
+  std::string header = receive(4, kLongTimeout);
   if (header.size() < 4) {
     return header;
   }
   std::uint32_t length = 0;
   header.copy(reinterpret_cast<char*>(&length), sizeof length);
-  return header + receive(ntohl(length), kAmple);
+  return header + receive(ntohl(length), kLongTimeout);
 }
 
 bool RawPeer::closed_within(milliseconds timeout) {
@@ -218,7 +219,7 @@ bool RawPeer::closed_within(milliseconds timeout) {
 
 std::string RawPeer::finish() {
   ::shutdown(fd_.get(), SHUT_WR);
-  return receive(SIZE_MAX, kAmple);
+  return receive(SIZE_MAX, kLongTimeout);
 }
 
 RawListener::RawListener(int backlog) : fd_(::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0)) {
@@ -236,8 +237,8 @@ RawListener::RawListener(int backlog) : fd_(::socket(AF_INET, SOCK_STREAM | SOCK
 
 RawPeer RawListener::accept() {
   pollfd wait{fd_.get(), POLLIN, 0};
-  if (::poll(&wait, 1, static_cast<int>(kAmple.count())) <= 0) {
-    throw std::runtime_error("nobody connects");
+  if (::poll(&wait, 1, static_cast<int>(kLongTimeout.count())) <= 0) {
+    throw std::runtime_error("timed out waiting for a connection");
   }
   return RawPeer(Descriptor(::accept4(fd_.get(), nullptr, nullptr, SOCK_CLOEXEC)));
 }
@@ -254,7 +255,7 @@ std::string frame(std::string_view bytes) {
   return big_endian(bytes.size(), 4) + std::string(bytes);
 }
 
-std::string hello_call(const std::string& behaviour) {
+std::string hello_request(const std::string& behaviour) {
   const auto buffer = std::make_shared<TMemoryBuffer>();
   wire::NodeServiceClient client(std::make_shared<TBinaryProtocol>(buffer));
   wire::HelloRequest request;
@@ -263,7 +264,7 @@ std::string hello_call(const std::string& behaviour) {
   return frame(buffer->getBufferAsString());
 }
 
-std::string hello_answer(const std::string& behaviour, const std::string& method) {
+std::string hello_response(const std::string& behaviour, const std::string& method) {
   const auto buffer = std::make_shared<TMemoryBuffer>();
   TBinaryProtocol protocol(buffer);
   wire::HelloResponse response;

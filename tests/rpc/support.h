@@ -1,4 +1,4 @@
-// A tiny service, raw peers and figures of the process, for the tests of gradmill_rpc.
+// Helpers for the RPC tests: a minimal service, raw sockets and process statistics.
 #pragma once
 
 #include <atomic>
@@ -26,10 +26,10 @@ namespace gradmill::rpc::test {
 using std::chrono::milliseconds;
 using NodeConnection = Connection<wire::NodeServiceClient>;
 
-inline constexpr milliseconds kShort{150};
-inline constexpr milliseconds kAmple{10'000};
+inline constexpr milliseconds kShortTimeout{150};
+inline constexpr milliseconds kLongTimeout{10'000};
 
-/// A handler waits at it; the test sees that, and opens it.
+/// Blocks handlers in pass() until the test calls open().
 class Gate {
  public:
   void pass();
@@ -43,29 +43,31 @@ class Gate {
   bool open_ = false;
 };
 
-/// What handlers of one server share.
-struct World {
+/// State shared between a test and all handlers of its server.
+struct ServiceState {
   Gate gate;
   std::atomic<int> connections = 0;
   std::atomic<int> calls = 0;
 };
 
-/// Makes handlers that do what HelloRequest.program_version says: "echo", "wait" at the gate,
-/// throw "runtime_error", "int", "bad_alloc" or "declared", or give a "huge" answer.
-[[nodiscard]] std::shared_ptr<apache::thrift::TProcessorFactory> make_handlers(World& world);
+/// Creates handlers whose behaviour is selected by HelloRequest.program_version: "wait" blocks at
+/// the gate; "runtime_error", "int", "bad_alloc" and "declared" throw; "huge" returns an oversized
+/// response; and any other value is echoed.
+[[nodiscard]] std::shared_ptr<apache::thrift::TProcessorFactory> make_handlers(
+    ServiceState& service);
 
-/// Loopback, any port.
+/// Returns options for a server on any free loopback port.
 [[nodiscard]] ServerOptions options();
 [[nodiscard]] Address address_of(const Server& server);
 
-/// Says hello with `behaviour` and returns the answer's program_version, which repeats it.
+/// Calls hello with `behaviour` and returns the value that the server echoes.
 std::string hello(NodeConnection& connection,
                   const std::string& behaviour,
-                  milliseconds deadline = kAmple);
-/// The same on a new connection.
+                  milliseconds deadline = kLongTimeout);
+/// Calls hello on a new connection to `server`.
 std::string hello(const Server& server, const std::string& behaviour);
 
-/// Waits until `holds`, looking every few milliseconds; false after ten seconds.
+/// Polls until `holds()` is true. Returns false if that takes more than ten seconds.
 [[nodiscard]] bool eventually(const std::function<bool()>& holds);
 
 /// A TCP socket without any protocol.
@@ -73,19 +75,19 @@ class RawPeer {
  public:
   explicit RawPeer(Descriptor fd) : fd_(std::move(fd)) {}
   explicit RawPeer(const Address& address)
-      : fd_(connect_to(address, {address.host}, kAmple, nullptr)) {}
+      : fd_(connect_to(address, {address.host}, kLongTimeout, nullptr)) {}
 
-  /// Sends what the peer takes; false if it closed the connection.
+  /// Sends all of `bytes`. Returns false if the peer closed the connection.
   bool send(std::string_view bytes);
-  /// As send(), a part every 20 ms, as over a slow network.
+  /// Sends `part` bytes every 20 ms to simulate a slow network. Returns false like send().
   bool send_slowly(std::string_view bytes, std::size_t part);
-  /// Reads so many bytes, 64 KiB every 20 ms; whatever came if the peer ends early.
+  /// Reads `bytes` bytes at 64 KiB per 20 ms. Returns fewer if the peer closes the connection.
   std::string receive_slowly(std::size_t bytes);
-  /// Reads one frame with its header; whatever came if the peer ends early.
+  /// Reads one frame including its header. Returns less if the peer closes the connection.
   std::string receive_frame();
-  /// Reads and drops all until the peer closes the connection; false if it stays open so long.
+  /// Discards input and returns whether the peer closes the connection within `timeout`.
   [[nodiscard]] bool closed_within(milliseconds timeout);
-  /// Ends our side and reads what still comes.
+  /// Half-closes the connection and returns everything received until EOF.
   std::string finish();
 
  private:
@@ -105,17 +107,17 @@ class RawListener {
   std::uint16_t port_ = 0;
 };
 
-/// `bytes` with their length before them.
+/// Prefixes `bytes` with their length to form a Thrift frame.
 [[nodiscard]] std::string frame(std::string_view bytes);
-/// `value` as Thrift writes numbers.
+/// Encodes `value` as a big-endian integer of the given width.
 [[nodiscard]] std::string big_endian(std::uint64_t value, int bytes);
-/// The frame of a valid hello call.
-[[nodiscard]] std::string hello_call(const std::string& behaviour);
-/// The frame of a valid answer to it, from a call named `method`.
-[[nodiscard]] std::string hello_answer(const std::string& behaviour,
-                                       const std::string& method = "hello");
+/// Returns a framed, valid hello request.
+[[nodiscard]] std::string hello_request(const std::string& behaviour);
+/// Returns a framed hello response that carries the method name `method`.
+[[nodiscard]] std::string hello_response(const std::string& behaviour,
+                                         const std::string& method = "hello");
 
-/// Resident bytes, threads and open file descriptors of this process.
+/// Return this process's resident memory, thread count and number of open file descriptors.
 [[nodiscard]] std::int64_t resident_bytes();
 [[nodiscard]] int thread_count();
 [[nodiscard]] int descriptor_count();

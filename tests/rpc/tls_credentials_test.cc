@@ -1,4 +1,4 @@
-// Files that must not be taken, and what people are told.
+// Tests the validation of certificate and key files, and its error messages.
 #include "rpc/tls_credentials.h"
 
 #include <unistd.h>
@@ -24,11 +24,11 @@ using testing::StartsWith;
 
 class TlsCredentials : public testing::Test {
  protected:
-  /// The one line that the files are refused with.
-  static std::string refusal(const TlsFiles& files, TlsRole role = TlsRole::kClient) {
+  /// Loads `files` and returns the error message, or "accepted" on success.
+  static std::string load_result(const TlsFiles& files, TlsRole role = TlsRole::kClient) {
     try {
       static_cast<void>(load_credentials(files, role));
-      return "taken";
+      return "accepted";
     } catch (const Error& error) {
       EXPECT_EQ(error.code(), ErrorCode::kInvalidInput);
       EXPECT_THAT(error.what(), Not(HasSubstr("\n")));
@@ -40,32 +40,33 @@ class TlsCredentials : public testing::Test {
   const TlsFiles files_ = certificates_.of("coordinator");
 };
 
-TEST_F(TlsCredentials, AreTakenAsTheScriptMakesThem) {
+TEST_F(TlsCredentials, AcceptsGeneratedCertificates) {
   for (const char* const name : {"coordinator", "node", "operator", "viewer"}) {
-    EXPECT_EQ(refusal(certificates_.of(name)), "taken");
+    EXPECT_EQ(load_result(certificates_.of(name)), "accepted");
   }
   for (const char* const name : {"coordinator", "node"}) {
-    EXPECT_EQ(refusal(certificates_.of(name), TlsRole::kServer), "taken");
+    EXPECT_EQ(load_result(certificates_.of(name), TlsRole::kServer), "accepted");
   }
 }
 
-TEST_F(TlsCredentials, OfAServerAreNoUsers) {
+TEST_F(TlsCredentials, RejectsWrongKeyUsage) {
   const std::string why = ": the certificate is not for servers";
   for (const char* const name : {"operator", "ca"}) {
     const TlsFiles files = certificates_.of(name);
-    EXPECT_THAT(refusal(files, TlsRole::kServer), StartsWith(files.cert + why));
+    EXPECT_THAT(load_result(files, TlsRole::kServer), StartsWith(files.cert + why));
   }
   certificates_.sign_again("coordinator", "extendedKeyUsage=serverAuth", 1);
-  EXPECT_THAT(refusal(files_, TlsRole::kServer), StartsWith(files_.cert + why))
+  EXPECT_THAT(load_result(files_, TlsRole::kServer), StartsWith(files_.cert + why))
       << "it calls nodes as well";
-  EXPECT_THAT(refusal(files_), StartsWith(files_.cert + ": the certificate is not for clients"));
+  EXPECT_THAT(load_result(files_),
+              StartsWith(files_.cert + ": the certificate is not for clients"));
 }
 
 TEST_F(TlsCredentials, MustExist) {
   for (std::string TlsFiles::*const file : {&TlsFiles::cert, &TlsFiles::key, &TlsFiles::ca}) {
     TlsFiles files = files_;
     files.*file = certificates_.path("nowhere");
-    EXPECT_THAT(refusal(files), HasSubstr(certificates_.path("nowhere")));
+    EXPECT_THAT(load_result(files), HasSubstr(certificates_.path("nowhere")));
   }
 }
 
@@ -76,7 +77,7 @@ TEST_F(TlsCredentials, MustBeRegularFiles) {
          {std::string("/dev/zero"), std::string("/"), certificates_.path("pipe")}) {
       TlsFiles files = files_;
       files.*file = path;
-      EXPECT_EQ(refusal(files), path + ": is not a regular file");
+      EXPECT_EQ(load_result(files), path + ": is not a regular file");
     }
   }
 }
@@ -84,79 +85,82 @@ TEST_F(TlsCredentials, MustBeRegularFiles) {
 TEST_F(TlsCredentials, MustBePem) {
   TlsFiles files = files_;
   files.cert = files_.key;
-  EXPECT_EQ(refusal(files), files_.key + ": holds no certificate in PEM form, or a damaged one");
+  EXPECT_EQ(load_result(files), files_.key + ": the PEM certificate is missing or damaged");
   files = files_;
   files.ca = files_.key;
-  EXPECT_EQ(refusal(files), files_.key + ": holds no certificate in PEM form, or a damaged one");
+  EXPECT_EQ(load_result(files), files_.key + ": the PEM certificate is missing or damaged");
   files = files_;
   gradmill::test::run_shell("chmod 600 " + files_.cert);
   files.key = files_.cert;
-  EXPECT_EQ(refusal(files), files_.cert + ": holds no private key in PEM form");
+  EXPECT_EQ(load_result(files), files_.cert + ": no PEM private key found");
 }
 
-TEST_F(TlsCredentials, RefuseADamagedCertificateBehindAGoodOne) {
+TEST_F(TlsCredentials, RejectsCorruptChainCertificate) {
   std::ofstream(files_.cert, std::ios::app) << "-----BEGIN CERTIFICATE-----\nno\n";
-  EXPECT_THAT(refusal(files_), AllOf(StartsWith(files_.cert), HasSubstr("damaged")));
+  EXPECT_THAT(load_result(files_), AllOf(StartsWith(files_.cert), HasSubstr("damaged")));
 }
 
-TEST_F(TlsCredentials, RefuseAKeyOfAnotherCertificate) {
+TEST_F(TlsCredentials, RejectsMismatchedKey) {
   TlsFiles files = files_;
   files.key = certificates_.path("node.key");
-  EXPECT_EQ(refusal(files), files.key + ": is not the key of " + files.cert);
+  EXPECT_EQ(load_result(files),
+            files.key + ": the key does not match the certificate " + files.cert);
 }
 
-TEST_F(TlsCredentials, RefuseAKeyThatOthersCanRead) {
+TEST_F(TlsCredentials, RejectsWorldReadableKey) {
   std::filesystem::permissions(files_.key, std::filesystem::perms(0644));
-  EXPECT_EQ(refusal(files_),
+  EXPECT_EQ(load_result(files_),
             files_.key + ": others can read or change this key (mode 0644); run: chmod 600 " +
                 files_.key);
 }
 
-TEST_F(TlsCredentials, RefuseAKeyOfAnotherUser) {
+TEST_F(TlsCredentials, RejectsKeyOwnedByAnotherUser) {
   if (::geteuid() != 0) {
-    return;  // Nobody else can give a file away, or read it then.
+    return;  // Only root can change a file's owner and still read it.
   }
   ASSERT_EQ(::chown(files_.key.c_str(), 65534, 65534), 0);
-  EXPECT_EQ(refusal(files_),
+  EXPECT_EQ(load_result(files_),
             files_.key + ": this key belongs to another user (65534); run: chown 0 " + files_.key);
 }
 
-TEST_F(TlsCredentials, LetAGroupReadAKeyOfRoot) {
+TEST_F(TlsCredentials, AcceptsGroupReadableKeyOwnedByRoot) {
   std::filesystem::permissions(files_.key, std::filesystem::perms(0640));
-  EXPECT_THAT(refusal(files_), ::geteuid() == 0 ? HasSubstr("taken") : HasSubstr("(mode 0640)"));
+  EXPECT_THAT(load_result(files_),
+              ::geteuid() == 0 ? HasSubstr("accepted") : HasSubstr("(mode 0640)"));
 }
 
-TEST_F(TlsCredentials, RefuseAKeyWithAPassphraseWithoutAsking) {
+TEST_F(TlsCredentials, RejectsEncryptedKeyWithoutPrompting) {
   gradmill::test::run_shell("openssl pkey -in " + files_.key + " -aes256 -passout pass:x -out " +
                             certificates_.path("locked.key"));
   TlsFiles files = files_;
   files.key = certificates_.path("locked.key");
-  EXPECT_EQ(refusal(files), files.key + ": the key has a passphrase; give one without");
+  EXPECT_EQ(load_result(files),
+            files.key + ": the key is protected by a passphrase; use an unencrypted key");
 }
 
-TEST_F(TlsCredentials, RefuseWhatHasExpired) {
+TEST_F(TlsCredentials, RejectsExpiredCertificate) {
   certificates_.sign_again("coordinator", kLoopbackServer, -1);
-  EXPECT_THAT(refusal(files_),
+  EXPECT_THAT(load_result(files_),
               AllOf(StartsWith(files_.cert + ": the certificate expired on "),
-                    HasSubstr("; make a new one")));
+                    HasSubstr("; issue a new certificate")));
 }
 
-TEST_F(TlsCredentials, RefuseWhatIsNotYetValid) {
+TEST_F(TlsCredentials, RejectsNotYetValidCertificate) {
   certificates_.sign_for_later("coordinator");
-  EXPECT_THAT(refusal(files_),
+  EXPECT_THAT(load_result(files_),
               AllOf(StartsWith(files_.cert + ": the certificate is not valid before Jan  1 "),
                     HasSubstr("2090"),
                     HasSubstr("; check the clock")));
 }
 
-TEST_F(TlsCredentials, RefuseWhatTheCaDidNotSign) {
+TEST_F(TlsCredentials, RejectsCertificateNotSignedByCa) {
   const std::string why = files_.cert + ": the certificate was not signed by ";
   const Certificates others;
   TlsFiles files = files_;
   files.ca = others.path("ca.crt");
-  EXPECT_EQ(refusal(files), why + files.ca);
+  EXPECT_EQ(load_result(files), why + files.ca);
   certificates_.sign_by_itself("coordinator");
-  EXPECT_EQ(refusal(files_), why + files_.ca);
+  EXPECT_EQ(load_result(files_), why + files_.ca);
 }
 
 }  // namespace

@@ -1,4 +1,4 @@
-// Connections under mutual TLS, and peers that must never reach a handler.
+// Tests mutual TLS, including that unauthenticated peers never reach a handler.
 #include "rpc/tls.h"
 
 #include <poll.h>
@@ -34,7 +34,7 @@ struct TlsFailure {
   std::string message = "no failure";
 };
 
-TlsFailure failure_of(NodeConnection& connection, milliseconds deadline = kAmple) {
+TlsFailure failure_of(NodeConnection& connection, milliseconds deadline = kLongTimeout) {
   try {
     hello(connection, "echo", deadline);
     return {};
@@ -57,7 +57,7 @@ class Tls : public testing::Test {
     secure.idle_timeout = idle_timeout_;
     secure.frame_deadline = frame_deadline_;
     secure.clients_max = clients_max_;
-    server_ = std::make_unique<Server>(secure, make_handlers(world_));
+    server_ = std::make_unique<Server>(secure, make_handlers(service_));
     server_->start();
     return *server_;
   }
@@ -67,9 +67,9 @@ class Tls : public testing::Test {
   }
 
   Certificates certificates_;
-  World world_;
-  milliseconds idle_timeout_ = kAmple;
-  milliseconds frame_deadline_ = kAmple;
+  ServiceState service_;
+  milliseconds idle_timeout_ = kLongTimeout;
+  milliseconds frame_deadline_ = kLongTimeout;
   int clients_max_ = kClientsMax;
   std::shared_ptr<TlsContext> server_tls_;
   std::unique_ptr<Server> server_;
@@ -81,15 +81,16 @@ TEST_F(Tls, CarriesCalls) {
   for (int i = 0; i < 100; ++i) {
     EXPECT_EQ(hello(connection, "echo"), "echo");
   }
-  EXPECT_EQ(world_.connections, 1) << "between calls came something, as a session ticket would";
+  EXPECT_EQ(service_.connections, 1)
+      << "unsolicited data, such as a session ticket, forced a reconnect";
 }
 
-TEST_F(Tls, CountsWhatTheMessagesHave) {
+TEST_F(Tls, TrafficExcludesTlsOverhead) {
   serve("coordinator");
   NodeConnection secure = connection_as("operator");
   hello(secure, "echo");
-  World world;
-  Server plain_server(options(), make_handlers(world));
+  ServiceState service;
+  Server plain_server(options(), make_handlers(service));
   plain_server.start();
   NodeConnection plain(address_of(plain_server));
   hello(plain, "echo");
@@ -104,17 +105,17 @@ TEST_F(Tls, CarriesLargeFramesInBothDirections) {
     const std::string text(std::size_t{7} << 20U, static_cast<char>('a' + i));
     EXPECT_EQ(hello(connection, text), text);
   }
-  EXPECT_EQ(world_.connections, 1);
+  EXPECT_EQ(service_.connections, 1);
 }
 
-TEST_F(Tls, SurvivesTheIdleTimeoutOfTheServer) {
+TEST_F(Tls, ReconnectsAfterServerIdleTimeout) {
   idle_timeout_ = milliseconds(50);
   Server& server = serve("coordinator");
   NodeConnection connection = connection_as("operator");
   hello(connection, "echo");
   ASSERT_TRUE(eventually([&] { return server.clients() == 0; }));
   EXPECT_EQ(hello(connection, "echo"), "echo");
-  EXPECT_EQ(world_.connections, 2);
+  EXPECT_EQ(service_.connections, 2);
 }
 
 TEST_F(Tls, CanBeInterruptedInACall) {
@@ -128,46 +129,46 @@ TEST_F(Tls, CanBeInterruptedInACall) {
       return error.code();
     }
   });
-  world_.gate.await_arrivals(1);
+  service_.gate.await_arrivals(1);
   connection.interrupt();
-  EXPECT_EQ(call.wait_for(kAmple), std::future_status::ready);
-  world_.gate.open();
+  EXPECT_EQ(call.wait_for(kLongTimeout), std::future_status::ready);
+  service_.gate.open();
 }
 
 TEST_F(Tls, CanBeInterruptedInTheHandshake) {
   RawListener silent;
-  NodeConnection connection(silent.address(),
-                            {.connect_timeout = kAmple, .tls = {.context = context("operator")}});
+  NodeConnection connection(
+      silent.address(), {.connect_timeout = kLongTimeout, .tls = {.context = context("operator")}});
   auto call = std::async(std::launch::async, [&] { return failure_of(connection); });
   RawPeer peer = silent.accept();
   connection.interrupt();
   EXPECT_EQ(call.get().code, ErrorCode::kUnavailable);
 }
 
-TEST_F(Tls, BoundsTheHandshakeOfAClient) {
+TEST_F(Tls, ClientHandshakeTimesOut) {
   RawListener silent;
   NodeConnection connection(
       silent.address(),
       {.connect_timeout = milliseconds(100), .tls = {.context = context("operator")}});
   const TlsFailure failure = failure_of(connection);
   EXPECT_EQ(failure.code, ErrorCode::kUnreachable);
-  EXPECT_EQ(failure.message, silent.address().text() + ": no TLS handshake in time");
+  EXPECT_EQ(failure.message, silent.address().text() + ": TLS handshake timed out");
 }
 
-TEST_F(Tls, CutsASlowHandshakeAtTheFrameDeadline) {
+TEST_F(Tls, ServerHandshakeTimesOutAtFrameDeadline) {
   frame_deadline_ = milliseconds(150);
   Server& server = serve("coordinator");
   RawPeer silent(address_of(server));
   RawPeer slow(address_of(server));
   slow.send(std::string("\x16\x03\x01\x02", 4));  // The beginning of a ClientHello.
-  EXPECT_TRUE(silent.closed_within(kAmple));
-  EXPECT_TRUE(slow.closed_within(kAmple));
-  EXPECT_EQ(world_.connections, 0);
+  EXPECT_TRUE(silent.closed_within(kLongTimeout));
+  EXPECT_TRUE(slow.closed_within(kLongTimeout));
+  EXPECT_EQ(service_.connections, 0);
   NodeConnection connection = connection_as("operator");
   EXPECT_EQ(hello(connection, "echo"), "echo");
 }
 
-TEST_F(Tls, AHandshakeHasSomeTimeAndWhoeverIsOneTooManyHearsWhy) {
+TEST_F(Tls, HandshakeHasGracePeriodAndExcessClientGetsAlert) {
   clients_max_ = 1;
   Server& server = serve("coordinator");
   RawPeer shakes_hands(address_of(server));
@@ -175,7 +176,7 @@ TEST_F(Tls, AHandshakeHasSomeTimeAndWhoeverIsOneTooManyHearsWhy) {
   NodeConnection connection = connection_as("operator");
   const TlsFailure failure = failure_of(connection);
   EXPECT_EQ(failure.code, ErrorCode::kUnavailable);
-  EXPECT_THAT(failure.message, HasSubstr("has as many clients as it can serve"));
+  EXPECT_THAT(failure.message, HasSubstr("has reached its connection limit"));
   EXPECT_TRUE(eventually([&] { return failure_of(connection).message == "no failure"; }));
 }
 
@@ -188,7 +189,7 @@ TEST_F(Tls, StopsWithoutWaitingForAHandshake) {
   EXPECT_LT(Socket::Clock::now() - start, std::chrono::seconds(2));
 }
 
-TEST_F(Tls, ServerRefusesAPlainClient) {
+TEST_F(Tls, ServerRejectsPlaintextClient) {
   serve("coordinator");
   const auto say_hello = [](wire::NodeServiceClient& client) {
     wire::HelloResponse response;
@@ -197,24 +198,25 @@ TEST_F(Tls, ServerRefusesAPlainClient) {
   NodeConnection plain(address_of(*server_), {}, say_hello);
   const TlsFailure failure = failure_of(plain);
   EXPECT_EQ(failure.code, ErrorCode::kUnreachable);
-  EXPECT_EQ(failure.message,
-            address_of(*server_).text() + ": wants TLS; give --tls-cert, --tls-key and --tls-ca");
-  EXPECT_EQ(world_.connections, 0);
+  EXPECT_EQ(
+      failure.message,
+      address_of(*server_).text() + ": requires TLS; pass --tls-cert, --tls-key and --tls-ca");
+  EXPECT_EQ(service_.connections, 0);
 }
 
-TEST_F(Tls, PlainServerClosesAtAClientHello) {
-  World world;
-  Server plain(options(), make_handlers(world));
+TEST_F(Tls, PlaintextServerRejectsClientHello) {
+  ServiceState service;
+  Server plain(options(), make_handlers(service));
   plain.start();
   NodeConnection connection(address_of(plain), {.tls = {.context = context("operator")}});
   const TlsFailure failure = failure_of(connection);
   EXPECT_EQ(failure.code, ErrorCode::kUnreachable);
   EXPECT_THAT(failure.message,
-              AllOf(StartsWith(address_of(plain).text()), HasSubstr("leave out --tls-*")));
-  EXPECT_EQ(world.calls, 0);
+              AllOf(StartsWith(address_of(plain).text()), HasSubstr("omit the --tls-* options")));
+  EXPECT_EQ(service.calls, 0);
 }
 
-TEST_F(Tls, ClientNamesWhatSpeaksNoTls) {
+TEST_F(Tls, ClientReportsNonTlsServer) {
   RawListener listener;
   NodeConnection connection(listener.address(), {.tls = {.context = context("operator")}});
   auto call = std::async(std::launch::async, [&] { return failure_of(connection); });
@@ -222,20 +224,20 @@ TEST_F(Tls, ClientNamesWhatSpeaksNoTls) {
   peer.send("SSH-2.0-something else\r\n");
   const TlsFailure failure = call.get();
   EXPECT_EQ(failure.code, ErrorCode::kUnreachable);
-  EXPECT_THAT(failure.message, HasSubstr("speaks no TLS"));
+  EXPECT_THAT(failure.message, HasSubstr("does not use TLS"));
 }
 
-// As one does that stops.
-TEST_F(Tls, AServerThatHangsUpInTheHandshakeIsWorthAnotherTry) {
+// A server that is shutting down behaves like this.
+TEST_F(Tls, DisconnectDuringHandshakeIsRetryable) {
   RawListener listener;
   NodeConnection connection(listener.address(), {.tls = {.context = context("operator")}});
   auto call = std::async(std::launch::async, [&] { hello(connection, "echo"); });
   listener.accept();
-  EXPECT_THROW(call.get(), ClosedAtOnce);
+  EXPECT_THROW(call.get(), ClosedImmediately);
 }
 
-// What a client is told whose certificate the server does not accept.
-TEST_F(Tls, ServerRefusesAnotherCa) {
+// Checks the error that a client reports when the server rejects its certificate.
+TEST_F(Tls, ServerRejectsUnknownCa) {
   serve("coordinator");
   const Certificates others;
   TlsFiles files = others.of("operator");
@@ -248,11 +250,11 @@ TEST_F(Tls, ServerRefusesAnotherCa) {
   const TlsFailure failure = failure_of(connection);
   EXPECT_EQ(failure.code, ErrorCode::kNotAllowed);
   EXPECT_EQ(failure.message,
-            address_of(*server_).text() + ": refuses our certificate: another CA signed it");
-  EXPECT_EQ(world_.connections, 0);
+            address_of(*server_).text() + ": rejected our certificate: unknown CA");
+  EXPECT_EQ(service_.connections, 0);
 }
 
-TEST_F(Tls, ClientRefusesAnotherCa) {
+TEST_F(Tls, ClientRejectsUnknownCa) {
   serve("coordinator");
   const Certificates others;
   NodeConnection connection(
@@ -262,19 +264,20 @@ TEST_F(Tls, ClientRefusesAnotherCa) {
   EXPECT_EQ(failure.code, ErrorCode::kNotAllowed);
   EXPECT_EQ(failure.message,
             address_of(*server_).text() + ": its certificate was not signed by the CA in --tls-ca");
-  EXPECT_EQ(world_.connections, 0);
+  EXPECT_EQ(service_.connections, 0);
 }
 
-TEST_F(Tls, ClientRefusesAnotherHost) {
+TEST_F(Tls, ClientRejectsHostMismatch) {
   certificates_.sign_again("coordinator", "subjectAltName=DNS:elsewhere", 1);
   serve("coordinator");
   NodeConnection connection = connection_as("operator");
   const TlsFailure failure = failure_of(connection);
   EXPECT_EQ(failure.code, ErrorCode::kNotAllowed);
-  EXPECT_EQ(failure.message,
-            address_of(*server_).text() +
-                ": its certificate is not for 127.0.0.1; make one that names this host");
-  EXPECT_EQ(world_.connections, 0);
+  EXPECT_EQ(
+      failure.message,
+      address_of(*server_).text() +
+          ": its certificate is not for 127.0.0.1; issue a certificate that includes this host");
+  EXPECT_EQ(service_.connections, 0);
 }
 
 TEST_F(Tls, ClientChecksNamesAsWellAsAddresses) {
@@ -283,7 +286,7 @@ TEST_F(Tls, ClientChecksNamesAsWellAsAddresses) {
   EXPECT_EQ(hello(right, "echo"), "echo");
 }
 
-TEST_F(Tls, ClientRefusesAUserThatPlaysTheServer) {
+TEST_F(Tls, ClientRejectsServerWithUserCertificate) {
   certificates_.sign_again(
       "viewer", "subjectAltName=IP:127.0.0.1\\nextendedKeyUsage=clientAuth", 1);
   serve("viewer", TlsRole::kClient);
@@ -293,16 +296,17 @@ TEST_F(Tls, ClientRefusesAUserThatPlaysTheServer) {
   EXPECT_THAT(failure.message, HasSubstr("its certificate is not for servers"));
 }
 
-TEST_F(Tls, ClientKnowsAServerWithItsOwnCertificateForAnotherKind) {
+TEST_F(Tls, ClientDetectsServerWithItsOwnCertificate) {
   serve("coordinator");
   const auto names = std::make_shared<AllowedNames>(AllowedNames{{"node"}, "--tls-nodes"});
   NodeConnection connection(address_of(*server_),
                             {.tls = {.context = context("coordinator"), .names = names}});
   EXPECT_EQ(failure_of(connection).code, ErrorCode::kNotAllowed);
-  EXPECT_THROW(connection.call(std::chrono::seconds(10), [](auto& /*client*/) {}), OtherServer);
+  EXPECT_THROW(connection.call(std::chrono::seconds(10), [](auto& /*client*/) {}),
+               UnexpectedServer);
 }
 
-TEST_F(Tls, ClientRefusesANameThatIsNotAllowed) {
+TEST_F(Tls, ClientEnforcesNameAllowlist) {
   serve("node");
   const auto names = std::make_shared<AllowedNames>(AllowedNames{{"other"}, "--tls-nodes"});
   NodeConnection connection(address_of(*server_),
@@ -311,37 +315,37 @@ TEST_F(Tls, ClientRefusesANameThatIsNotAllowed) {
   EXPECT_EQ(failure.code, ErrorCode::kNotAllowed);
   EXPECT_EQ(failure.message,
             address_of(*server_).text() +
-                ": its certificate is that of 'node', whom --tls-nodes does not name");
-  EXPECT_EQ(world_.calls, 0);
+                ": its certificate was issued to 'node', which --tls-nodes does not list");
+  EXPECT_EQ(service_.calls, 0);
 }
 
-// A peer that speaks TLS by OpenSSL alone, for what our own client would never do.
+// A raw OpenSSL client, for configurations that gradmill's own client does not allow.
 class TlsPeer {
  public:
   using Setup = std::function<void(SSL_CTX*)>;
 
   TlsPeer(const Address& address, const Setup& setup)
       : context_(SSL_CTX_new(TLS_client_method()), &SSL_CTX_free),
-        fd_(connect_to(address, {address.host}, kAmple, nullptr)) {
-    SSL_CTX_set_security_level(context_.get(), 0);  // Else OpenSSL itself refuses old versions.
+        fd_(connect_to(address, {address.host}, kLongTimeout, nullptr)) {
+    SSL_CTX_set_security_level(context_.get(), 0);  // Lets OpenSSL offer obsolete versions.
     setup(context_.get());
     ssl_.reset(SSL_new(context_.get()));
     SSL_set_fd(ssl_.get(), fd_.get());
     SSL_set_connect_state(ssl_.get());
   }
 
-  /// Says hello; whether anything but a refusal comes back.
+  /// Sends a hello request and returns whether the server responds to it.
   bool is_served() {
-    const std::string call = hello_call("echo");
-    std::string answer(1, '\0');
-    const auto end = Socket::Clock::now() + kAmple;
+    const std::string call = hello_request("echo");
+    std::string response(1, '\0');
+    const auto end = Socket::Clock::now() + kLongTimeout;
     int result = 0;
     while ((result = SSL_write(ssl_.get(), call.data(), static_cast<int>(call.size()))) <= 0) {
       if (!wait(result) || Socket::Clock::now() > end) {
         return false;
       }
     }
-    while ((result = SSL_read(ssl_.get(), answer.data(), 1)) <= 0) {
+    while ((result = SSL_read(ssl_.get(), response.data(), 1)) <= 0) {
       if (!wait(result) || Socket::Clock::now() > end) {
         return false;
       }
@@ -380,12 +384,12 @@ TEST_F(Tls, ServesTls12AndLaterOnly) {
   };
   EXPECT_FALSE(served(TLS1_VERSION));
   EXPECT_FALSE(served(TLS1_1_VERSION));
-  EXPECT_EQ(world_.connections, 0);
+  EXPECT_EQ(service_.connections, 0);
   EXPECT_TRUE(served(TLS1_2_VERSION));
   EXPECT_TRUE(served(TLS1_3_VERSION));
 }
 
-TEST_F(Tls, ServerRefusesClientsWithoutAGoodCertificate) {
+TEST_F(Tls, ServerRejectsInvalidClientCertificates) {
   serve("coordinator");
   certificates_.add_user("alice");
   const auto is_served_with = [&](const TlsFiles& files) {
@@ -393,7 +397,7 @@ TEST_F(Tls, ServerRefusesClientsWithoutAGoodCertificate) {
     return peer.is_served();
   };
   EXPECT_TRUE(is_served_with(certificates_.of("alice")));
-  const int before = world_.connections;
+  const int before = service_.connections;
 
   TlsPeer nobody(address_of(*server_), [](SSL_CTX*) {});
   EXPECT_FALSE(nobody.is_served());
@@ -403,13 +407,13 @@ TEST_F(Tls, ServerRefusesClientsWithoutAGoodCertificate) {
   EXPECT_FALSE(is_served_with(certificates_.of("alice"))) << "no certificate for clients";
   certificates_.sign_by_itself("alice");
   EXPECT_FALSE(is_served_with(certificates_.of("alice"))) << "self-signed";
-  EXPECT_EQ(world_.connections, before);
+  EXPECT_EQ(service_.connections, before);
 }
 
-// Names come with the connection that a handler is made for.
+// Records the authenticated name of each connection's client.
 class NamingHandlers final : public apache::thrift::TProcessorFactory {
  public:
-  explicit NamingHandlers(World& world) : handlers_(make_handlers(world)) {}
+  explicit NamingHandlers(ServiceState& service) : handlers_(make_handlers(service)) {}
   std::shared_ptr<apache::thrift::TProcessor> getProcessor(
       const apache::thrift::TConnectionInfo& connection) override {
     names.push_back(peer_of(connection).value_or(PeerIdentity{"nobody"}).name);
@@ -421,8 +425,8 @@ class NamingHandlers final : public apache::thrift::TProcessorFactory {
   std::shared_ptr<apache::thrift::TProcessorFactory> handlers_;
 };
 
-TEST_F(Tls, TellsHandlersWhoCalls) {
-  const auto handlers = std::make_shared<NamingHandlers>(world_);
+TEST_F(Tls, HandlersReceivePeerIdentity) {
+  const auto handlers = std::make_shared<NamingHandlers>(service_);
   ServerOptions secure = options();
   secure.tls = context("coordinator", TlsRole::kServer);
   Server server(secure, handlers);
@@ -434,7 +438,7 @@ TEST_F(Tls, TellsHandlersWhoCalls) {
   EXPECT_THAT(handlers->names, testing::ElementsAre("operator", "viewer"));
 }
 
-TEST_F(Tls, ReloadsForNewConnectionsAndKeepsTheOld) {
+TEST_F(Tls, ReloadAffectsOnlyNewConnections) {
   serve("coordinator");
   NodeConnection old = connection_as("operator");
   hello(old, "echo");
@@ -449,10 +453,10 @@ TEST_F(Tls, ReloadsForNewConnectionsAndKeepsTheOld) {
   certificates_.sign_again("coordinator", kLoopbackServer, 1);
   server_tls_->reload();
   EXPECT_EQ(hello(late, "echo"), "echo");
-  EXPECT_EQ(world_.connections, 2);
+  EXPECT_EQ(service_.connections, 2);
 }
 
-TEST_F(Tls, AFailedReloadChangesNothing) {
+TEST_F(Tls, FailedReloadKeepsPreviousCredentials) {
   serve("coordinator");
   std::ofstream(certificates_.path("coordinator.crt")) << "no certificate";
   server_tls_->reload();

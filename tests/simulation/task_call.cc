@@ -132,7 +132,7 @@ void TaskCall::finish(const Answer& answer) {
     end({.kind = TaskEnd::Kind::kFailed,
          .result = {},
          .reason = LossReason::kInvalidResult,
-         .fault = "sent a delta that is not the one it announced"});
+         .fault = "sent a delta that does not match its checksum"});
     return;
   }
   TaskEnd done;

@@ -63,8 +63,8 @@ TEST(BadInput, ClientOptionsAndArguments) {
     words.insert(words.end(), more.begin(), more.end());
     return words;
   };
-  expect_refused("client", {}, "<coordinator_ip> is missing");
-  expect_refused("client", {good.begin(), good.end() - 1}, "<eta> is missing");
+  expect_refused("client", {}, "<coordinator_ip> is required");
+  expect_refused("client", {good.begin(), good.end() - 1}, "<eta> is required");
   expect_refused("client", with({"more"}), "more");
   expect_refused("client", with({"--what"}), "--what");
   expect_refused("client", with({"--precision", "half"}), "--precision: 'half'");
@@ -77,13 +77,13 @@ TEST(BadInput, ClientOptionsAndArguments) {
   expect_refused("client", with({"--min-loss-change", "nan"}), "--min-loss-change: 'nan'");
   expect_refused("client", with({"--classes", "0"}), "--classes: '0'");
   expect_refused(
-      "client", with({"--classes", "20"}), "the label '20' is no number below --classes 20");
+      "client", with({"--classes", "20"}), "the label '20' is not an integer below --classes 20");
   expect_refused("client", with({"--format", "xml"}), "--format: 'xml'");
   expect_refused("client", with({"--output", "/nonexistent/m"}), "/nonexistent/m");
   expect_refused(
-      "client", with({"--output", "m.pt"}), "--output: m.pt: a model's file ends in .saf");
+      "client", with({"--output", "m.pt"}), "--output: m.pt: a model file must end in .saf");
   expect_refused("client", with({"--init-from", "m.pt"}), "m.pt: cannot be read");
-  expect_refused("client", with({"--init-from", "m.onnx"}), "m.onnx: ONNX is only written");
+  expect_refused("client", with({"--init-from", "m.onnx"}), "m.onnx: ONNX is export-only");
   expect_refused("client", with({"--timing", "/nonexistent/t"}), "/nonexistent/t");
   expect_refused("client", with({"--init-from", "/nonexistent/m.npz"}), "/nonexistent/m.npz");
 }
@@ -105,15 +105,16 @@ TEST(BadInput, ClientRecipes) {
   expect_refused("client", with_sgd({"--label-smoothing", "1"}), "--label-smoothing: '1'");
   expect_refused("client", with_sgd({"--weight-decay", "-1"}), "--weight-decay: '-1'");
   expect_refused(
-      "client", with_sgd({"--momentum", "0.9"}), "--momentum does not go with --optimizer sgd");
+      "client", with_sgd({"--momentum", "0.9"}), "--momentum cannot be used with --optimizer sgd");
   expect_refused("client",
                  with_sgd({"--min-loss-change", "0"}),
-                 "--min-loss-change does not go with --optimizer sgd");
-  expect_refused(
-      "client", with("24", {"--batch-size", "16"}), "--batch-size does not go with --optimizer gd");
+                 "--min-loss-change cannot be used with --optimizer sgd");
+  expect_refused("client",
+                 with("24", {"--batch-size", "16"}),
+                 "--batch-size cannot be used with --optimizer gd");
   expect_refused("client",
                  with("24", {"--server-momentum", "0.9"}),
-                 "--server-momentum does not go with --server-optimizer average");
+                 "--server-momentum cannot be used with --server-optimizer average");
   std::string deep = "1";
   for (int layer = 1; layer < 64; ++layer) {
     deep += ",1";
@@ -121,7 +122,8 @@ TEST(BadInput, ClientRecipes) {
   expect_refused("client", with(deep, {}), "<h>: '1,1,");
   expect_refused("client", with("24,65537", {}), "<h>: '24,65537'");
   expect_refused("client", with("65536,65536", {}), "more than 100000000 parameters");
-  expect_refused("client", with("8,8", {"--activation", "ml-py"}), "ml-py is for one hidden layer");
+  expect_refused(
+      "client", with("8,8", {"--activation", "ml-py"}), "ml-py requires exactly one hidden layer");
 }
 
 TEST(BadInput, CoordinatorUnreachable) {
@@ -193,12 +195,12 @@ TEST(BadInput, AnOutputThatCannotBeWrittenIsNoSuccess) {
   Process full({"/bin/sh", "-c", "exec \"$0\" --help > /dev/full", client});
   EXPECT_EQ(full.wait(seconds(10)), 1);
   EXPECT_EQ(full.err(),
-            "client: the output could not be written: nobody reads it, or its disk is full\n");
+            "gradmill: the output could not be written: the pipe is closed or the disk is full\n");
 }
 
 TEST(BadInput, ServerArguments) {
-  expect_refused("compute_node", {}, "<port> is missing");
-  expect_refused("compute_node", {"0"}, "<load_probability> is missing");
+  expect_refused("compute_node", {}, "<port> is required");
+  expect_refused("compute_node", {"0"}, "<load_probability> is required");
   for (const char* const value : {"abc", "-0.1", "1.1", "nan", "inf", "1e99", ""}) {
     expect_refused("compute_node", {"0", value}, "<load_probability>");
   }
@@ -216,7 +218,7 @@ TEST(BadInput, ServerArguments) {
   expect_refused("compute_node", {"0", "0", "--log-format", "xml"}, "--log-format: 'xml'");
   expect_refused("compute_node", {"0", "0", "--join", "a:1,a:b"}, "--join: 'a:b'");
   expect_refused("compute_node", {"0", "0", "--join", "a:1,a:1"}, "--join: 'a:1'");
-  expect_refused("compute_node", {"0", "0", "--advertise", "h"}, "without --join");
+  expect_refused("compute_node", {"0", "0", "--advertise", "h"}, "requires --join");
   expect_refused("compute_node", {"0", "0", "--join", "a:1", "--host", "0.0.0.0"}, "--advertise");
   expect_refused("compute_node", {"0", "0", "--host", "no.such.host.invalid"}, "no.such.host");
   expect_refused("coordinator", {"0", "fastest"}, "'fastest'");
@@ -228,7 +230,7 @@ TEST(BadInput, KernelsThatDoNotRunHere) {
       with({"/usr/bin/env", "GRADMILL_KERNEL=abacus"}, command("compute_node", {"0", "0"})));
   EXPECT_EQ(node.wait(seconds(10)), 2);
   const std::string line =
-      "compute_node: GRADMILL_KERNEL: this machine cannot run 'abacus'; it runs: ";
+      "compute_node: GRADMILL_KERNEL: this machine cannot run 'abacus'; supported kernels: ";
   EXPECT_EQ(node.err().rfind(line, 0), 0U) << node.err();
   EXPECT_GT(node.err().size(), line.size() + 1);
 }
@@ -258,7 +260,7 @@ TEST(BadInput, NodeLists) {
   folder.write("many.txt", many);
   expect_refused("coordinator",
                  {"0", "1", "--nodes", "many.txt"},
-                 "many.txt: names 10001 nodes; a coordinator has at most 4096",
+                 "many.txt: lists 10001 nodes; the limit is 4096",
                  folder.path());
 }
 
@@ -272,10 +274,11 @@ TEST(BadInput, DataFolders) {
     expect_refused("client", client_words(2, folder.path()), culprit);
   };
   expect_refused("client", client_words(2, "/nonexistent"), "/nonexistent");
-  refused({}, "has no file that ends with .csv");
+  refused({}, "contains no table files; expected .csv");
   refused({{"train_1.txt", "1,2,0\n"}}, "at least 4 are needed");
-  refused({{"validate_1.txt", "1,2,0\n"}}, "has validation files alone");
+  refused({{"validate_1.txt", "1,2,0\n"}}, "contains only validation files");
   const std::pair<std::string, std::string> validate = {"validate_1.txt", "1,2,0\n"};
+  refused({{"train_1.txt", "1,2,0\n5,1,0\n3,7,0\n2,2,0\n"}, validate}, "--label");  // One class.
   refused({{"train_1.txt", ""}, validate}, "train_1.txt");
   refused({{"train_1.txt", "1,2,0\n1,0\n"}, validate}, "line 2 has 2");
   refused({{"train_1.txt", "1,1e39,0\n"}, validate}, "column '2' has '1e+39' in row 1");

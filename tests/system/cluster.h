@@ -32,7 +32,7 @@ class Folder {
 /// The rows that validate letter recognition.
 inline const std::string kValidation = std::string(GRADMILL_LETTERS) + "/validate_letters.txt";
 /// What a coordinator logs of a job that it found in its state folder.
-inline constexpr const char* kTakenUp = "goes on after round ";
+inline constexpr const char* kTakenUp = "resuming after round ";
 
 /// The content of a file; empty if there is none.
 [[nodiscard]] std::string bytes_in(const std::string& path);

@@ -1,21 +1,21 @@
 #!/usr/bin/env bash
-# Completes command lines as bash does, with a coordinator, without one, and with one that hangs.
+# Tests bash completion without a coordinator, with a running one, and with an unresponsive one.
 # usage: tests/system/completion.sh SOURCE_DIR BUILD_DIR
 set -euo pipefail
 source "$1/completions/gradmill.bash"
 export PATH=$2/bin:$PATH
 unset GRADMILL_COORDINATOR
-folder=$(mktemp -d)
+directory=$(mktemp -d)
 coordinator=
 stop() {
   [ -z "$coordinator" ] || { kill -KILL "$coordinator" && wait "$coordinator"; } 2>/dev/null || true
-  rm -rf "$folder"
+  rm -rf "$directory"
 }
 trap stop EXIT
 
 compopt() { [ "$*" = "-o default" ] && files=yes; }
 
-# Fails unless the line $1, whose words bash splits into those after $3, gets $2 at its end.
+# Checks that completing the line $1 yields $2. The other arguments are the words as bash splits them.
 expect() {
   local line=$1 wanted=$2
   shift 2
@@ -25,8 +25,8 @@ expect() {
   [ "$got" = "$wanted" ] || { echo "'$line' gives '$got' instead of '$wanted'" >&2; return 1; }
 }
 
-# As expect, for names that the coordinator tells. The client gives it half a second, which a busy
-# machine may miss; then one presses the key again.
+# Like expect, for names that come from the coordinator. Retries, because a busy machine may miss the
+# client's timeout of half a second.
 expect_of_coordinator() {
   local deadline=$((SECONDS + 20))
   until expect "$@"; do
@@ -51,16 +51,18 @@ expect 'compute_node 9001 0 --log-format ' 'text json' compute_node 9001 0 --log
 expect 'client job show --coordinator 127.0.0.1:1 ' latest \
   client job show --coordinator 127.0.0.1 : 1 ''
 expect 'gradmill jo' job gradmill jo
+expect 'gradmill he' help gradmill he
+expect 'gradmill help job sh' show gradmill help job sh
 for name in gradmill client; do
   [ "$(complete -p $name)" = "complete -F _gradmill $name" ]
 done
 
-printf '127.0.0.1,1\n' >"$folder/nodes"
-"$2/bin/coordinator" 0 1 --state-dir "$folder/state" --nodes "$folder/nodes" 2>"$folder/log" &
+printf '127.0.0.1,1\n' >"$directory/nodes"
+"$2/bin/coordinator" 0 1 --state-dir "$directory/state" --nodes "$directory/nodes" 2>"$directory/log" &
 coordinator=$!
 # The log is not there until the new process has run.
-until listening=$(grep -sm1 'listening on' "$folder/log"); do
-  kill -0 "$coordinator" 2>/dev/null || { cat "$folder/log" >&2; exit 1; }
+until listening=$(grep -sm1 'listening on' "$directory/log"); do
+  kill -0 "$coordinator" 2>/dev/null || { cat "$directory/log" >&2; exit 1; }
   read -rt 0.02 <> <(:) || true
 done
 export GRADMILL_COORDINATOR=${listening##* }
@@ -69,7 +71,7 @@ expect_of_coordinator 'client job show ' 'latest job-1' client job show ''
 expect_of_coordinator 'client node leave ' 127.0.0.1:1 client node leave ''
 expect_of_coordinator 'client node leave 127.0.0.1:' 1 client node leave 127.0.0.1 :
 
-# It accepts connections, and nobody answers. A busy machine may delay one try, but not three.
+# A stopped coordinator accepts connections but never responds. Allow three tries on a busy machine.
 kill -STOP "$coordinator"
 until [ "$(ps -o state= -p "$coordinator")" = T ]; do
   kill -0 "$coordinator"

@@ -77,8 +77,7 @@ TEST(PoisonShard, ThatEndsItsNodesFailsTheJobByItsName) {
     }
   }
   EXPECT_EQ(client.wait(seconds(10)), 1) << client.err();
-  EXPECT_THAT(client.err(),
-              HasSubstr("shard 1 of round 1 ended 4 processes that had begun it, on 2 nodes"));
+  EXPECT_THAT(client.err(), HasSubstr("shard 1 of round 1 crashed 4 processes on 2 nodes"));
   EXPECT_EQ(cluster.ask({"job", "show", "job"}).at("state"), "failed");
   EXPECT_EQ(hash_of(cluster.train(short_job())).size(), 64U) << "other jobs are served";
 }

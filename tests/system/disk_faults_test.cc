@@ -36,7 +36,7 @@ class DiskFaults : public testing::TestWithParam<const char*> {
         struck_at(cluster_, GetParam() + (":" + std::to_string(call) + ":" + std::to_string(EIO))));
     if (announced_port(cluster_.coordinator()) == 0) {
       EXPECT_EQ(cluster_.coordinator().wait(seconds(10)), 2) << cluster_.coordinator().err();
-      EXPECT_NE(cluster_.coordinator().err().find("state folder"), std::string::npos)
+      EXPECT_NE(cluster_.coordinator().err().find("state directory"), std::string::npos)
           << cluster_.coordinator().err();
       struck_at_start_ = true;
       cluster_.restart_coordinator();
@@ -48,7 +48,7 @@ class DiskFaults : public testing::TestWithParam<const char*> {
     const Ended first = cluster_.client({"job", "delete", "job"});
     if (first.code != 0) {
       EXPECT_EQ(first.code, 1) << first.err;
-      EXPECT_NE(first.err.find("the state folder"), std::string::npos) << first.err;
+      EXPECT_NE(first.err.find("the state directory"), std::string::npos) << first.err;
       const Ended second = cluster_.client({"job", "delete", "job"});
       EXPECT_EQ(second.code, 0) << second.err << cluster_.coordinator().err();
     }

@@ -17,7 +17,7 @@ using std::chrono::milliseconds;
 using std::chrono::seconds;
 using Clock = std::chrono::steady_clock;
 
-constexpr const char* kTakenUp = "goes on after round ";
+constexpr const char* kTakenUp = "resuming after round ";
 
 /// The round that the coordinator went on from, or nothing.
 std::optional<int> taken_up_from(Process& coordinator) {

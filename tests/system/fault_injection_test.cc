@@ -31,7 +31,7 @@ class FaultInjection : public testing::Test {
     return options;
   }
 
-  /// Faults of the process in `client fault list`.
+  /// Faults of the process in `gradmill fault list`.
   static json faults_of(const Cluster& cluster, const std::string& server) {
     for (const json& one : cluster.ask({"fault", "list"})) {
       if (one.at("server") == server) {
@@ -144,7 +144,7 @@ TEST_F(FaultInjection, OfTheCoordinatorStrikesCallsOfClients) {
 void expect_refused(const Ended& ended, int code, const std::string& culprit) {
   EXPECT_EQ(ended.code, code) << ended.err;
   EXPECT_EQ(ended.out, "");
-  EXPECT_EQ(ended.err.rfind("client: ", 0), 0U) << ended.err;
+  EXPECT_EQ(ended.err.rfind("gradmill: ", 0), 0U) << ended.err;
   EXPECT_NE(ended.err.find(culprit), std::string::npos) << ended.err;
   EXPECT_EQ(std::count(ended.err.begin(), ended.err.end(), '\n'), 1) << ended.err;
 }
@@ -161,12 +161,12 @@ TEST(FaultRefusal, WithoutTheOptionAndOfWhatIsUnknown) {
       cluster.client({"fault", "set", "coordinator", "mid"}), 5, "the coordinator" + without);
   expect_refused(cluster.client({"fault", "set", "127.0.0.1:1", "mid"}),
                  6,
-                 "there is no node 127.0.0.1:1; see client node list");
+                 "no such node 127.0.0.1:1; see gradmill node list");
   expect_refused(cluster.client({"fault", "set", node, "worst"}), 2, "'worst'");
   expect_refused(cluster.client({"fault", "set", node, "--explode", "1"}), 2, "--explode");
   expect_refused(cluster.client({"fault", "set", node, "--corrupt", "1.1"}), 2, "--corrupt: '1.1'");
   expect_refused(cluster.client({"fault", "set", "coordinator", "--slow", "2"}), 2, "--slow");
-  expect_refused(cluster.client({"fault", "set", node}), 2, "no fault is given");
+  expect_refused(cluster.client({"fault", "set", node}), 2, "no fault specified");
   EXPECT_EQ(cluster.ask({"fault", "list"}).size(), 2U);
 }
 

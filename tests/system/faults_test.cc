@@ -228,7 +228,7 @@ TEST(SecondSigterm, EndsANodeAtOnce) {
   ASSERT_TRUE(eventually([&] { return cluster.standing(0).value("running", 0) > 0; }));
   Process& node = cluster.node(0);
   node.signal(SIGTERM);
-  ASSERT_TRUE(node.says("once more to leave at once", seconds(10))) << node.err();
+  ASSERT_TRUE(node.says("send the signal again to exit immediately", seconds(10))) << node.err();
   node.signal(SIGTERM);
   EXPECT_EQ(node.wait(seconds(5)), 128 + SIGTERM) << node.err();
 }

@@ -175,7 +175,7 @@ TEST(JobVerbs, AnIdIsOfOneSpecification) {
   other[1] = "3";
   const Ended refused = cluster.train(with(other, {"--id", "one"}));
   EXPECT_EQ(refused.code, 2);
-  EXPECT_NE(refused.err.find("another specification"), std::string::npos) << refused.err;
+  EXPECT_NE(refused.err.find("a different specification"), std::string::npos) << refused.err;
 }
 
 void expect_json_lines(const std::string& log, const std::set<std::string>& expected) {

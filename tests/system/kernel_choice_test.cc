@@ -53,7 +53,7 @@ TEST(EigenKernel, GivesNodesOfAnotherKernelNoTask) {
   const Cluster cluster(options);
   const Ended result = cluster.train(short_job());
   EXPECT_EQ(result.code, 1);
-  EXPECT_NE(result.err.find("its kernel 'lanes64-2' may give other bits than 'eigen-3."),
+  EXPECT_NE(result.err.find("its kernel 'lanes64-2' may not be bit-identical to 'eigen-3."),
             std::string::npos)
       << result.err;
   EXPECT_EQ(cluster.stats(0).at("tasks"), 0);
@@ -65,7 +65,8 @@ TEST(EigenKernel, StateFolderIsRefusedByAStartWithAnotherKernel) {
   cluster.kill_coordinator();
   const Ended start = run("coordinator", {"0", "random", "--state-dir", cluster.state_folder()});
   EXPECT_EQ(start.code, 2);
-  EXPECT_NE(start.err.find("was begun with --kernel eigen, and this start has gradmill"),
+  EXPECT_NE(start.err.find(
+                "was created with --kernel eigen, but the coordinator was started with gradmill"),
             std::string::npos)
       << start.err;
   EXPECT_EQ(std::count(start.err.begin(), start.err.end(), '\n'), 1) << start.err;

@@ -11,6 +11,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "base/processors.h"
 #include "system/cluster.h"
 #include "system/raw_peer.h"
 
@@ -83,7 +84,7 @@ TEST(Limits, DescriptorsComeBack) {
       peers.emplace_back(cluster.node_port(0));
       EXPECT_TRUE(answers_hello(peers[peers.size() - 2])) << i;
     }
-    EXPECT_TRUE(cluster.coordinator().says("fewer connections at a time than", seconds(0)));
+    EXPECT_TRUE(cluster.coordinator().says("too few file descriptors for", seconds(0)));
     // 64 or half of them are not for connections; some of those are in use.
     constexpr int kMost = kDescriptors - std::min(64, kDescriptors / 2) + 8;
     EXPECT_LE(usage_of(cluster.coordinator().pid()).descriptors, kMost);
@@ -150,34 +151,38 @@ TEST_F(FewThreads, EndAServerThatNeedsMoreInOneLineAtItsStart) {
   Process node(with(words, {"0", "0", "--threads", "16"}));
   EXPECT_EQ(node.wait(seconds(20)), 1);
   EXPECT_EQ(node.err(),
-            "compute_node: cannot start its threads: Resource temporarily unavailable\n");
+            "compute_node: cannot start worker threads: Resource temporarily unavailable\n");
   words[2] = with_threads(4);
   words.back() = std::string(GRADMILL_BIN) + "/coordinator";
   const Folder state;
   Process coordinator(with(words, {"0", "random", "--state-dir", state.path("state")}));
   EXPECT_EQ(coordinator.wait(seconds(20)), 1);
-  EXPECT_EQ(coordinator.err(),
-            "coordinator: cannot start its threads: the limit of threads or processes is "
-            "reached\n");
+  EXPECT_EQ(
+      coordinator.err(),
+      "coordinator: cannot start threads: the thread or process limit is reached; see ulimit -u\n");
 }
 
-TEST(Limits, ThreadsOfATaskTakeNoSlotsAway) {
-  const auto slots_with = [](const std::string& threads) {
+TEST(Limits, SlotsTimesThreadsDefaultToTheCoreCount) {
+  const auto slots_with = [](const std::string& variable, const std::vector<std::string>& more) {
     Cluster::Options options;
     options.load = {};
     Cluster cluster(options);
     // Not by command(), which gives each node one slot.
-    const Process node({std::string(GRADMILL_BIN) + "/compute_node",
-                        "0",
-                        "0",
-                        "--threads",
-                        threads,
-                        "--join",
-                        "127.0.0.1:" + std::to_string(cluster.port())});
+    const Process node(with({"/usr/bin/env",
+                             "OMP_NUM_THREADS=" + variable,
+                             std::string(GRADMILL_BIN) + "/compute_node",
+                             "0",
+                             "0",
+                             "--join",
+                             "127.0.0.1:" + std::to_string(cluster.port())},
+                            more));
     EXPECT_TRUE(cluster.coordinator().says("node_alive", seconds(20)));
     return cluster.ask({"node", "list"}).at(0).at("slots").get<int>();
   };
-  EXPECT_EQ(slots_with("2"), slots_with("1"));
+  const int cores = usable_processors();
+  EXPECT_EQ(slots_with("1", {"--threads", "2"}), std::clamp(cores / 2, 1, 64));
+  EXPECT_EQ(slots_with("2", {}), std::clamp(cores / 2, 1, 64));
+  EXPECT_EQ(slots_with("2", {"--threads", "1"}), std::min(cores, 64));
 }
 
 #ifndef __SANITIZE_ADDRESS__  // Which needs address space without limit.
@@ -305,7 +310,7 @@ TEST(Limits, JobsThatDoNotFitAreRefusedInOneLine) {
   const Ended refused = cluster.train(short_job());
   EXPECT_EQ(refused.code, 2);
   EXPECT_THAT(refused.err,
-              testing::ContainsRegex("have [0-9]+ bytes; .* at most 10000 \\(its --cache-bytes"));
+              testing::ContainsRegex("need [0-9]+ bytes; .* limit is 10000 \\(its --cache-bytes"));
 }
 
 TEST(Limits, AJobOfLowPriorityMakesRoomForAModelThatIsImported) {
@@ -332,10 +337,10 @@ TEST(Limits, AJobOfLowPriorityMakesRoomForAModelThatIsImported) {
   const Ended imported =
       cluster.client({"model", "import", model, "--model=m", "--reconnect-timeout=20s"});
   EXPECT_EQ(imported.code, 0) << imported.err;
-  EXPECT_TRUE(cluster.coordinator().says("makes room in memory", seconds(20)));
+  EXPECT_TRUE(cluster.coordinator().says("evicted from memory", seconds(20)));
   EXPECT_THAT(cluster.client({"job", "show", "low"}).out,
               testing::AllOf(testing::HasSubstr("low"),
-                             testing::Not(testing::HasSubstr("being submitted"))));
+                             testing::Not(testing::HasSubstr("newly submitted"))));
 }
 
 TEST(Limits, JobsBeyondTheLimitAreRefusedUntilOneEnds) {

@@ -1,12 +1,12 @@
 #!/usr/bin/env bash
-# Fails unless the man pages are well-formed and tell every command, option and exit code, and
-# docs/options.md is what the programs say.
+# Checks that the man pages are well-formed and cover every command, option and exit code, and that
+# docs/reference/options.md is up to date.
 # usage: tests/system/man_pages.sh SOURCE_DIR BUILD_DIR
 set -euo pipefail
 failed=0
 fail() { echo "$*" >&2; failed=1; }
 
-# What the helps name, and no option is left out of its command's section.
+# Checks that the text $1 documents every argument in the --help of the command that follows.
 expect_all() {
   local page=$1 option
   shift
@@ -21,22 +21,24 @@ for program in client coordinator compute_node; do
 done
 
 page=$(mandoc -T ascii -O width=200 "$2/man/client.1" | sed -E 's/.\x08//g')
-general=$(sed -n '/^OPTIONS OF ALL/,/^COMMANDS/p' <<<"$page")
+general=$(sed -n '/^COMMON OPTIONS/,/^COMMANDS/p' <<<"$page")
 for noun in $("$2/bin/client" --complete= | tail -n +2); do
   for verb in $("$2/bin/client" --complete= "$noun" | tail -n +2); do
     case $noun:$verb in
-      gc:* | predict:* | up:* | job:gc | job:submit) continue ;;
+      gc:* | help:* | predict:* | up:* | job:gc | job:submit) continue ;;
     esac
-    section=$(sed -n "/^   client $noun $verb/,/^   client/p" <<<"$page")
+    section=$(sed -n "/^   gradmill $noun $verb/,/^   gradmill/p" <<<"$page")
     [ -n "$section" ] || fail "the page of client lacks $noun $verb"
     expect_all "$section$general" "$2/bin/client" "$noun" "$verb"
   done
 done
-expect_all "$(sed -n '/^   client up/,/^[A-Z]/p' <<<"$page")$general" "$2/bin/client" up
+for command in train predict up describe gc; do
+  expect_all "$(sed -n "/^   gradmill $command/,/^   gradmill/p" <<<"$page")$general" "$2/bin/client" $command
+done
 for code in $(sed -nE 's/^  k[A-Za-z]+ = ([0-9]+),.*/\1/p' "$1/src/program/exit_code.h"); do
   sed -n '/^EXIT STATUS/,/^ENVIRONMENT/p' <<<"$page" | grep -qE "^ +$code +[a-z]" ||
     fail "the page of client lacks exit code $code"
 done
-diff "$1/docs/options.md" <("$1/docs/options.sh" "$2/bin") ||
-  fail "docs/options.md is not what the programs say; see docs/options.sh"
+diff "$1/docs/reference/options.md" <("$1/docs/options.sh" "$2/bin") ||
+  fail "docs/reference/options.md is out of date; regenerate it with docs/options.sh"
 exit $failed

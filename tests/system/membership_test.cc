@@ -192,14 +192,13 @@ TEST(NodeJoin, RefusesWhatIsNoNode) {
   const ReservedPort silent;
   const std::string nobody = "127.0.0.1:" + std::to_string(silent.number());
   const std::string itself = "127.0.0.1:" + std::to_string(cluster.port());
-  for (const auto& [address, why] :
-       {std::pair(nobody, "connection refused; start the node first"),
-        std::pair(
-            itself,
-            "is a coordinator, not a compute node; give HOST:PORT of a compute node that runs")}) {
+  for (const auto& [address, why] : {std::pair(nobody, "connection refused; start the node first"),
+                                     std::pair(itself,
+                                               "is a coordinator, not a compute node; specify the "
+                                               "HOST:PORT of a running compute node")}) {
     const Ended join = cluster.client({"node", "join", address});
     EXPECT_EQ(join.code, 2);
-    EXPECT_EQ(join.err, "client: " + address + ": " + why + '\n');
+    EXPECT_EQ(join.err, "gradmill: " + address + ": " + why + '\n');
   }
   EXPECT_EQ(cluster.ask({"node", "list"}).size(), 2U);
 }
@@ -239,8 +238,9 @@ TEST(NodeJoin, OfANodeByAnotherNameMakesNoSecondOne) {
   const std::string name = "localhost:" + std::to_string(cluster.node_port(0));
   const json joined = cluster.ask({"node", "join", name});
   EXPECT_EQ(joined.at("state"), "left");
-  EXPECT_EQ(joined.at("trouble"),
-            "is " + cluster.node_address(0) + " by another name, and gets its tasks by that one");
+  EXPECT_EQ(
+      joined.at("trouble"),
+      "is the same node as " + cluster.node_address(0) + " and receives its tasks at that address");
   const Ended result = cluster.train(short_job());
   EXPECT_EQ(json::parse(result.out).at("nodes").size(), 1U) << result.out;
   EXPECT_NE(cluster.coordinator().err().find("warning node_named_twice node=" + name),

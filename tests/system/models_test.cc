@@ -82,7 +82,7 @@ TEST_F(Models, ABetterVersionIsPromotedAndRolledBack) {
   const int left = second_is_better ? 1 : 2;
   EXPECT_EQ(cluster_.ask({"model", "show", "letters"}).at("version"), left);
   EXPECT_EQ(cluster_.ask({"model", "promote", better, "--alias", "canary"}).at("changed"), true);
-  expect_refused({"model", "delete", better}, 2, "is its canary");
+  expect_refused({"model", "delete", better}, 2, "has the alias canary");
 }
 
 TEST_F(Models, ExportAndImportKeepEveryBit) {
@@ -120,7 +120,7 @@ TEST_F(Models, OutliveTheirJobAndAKilledCoordinator) {
 
 TEST_F(Models, AreDeletedForGood) {
   expect_refused({"model", "delete", "letters"}, 2, "add --yes");
-  expect_refused({"model", "delete", "letters@1"}, 2, "is its champion");
+  expect_refused({"model", "delete", "letters@1"}, 2, "has the alias champion");
   ASSERT_EQ(cluster_.ask({"model", "rm", "letters@2"}).at("deleted"), true);
   EXPECT_EQ(cluster_.ask({"model", "list", "letters"}).size(), 1U);
   ASSERT_EQ(cluster_.client({"model", "delete", "letters", "--yes"}).code, 0);
@@ -130,17 +130,18 @@ TEST_F(Models, AreDeletedForGood) {
 }
 
 TEST_F(Models, RefuseWhatMakesNoSense) {
-  expect_refused({"model", "show", "letterz"}, 6, "there is no model 'letterz'");
-  expect_refused({"model", "show", "letters@9"}, 6, "has no version 9; there are 1, 2");
+  expect_refused({"model", "show", "letterz"}, 6, "no such model 'letterz'");
+  expect_refused({"model", "show", "letters@9"}, 6, "has no version 9; available: 1, 2");
   expect_refused({"model", "show", "letters@best"}, 6, "has no alias 'best'");
-  expect_refused(
-      {"model", "export", "letterz", "--output", folder_.path("x.safetensors")}, 6, "no model");
-  expect_refused({"model", "show", "../x"}, 2, "has a '/'");
-  expect_refused({"model", "show", "a\nb"}, 2, "has a control character");
+  expect_refused({"model", "export", "letterz", "--output", folder_.path("x.safetensors")},
+                 6,
+                 "no such model");
+  expect_refused({"model", "show", "../x"}, 2, "must not contain '/'");
+  expect_refused({"model", "show", "a\nb"}, 2, "contains a control character");
   expect_refused({"model", "list", std::string(256, 'x')}, 2, "has 256 bytes");
   const Ended ended = cluster_.train(with(short_job(), {"--model", "a/b"}));
   EXPECT_EQ(ended.code, 2) << ended.err;
-  EXPECT_NE(ended.err.find("has a '/'"), std::string::npos) << ended.err;
+  EXPECT_NE(ended.err.find("must not contain '/'"), std::string::npos) << ended.err;
 
   const std::string whole = bytes_in(folder_.path("one.safetensors"));
   const auto import = [&](const std::string& bytes) {

@@ -21,6 +21,12 @@ std::uint64_t lines_of(const std::string& text) {
   return static_cast<std::uint64_t>(std::count(text.begin(), text.end(), '\n'));
 }
 
+/// Returns the text output of a classifier's predictions without its header line.
+std::string without_header(const std::string& text) {
+  EXPECT_TRUE(text.starts_with("class label probability\n"));
+  return text.substr(text.find('\n') + 1);
+}
+
 /// Nodes, and a coordinator that has trained and registered a model of the letters.
 class PredictionJobs : public testing::Test {
  protected:
@@ -37,7 +43,7 @@ class PredictionJobs : public testing::Test {
     ASSERT_TRUE(eventually([&] { return predict("letters.csv").code == 0; }));
     expected_ = predict("letters.csv").out;
     for (int copy = 0; copy < 20; ++copy) {
-      expected_many_ += expected_;
+      expected_many_ += copy == 0 ? expected_ : without_header(expected_);
     }
   }
 
@@ -104,7 +110,7 @@ TEST(SmallModelCache, DoesNotCountAgainstItsNode) {
   std::string log;
   ASSERT_TRUE(eventually([&] {
     log = cluster.client({"job", "logs", "latest", "--format", "json"}).out;
-    return log.find("keeps models of at most 1000") != std::string::npos;
+    return log.find("the node's limit is 1000") != std::string::npos;
   }));
   EXPECT_NE(log.find("too_large"), std::string::npos) << log;
   EXPECT_EQ(log.find("node_error"), std::string::npos) << log;
@@ -134,7 +140,7 @@ TEST_F(PredictionJobs, SayWhatPredictSays) {
 
 TEST_F(PredictionJobs, AreListedAndShownByTheirRows) {
   ASSERT_EQ(cluster_.client(words("j", "letters.csv", {"--batch-size", "100"})).code, 0);
-  const std::uint64_t rows = lines_of(expected_);
+  const std::uint64_t rows = lines_of(without_header(expected_));
   for (const json& job :
        {cluster_.ask({"job", "list"})[0], show("j"), cluster_.ask({"job", "follow", "j"})}) {
     EXPECT_EQ(job.at("kind"), "prediction");
@@ -155,7 +161,7 @@ TEST_F(PredictionJobs, StreamWhileTheyRunAndOutliveANode) {
   start_long("j");
   Process stream(streaming("j"));
   ASSERT_TRUE(has_begun("j"));
-  EXPECT_TRUE(eventually([&] { return lines_of(stream.out()) > 0; }));
+  EXPECT_TRUE(eventually([&] { return lines_of(stream.out()) > 1; }));
   cluster_.node(0).signal(SIGKILL);
   EXPECT_EQ(stream.wait(seconds(60)), 0) << stream.err();
   EXPECT_TRUE(stream.out() == expected_many_);
@@ -164,7 +170,7 @@ TEST_F(PredictionJobs, StreamWhileTheyRunAndOutliveANode) {
 TEST_F(PredictionJobs, OutliveTheCoordinator) {
   start_long("j");
   Process stream(streaming("j"));
-  ASSERT_TRUE(eventually([&] { return lines_of(stream.out()) > 0; }));
+  ASSERT_TRUE(eventually([&] { return lines_of(stream.out()) > 1; }));
   cluster_.kill_coordinator();
   cluster_.restart_coordinator();
   EXPECT_EQ(stream.wait(seconds(60)), 0) << stream.err();
@@ -184,8 +190,9 @@ TEST_F(PredictionJobs, OfARowThatIsTooLargeSayThatAndLeaveTheOthersTheirs) {
   folder_.write(
       "odd.csv",
       bytes_in(folder_.path("letters.csv")) + huge + "1\n" + bytes_in(folder_.path("letters.csv")));
-  const std::string expected =
-      expected_ + "error: the values of the row are too large for the model\n" + expected_;
+  const std::string expected = expected_ +
+                               "error: the values of the row are too large for the model\n" +
+                               without_header(expected_);
   const Ended asked = predict("odd.csv");
   EXPECT_EQ(asked.code, 0);
   EXPECT_TRUE(asked.out == expected);
@@ -200,7 +207,7 @@ TEST_F(PredictionJobs, OfARowThatIsTooLargeSayThatAndLeaveTheOthersTheirs) {
   EXPECT_TRUE(output.out == expected);
   EXPECT_NE(output.err.find("rows without a prediction: 1 of "), std::string::npos) << output.err;
   const json all = cluster_.ask({"job", "output", "j"});
-  EXPECT_TRUE(all.at("predictions").at(lines_of(expected_)).contains("error"));
+  EXPECT_TRUE(all.at("predictions").at(lines_of(without_header(expected_))).contains("error"));
 }
 
 TEST_F(PredictionJobs, LeaveRowsWithoutALabelOutOfTheAccuracy) {
@@ -230,7 +237,7 @@ TEST_F(PredictionJobs, GiveARowThatLacksANumberAnErrorOfItsOwn) {
   std::string errors;
   for (const char* const end : {",1\n", "NA,2\n", "many,3\n", "1e60,4\n", "?,?\n"}) {
     odd += std::string("1,2,3,4,5,6,7,8,1,2,3,4,5,6,7,") + end;
-    errors += "error: the row lacks a number that the model can take\n";
+    errors += "error: the row has a missing or invalid numeric value\n";
   }
   folder_.write("odd.csv", letters + odd + letters);
   const std::string model = folder_.path("m.safetensors");
@@ -241,12 +248,12 @@ TEST_F(PredictionJobs, GiveARowThatLacksANumberAnErrorOfItsOwn) {
   ASSERT_TRUE(eventually([&] { return predict("letters.csv").code == 0; }));
   for (const Ended& ended : {predict("odd.csv"), cluster_.client({"job", "output", "j"})}) {
     EXPECT_EQ(ended.code, 0);
-    EXPECT_TRUE(ended.out == expected_ + errors + expected_);
+    EXPECT_TRUE(ended.out == expected_ + errors + without_header(expected_));
     EXPECT_NE(ended.err.find("rows without a prediction: 5 of "), std::string::npos) << ended.err;
   }
   const json there = cluster_.ask({"predict", "letters", "--labelled", folder_.path("odd.csv")});
   const json here = cluster_.ask({"predict", model, "--labelled", folder_.path("odd.csv")});
-  EXPECT_TRUE(here.at("predictions").at(lines_of(expected_)).contains("error"));
+  EXPECT_TRUE(here.at("predictions").at(lines_of(without_header(expected_))).contains("error"));
   EXPECT_EQ(here.at("metrics"), there.at("metrics"));
   EXPECT_NEAR(show("j").at("accuracy").get<double>(), here.at("accuracy").get<double>(), 1e-12);
 }
@@ -256,7 +263,7 @@ TEST_F(PredictionJobs, ArePausedChangedAndResumed) {
   ASSERT_TRUE(has_begun("j"));
   ASSERT_EQ(cluster_.client({"job", "pause", "j"}).code, 0);
   const std::uint64_t done = show("j").at("rows_done");
-  EXPECT_LT(done, lines_of(expected_many_));
+  EXPECT_LT(done, lines_of(without_header(expected_many_)));
   ASSERT_EQ(cluster_.client({"job", "set", "j", "--batch-size", "777"}).code, 0);
   EXPECT_EQ(show("j").at("batch_size"), 777);
   EXPECT_EQ(show("j").at("rows_done"), done);
@@ -273,7 +280,7 @@ TEST_F(PredictionJobs, ChangeTheirBatchesWhileTheyRun) {
   EXPECT_TRUE(cluster_.client({"job", "output", "j"}).out == expected_many_);
   const Ended late = cluster_.client({"job", "set", "j", "--batch-size", "5"});
   EXPECT_EQ(late.code, 2);
-  EXPECT_NE(late.err.find("job j had already ended"), std::string::npos) << late.err;
+  EXPECT_NE(late.err.find("job j has already ended"), std::string::npos) << late.err;
 }
 
 TEST_F(PredictionJobs, SubmittedAgainAreTheSameThoughTheChampionIsAnother) {
@@ -282,7 +289,7 @@ TEST_F(PredictionJobs, SubmittedAgainAreTheSameThoughTheChampionIsAnother) {
   ASSERT_EQ(cluster_.client({"model", "promote", "letters@2", "--force"}).code, 0);
   const Ended again = cluster_.client(words("j", "letters.csv", {"--output", folder_.path("p")}));
   EXPECT_EQ(again.code, 0) << again.err;
-  EXPECT_NE(again.err.find("job j was there already, with letters@1"), std::string::npos);
+  EXPECT_NE(again.err.find("job j already exists and used letters@1"), std::string::npos);
   EXPECT_EQ(bytes_in(folder_.path("p")), expected_);
 
   ASSERT_EQ(cluster_.client({"model", "delete", "letters@1"}).code, 0);
@@ -308,7 +315,7 @@ TEST_F(PredictionJobs, CancelledGiveWhatThereIs) {
   const Ended ended = cluster_.client({"job", "output", "j"});
   EXPECT_EQ(ended.code, 3);
   EXPECT_TRUE(expected_many_.starts_with(ended.out));
-  EXPECT_EQ(lines_of(ended.out), show("j").at("rows_done"));
+  EXPECT_EQ(lines_of(without_header(ended.out)), show("j").at("rows_done"));
   EXPECT_EQ(lines_of(ended.err), 1U) << ended.err;
   EXPECT_NE(ended.err.find("job j cancelled after "), std::string::npos) << ended.err;
 }
@@ -327,8 +334,8 @@ TEST_F(PredictionJobs, TellWhatIsWrong) {
         "job", "submit", "predict", "--model", name, "--data", folder_.path("letters.csv")};
   };
   const std::vector<Case> cases = {
-      {model("digits"), 6, "there is no model 'digits'"},
-      {model("letters@9"), 6, "has no version 9; there is 1"},
+      {model("digits"), 6, "no such model 'digits'"},
+      {model("letters@9"), 6, "has no version 9; available: 1"},
       {model("letters@nobody"), 6, "nobody"},
       {words("x", "narrow.csv", {}), 2, "narrow.csv: has 3 columns"},
       {words("x", "nan.csv", {}), 2, "column '1' has no value in row 1"},

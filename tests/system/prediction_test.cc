@@ -171,7 +171,7 @@ TEST_F(Predictions, TellWhatIsWrong) {
        2,
        "column '1' has no value in row 1"},
       {{"letters", "--file", folder.path("none.csv")}, 2, "none.csv"},
-      {{"digits", "--row", kRow}, 6, "there is no model 'digits'"},
+      {{"digits", "--row", kRow}, 6, "no such model 'digits'"},
       {{"letters@9", "--row", kRow}, 6, "the model 'letters' has no version 9"}};
   for (const Case& one : cases) {
     std::vector<std::string> words = {"predict"};

@@ -92,8 +92,8 @@ TEST_F(Regression, LeavesOutValidationRowsThatAreTooLargeForTheModel) {
   EXPECT_EQ(job.at("validation_error").get<double>(), without);
   const Ended followed = cluster_.client({"job", "follow", "odd"});
   EXPECT_EQ(followed.code, 0);
-  EXPECT_NE(followed.err.find("has the lowest validation error; validation rows left "
-                              "out: 2; their values are too large for the model\n"),
+  EXPECT_NE(followed.err.find("has the lowest validation error; validation rows skipped: 2; their "
+                              "values are too large for the model\n"),
             std::string::npos)
       << followed.err;
   const auto rmse_of = [&](const std::string& version) {
@@ -142,8 +142,8 @@ TEST_F(Regression, SaysWhatDoesNotGoWithAmounts) {
                      "--data",
                      folder_.path("validate_1.txt"),
                      "--labelled"}),
-            "client: a job compares rows with classes only; client predict --labelled does with "
-            "amounts\n");
+            "gradmill: a prediction job can only evaluate classifiers; for regression, use "
+            "gradmill predict --labelled\n");
   EXPECT_EQ(refusal({"job",
                      "submit",
                      "train",
@@ -157,7 +157,7 @@ TEST_F(Regression, SaysWhatDoesNotGoWithAmounts) {
                      "squared-error",
                      "--label-smoothing",
                      "0.1"}),
-            "client: --label-smoothing does not go with --objective squared-error\n");
+            "gradmill: --label-smoothing cannot be used with --objective squared-error\n");
 }
 
 }  // namespace

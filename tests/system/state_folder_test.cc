@@ -73,7 +73,7 @@ TEST(StateFolder, WithFilesOfOthersIsRefusedAndLeftAsItIs) {
   }
   const Ended start =
       run("coordinator", {"0", "random", "--state-dir", "."}, seconds(10), folder.path());
-  expect_refused(start, "has files that gradmill did not write");
+  expect_refused(start, "contains files that gradmill did not write");
   for (const std::string& file : files) {
     EXPECT_EQ(read(folder.path(file)), "precious " + file);
   }
@@ -107,7 +107,7 @@ TEST(StateFolder, OfANewerVersionIsRefusedAndLeftAsItIs) {
   put(identity, kSum + 8, checksum(std::string_view(identity).substr(0, kSum + 8)));
   replace(state + "/identity", identity);
   const std::string database = read(state + "/gradmill.db");
-  expect_refused(start_on(state), "is of format 9");
+  expect_refused(start_on(state), "has format version 9");
   EXPECT_EQ(read(state + "/identity"), identity);
   EXPECT_EQ(read(state + "/gradmill.db"), database);
 }
@@ -123,10 +123,10 @@ TEST(StateFolder, ThatMayNotBeWrittenToIsRefused) {
   fs::create_directory(own);
   user.own(own);
   fs::permissions(own, fs::perms::owner_read | fs::perms::owner_exec);
-  expect_refused(start(own), "cannot be written to");
+  expect_refused(start(own), "is not writable");
   expect_refused(start("/usr/lib"), "belongs to user 0");
-  expect_refused(start("/usr/lib/deeper"), "cannot be made");
-  expect_refused(start_on("/proc/version"), "is not a folder");
+  expect_refused(start("/usr/lib/deeper"), "cannot be created");
+  expect_refused(start_on("/proc/version"), "is not a directory");
 }
 
 /// A job that was paused in the middle, with its coordinator stopped.
@@ -178,12 +178,12 @@ class Damaged : public testing::Test {
 
 TEST_F(Damaged, NewestWeightsWithAFlippedByteTheOnesBeforeServe) {
   flip_a_byte(newest_weights());
-  expect_told_and_ended("job half goes on from");
+  expect_told_and_ended("job half resumes from");
 }
 
 TEST_F(Damaged, NewestWeightsCutShortTheOnesBeforeServe) {
   cut_in_half(newest_weights());
-  expect_told_and_ended("job half goes on from");
+  expect_told_and_ended("job half resumes from");
 }
 
 TEST_F(Damaged, DatabaseWithFlippedBytesIsMadeAnew) {
@@ -254,13 +254,14 @@ class FullStateFolder : public testing::Test {
 TEST_F(FullStateFolder, TheJobWaitsWithANoticeAndEndsOnceThereIsRoom) {
   start_job("job");
   small_.fill();
-  EXPECT_TRUE(client_->says("has no room (No space left on device)", seconds(20)))
+  EXPECT_TRUE(client_->says("is out of disk space (No space left on device)", seconds(20)))
       << client_->err();
   EXPECT_EQ(client_->err().find(folder_.path()), std::string::npos) << "paths are for the log";
   EXPECT_TRUE(cluster_->coordinator().says("store_failed", seconds(5)))
       << cluster_->coordinator().err();
   EXPECT_EQ(client_->wait(std::chrono::milliseconds(0)), -1) << client_->err();
-  EXPECT_NE(message_of(cluster_->ask({"job", "list"}), "job").find("client gc"), std::string::npos);
+  EXPECT_NE(message_of(cluster_->ask({"job", "list"}), "job").find("gradmill gc"),
+            std::string::npos);
   small_.make_room();
   EXPECT_EQ(finish(*client_), undisturbed_) << client_->err();
   EXPECT_TRUE(cluster_->coordinator().says("store_recovered", seconds(5)));
@@ -274,10 +275,10 @@ TEST_F(FullStateFolder, JobsCanBeCancelledAndDeletedAlsoAfterARestart) {
   Process queued(command("client", with(cluster_->train_words(short_job()), {"--id", "queued"})));
   ASSERT_TRUE(eventually([&] { return cluster_->ask({"job", "list"}).size() == 4; }));
   small_.fill();
-  ASSERT_TRUE(client_->says("has no room", seconds(20))) << client_->err();
+  ASSERT_TRUE(client_->says("is out of disk space", seconds(20))) << client_->err();
   const Ended refused = cluster_->train(with(short_job(), {"--id", "new"}));
   EXPECT_EQ(refused.code, 1) << refused.err;
-  EXPECT_NE(refused.err.find("has no room"), std::string::npos) << refused.err;
+  EXPECT_NE(refused.err.find("is out of disk space"), std::string::npos) << refused.err;
 
   cluster_->restart_coordinator();
   small_.fill();
@@ -305,10 +306,10 @@ TEST(StateFolder, ThatIsDeletedUnderARunningCoordinatorIsNoticed) {
     fs::remove_all(cluster.state_folder(), moved);
     return !fs::exists(cluster.state_folder());
   }));
-  EXPECT_TRUE(client.says("is gone, or was replaced: restart the coordinator", seconds(20)))
+  EXPECT_TRUE(client.says("was removed or replaced: restart the coordinator", seconds(20)))
       << client.err();
   EXPECT_TRUE(cluster.coordinator().says("store_failed", seconds(5)));
-  EXPECT_NE(message_of(cluster.ask({"job", "list"}), "job").find("is gone"), std::string::npos);
+  EXPECT_NE(message_of(cluster.ask({"job", "list"}), "job").find("was removed"), std::string::npos);
   cluster.coordinator().signal(SIGTERM);
   EXPECT_EQ(cluster.coordinator().wait(seconds(10)), 0) << cluster.coordinator().err();
   EXPECT_FALSE(fs::exists(cluster.state_folder()));
@@ -327,11 +328,11 @@ TEST(FileSizeLimit, IsMetAsAFullDiskIs) {
   Process job(command("client", cluster.train_words(many_rounds())));
   ASSERT_TRUE(job.says("round 3/", seconds(60))) << job.err();
   limit_files(cluster.coordinator(), 4096);
-  EXPECT_TRUE(cluster.coordinator().says("store_failed: the state folder ", seconds(20)));
+  EXPECT_TRUE(cluster.coordinator().says("store_failed: the state directory ", seconds(20)));
   const Ended refused = cluster.train(short_job());
   EXPECT_EQ(refused.code, 1) << refused.err;
-  EXPECT_NE(refused.err.find(
-                "the state folder has no room (File too large): raise the limit of ulimit -f"),
+  EXPECT_NE(refused.err.find("the state directory is out of disk space (File too large): raise the "
+                             "file size limit (ulimit -f)"),
             std::string::npos)
       << refused.err;
   limit_files(cluster.coordinator(), RLIM_INFINITY);

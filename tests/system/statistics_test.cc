@@ -164,8 +164,9 @@ TEST_F(Statistics, TellHowTheCoordinatorStands) {
   const Ended text = cluster_.client({"coordinator", "show", "--format", "text"});
   EXPECT_EQ(text.code, 0) << text.err;
   const std::string version = before.at("version");
-  EXPECT_EQ(text.out.find("version:       " + version + "\nuptime:        "), 0U) << text.out;
-  for (const char* const line : {"\npolicy:        load-balancing\n", "\njobs:          1 "}) {
+  EXPECT_EQ(text.out.find("version:          " + version + "\nuptime:           "), 0U) << text.out;
+  for (const char* const line :
+       {"\npolicy:           load-balancing\n", "\njobs:             1 "}) {
     EXPECT_NE(text.out.find(line), std::string::npos) << text.out;
   }
 }

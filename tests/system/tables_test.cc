@@ -70,8 +70,16 @@ class Tables : public testing::Test {
             "--epochs",
             "3"};
   }
-  static Strings gd(const std::string& eta) {
-    return {"--standardize", "--hidden", "24", "--eta", eta, "--rounds", "10", "--epochs", "75"};
+  static Strings gd(const std::string& learning_rate) {
+    return {"--standardize",
+            "--hidden",
+            "24",
+            "--eta",
+            learning_rate,
+            "--rounds",
+            "10",
+            "--epochs",
+            "75"};
   }
   Strings train(const std::string& table, const Strings& more) const {
     return with({"train", table, "--model", "m", "--output", folder_.path("m.safetensors")}, more);
@@ -193,7 +201,7 @@ TEST_F(Tables, ALabelInFrontIsAskedFor) {
   });
   const Ended refused = cluster_.client(train(table, rounds()));
   EXPECT_EQ(refused.code, 2);
-  EXPECT_THAT(refused.err, HasSubstr("is the label in another column?"));
+  EXPECT_THAT(refused.err, HasSubstr("if the label is in another column"));
   EXPECT_LT(error_of(table, with(rounds(), {"--label", "first"})), 0.03);
 }
 
@@ -217,14 +225,14 @@ TEST_F(Tables, NumberedHeadersPaddedLabelsAndTimesAreReadAsMeant) {
   EXPECT_EQ(error_of(folder_.path(), rounds()), 0);
   EXPECT_EQ(cluster_.ask({"model", "show", "m"}).at("topology"), json({2, 16, 2}));
   EXPECT_THAT(cluster_.client({"predict", "m", validation, "--labelled"}).err,
-              HasSubstr("50 of 50 rows were right"));
+              HasSubstr("50 of 50 rows correct"));
 }
 
 TEST_F(Tables, ACountIsAnAmount) {
   const std::string table = file("t.csv", 400, [](double x, double y, int) {
     return as_numbers(x, y, static_cast<int>(500 + 200 * x + 90 * y));
   });
-  EXPECT_THAT(cluster_.client(train(table, rounds())).out, HasSubstr("RMSE of a regression"));
+  EXPECT_THAT(cluster_.client(train(table, rounds())).out, HasSubstr("RMSE)"));
   EXPECT_GT(cluster_.ask({"model", "show", "m"}).at("metrics").at("r2"), 0.99);
 }
 
@@ -247,7 +255,7 @@ TEST_F(Tables, AnImportedModelOfOneOutputHasTwoClasses) {
                 .code,
             0);
   EXPECT_THAT(cluster_.client({"predict", "m", "--row", "0.25,0.75"}).out,
-              testing::StartsWith("1 1 0.73105"));
+              testing::StartsWith("class label probability\n1 1 0.73105"));
 }
 
 TEST_F(Tables, TheBestRoundIsTheResult) {
@@ -334,7 +342,7 @@ TEST_F(Tables, AChampionIsNotMeasuredOnRowsThatLostItsWords) {
   static_cast<void>(
       error_of(towns("few.csv", 2), with(rounds(), {"--validation", towns("v.csv", 5)})));
   EXPECT_THAT(cluster_.client({"model", "promote", "m@2"}).err,
-              HasSubstr("do not keep all values of column 'town'"));
+              HasSubstr("do not preserve all values of column 'town'"));
 }
 
 TEST_F(Tables, AChampionIsNotMeasuredOnRowsThatLostTheirGaps) {
@@ -345,7 +353,7 @@ TEST_F(Tables, AChampionIsNotMeasuredOnRowsThatLostTheirGaps) {
   const std::string validation = file("v.csv", 100, with_gaps);
   static_cast<void>(error_of(file("whole.csv", 300), with(rounds(), {"--validation", validation})));
   EXPECT_THAT(cluster_.client({"model", "promote", "m@2"}).err,
-              HasSubstr("do not keep the gaps of column '1'"));
+              HasSubstr("do not preserve the missing values of column '1'"));
 }
 
 TEST_F(Tables, AVersionIsNotComparedOnTheRowsThatAreLeftOfItsOwn) {
@@ -362,7 +370,7 @@ TEST_F(Tables, AVersionIsNotComparedOnTheRowsThatAreLeftOfItsOwn) {
   cluster_.restart_coordinator();
   const Ended ended = cluster_.client({"model", "promote", "m@2"});
   EXPECT_EQ(ended.code, 2);
-  EXPECT_THAT(ended.err, HasSubstr("lack those far beyond its training rows"));
+  EXPECT_THAT(ended.err, HasSubstr("omits outliers far outside the training range"));
 }
 
 TEST_F(Tables, AVersionThatLearnedACodeForAGapDoesNotWinByIt) {
@@ -378,7 +386,7 @@ TEST_F(Tables, AVersionThatLearnedACodeForAGapDoesNotWinByIt) {
                              with(rounds(), {"--validation", amounts("v.csv", 200, 25)})));
   const Ended ended = cluster_.client({"model", "promote", "m@2"});
   EXPECT_EQ(ended.code, 2);
-  EXPECT_THAT(ended.err, HasSubstr("left out for both"));
+  EXPECT_THAT(ended.err, HasSubstr("excluded for both"));
 }
 
 TEST_F(Tables, NoCodeForAGapDecidesBetweenVersionsWithTheSameValidationRows) {
@@ -396,10 +404,10 @@ TEST_F(Tables, NoCodeForAGapDecidesBetweenVersionsWithTheSameValidationRows) {
   ASSERT_EQ(cluster_.client({"model", "promote", "m@1"}).code, 0);
   const Ended ended = cluster_.client({"model", "promote", "m@2"});
   EXPECT_EQ(ended.code, 2);
-  EXPECT_THAT(ended.err, HasSubstr("left out for both"));
+  EXPECT_THAT(ended.err, HasSubstr("excluded for both"));
   ASSERT_EQ(cluster_.client({"gc", "--keep-jobs", "0"}).code, 0);
   EXPECT_THAT(cluster_.client({"model", "promote", "m@2"}).err,
-              HasSubstr("warning: only the recorded"));
+              HasSubstr("warning: comparing only the recorded"));
 }
 
 TEST_F(Tables, AModelTakesTheGapsThatItWasValidatedWith) {
@@ -419,7 +427,7 @@ TEST_F(Tables, AChampionIsNotMeasuredOnRowsThatLostTheirDigits) {
         error_of(file(name, 600, as_chance), with(small, {file("v.csv", 100, as_chance)})));
   }
   EXPECT_THAT(cluster_.client({"model", "promote", "m@2"}).err,
-              HasSubstr("do not keep the digits of column '1'"));
+              HasSubstr("do not preserve the precision of column '1'"));
 }
 
 TEST_F(Tables, NoVersionIsMeasuredOnNumbersThatHaveBecomeZero) {
@@ -432,10 +440,10 @@ TEST_F(Tables, NoVersionIsMeasuredOnNumbersThatHaveBecomeZero) {
   static_cast<void>(error_of(table, small));
   static_cast<void>(error_of(table, rounds()));
   EXPECT_THAT(cluster_.client({"model", "promote", "m@2"}).err,
-              HasSubstr("do not keep the digits"));
+              HasSubstr("do not preserve the precision"));
   ASSERT_EQ(cluster_.client({"model", "promote", "m@2", "--force"}).code, 0);
   EXPECT_THAT(cluster_.client({"model", "promote", "m@1"}).err,
-              HasSubstr("do not keep the digits"));
+              HasSubstr("do not preserve the precision"));
 }
 
 TEST_F(Tables, AChampionIsNotMeasuredOnLargeValuesThatTheOtherOneHasFlattened) {
@@ -447,7 +455,7 @@ TEST_F(Tables, AChampionIsNotMeasuredOnLargeValuesThatTheOtherOneHasFlattened) {
   static_cast<void>(error_of(file("old.csv", 300, in_millions), small));
   static_cast<void>(error_of(file("new.csv", 300), with(small, rows)));
   EXPECT_THAT(cluster_.client({"model", "promote", "m@2"}).err,
-              HasSubstr("do not keep the digits of column '1'"));
+              HasSubstr("do not preserve the precision of column '1'"));
 }
 
 TEST_F(Tables, AChampionIsNotMeasuredOnValuesFarFromWhatTheOtherOneTakesOff) {
@@ -458,7 +466,7 @@ TEST_F(Tables, AChampionIsNotMeasuredOnValuesFarFromWhatTheOtherOneTakesOff) {
   static_cast<void>(error_of(file("new.csv", 300, far_off),
                              with(rounds(), {"--validation", file("v.csv", 100)})));
   EXPECT_THAT(cluster_.client({"model", "promote", "m@2"}).err,
-              HasSubstr("do not keep the digits of column '1'"));
+              HasSubstr("do not preserve the precision of column '1'"));
 }
 
 TEST_F(Tables, ZerosAmongLargeNumbersHaveEnoughDigitsForAPromotion) {
@@ -475,7 +483,7 @@ TEST_F(Tables, ZerosAmongLargeNumbersHaveEnoughDigitsForAPromotion) {
                               "fast",
                               "--validation",
                               file("v.csv", 100, as_prices)}));
-  EXPECT_THAT(cluster_.client({"model", "promote", "m@2"}).err, HasSubstr("measured again"));
+  EXPECT_THAT(cluster_.client({"model", "promote", "m@2"}).err, HasSubstr("re-evaluated"));
 }
 
 TEST_F(Tables, WhoPromotesADoubtedVersionIsTold) {
@@ -493,7 +501,7 @@ TEST_F(Tables, AVersionIsNotSparedManyRowsThatItCannotTake) {
   static_cast<void>(error_of(gaps, rounds()));
   static_cast<void>(error_of(file("whole.csv", 300), rounds()));
   EXPECT_THAT(cluster_.client({"model", "promote", "m@2", "--validation", gaps}).err,
-              HasSubstr("of 300 rows that the other one can"));
+              HasSubstr("of 300 rows that the other version can"));
 }
 
 TEST_F(Tables, VersionsGetTheirOwnColumnsThoughOnlyOneKnowsTheirNames) {
@@ -506,12 +514,12 @@ TEST_F(Tables, VersionsGetTheirOwnColumnsThoughOnlyOneKnowsTheirNames) {
   ASSERT_EQ(error_of(named, options), 0);
   const auto expect_few_errors = [&](const Strings& words) {
     EXPECT_THAT(cluster_.client(with({"model", "promote"}, words)).err,
-                testing::ContainsRegex("error 0\\.0[0-9]* of m@., 0\\.0[0-9]* of m@."))
+                testing::ContainsRegex("error 0\\.0[0-9]* for m@., 0\\.0[0-9]* for m@."))
         << json(words);
   };
   const std::string turned = file("turned.csv", 50, as_numbers, "a,b,kind\n");
   EXPECT_THAT(cluster_.client({"model", "promote", "m@2", "--validation", turned}).err,
-              HasSubstr("takes columns by their places"));
+              HasSubstr("matches columns by position"));
   expect_few_errors({"m@2"});
   expect_few_errors({"m@2", "--validation", named});
   ASSERT_EQ(cluster_.client({"model", "promote", "m@2", "--force"}).code, 0);
@@ -525,7 +533,7 @@ TEST_F(Tables, OneOddRowDoesNotKeepVersionsFromBeingCompared) {
   static_cast<void>(error_of(table, gd("0.002")));
   const std::string odd = file("v.csv", 100, as_numbers, "0.5,1.7e308,1\n");
   EXPECT_THAT(cluster_.client({"model", "promote", "m@2", "--validation", odd}).err,
-              HasSubstr("measured again on"));
+              HasSubstr("re-evaluated on"));
 }
 
 TEST_F(Tables, AVersionThatOverlooksTheRareClassDoesNotReplaceOneThatWasToFindIt) {
@@ -540,7 +548,7 @@ TEST_F(Tables, AVersionThatOverlooksTheRareClassDoesNotReplaceOneThatWasToFindIt
   for (const Strings& more : {Strings{}, Strings{"--validation", file("w.csv", 400, rare)}}) {
     const Ended refused = cluster_.client(with({"model", "promote", "m@2"}, more));
     EXPECT_EQ(refused.code, 2);
-    EXPECT_THAT(refused.err, HasSubstr("m@1, which is champion, goes by its balanced_accuracy"));
+    EXPECT_THAT(refused.err, HasSubstr("m@1, which is champion, is ranked by balanced_accuracy"));
   }
 }
 
@@ -560,7 +568,7 @@ TEST_F(Tables, VersionsAreComparedOnTheSameRows) {
               HasSubstr("cannot be compared with m@1 on the same rows"));
   const Ended promoted = cluster_.client({"model", "promote", "m@2"});
   EXPECT_EQ(promoted.code, 0);
-  EXPECT_THAT(promoted.err, HasSubstr("measured again on the validation rows of m@2"));
+  EXPECT_THAT(promoted.err, HasSubstr("re-evaluated on the validation rows of m@2"));
   EXPECT_THAT(cluster_.client({"model", "promote", "m@1", "--validation", validation}).err,
               HasSubstr("is not lower than that of m@2"));
 }

@@ -98,7 +98,7 @@ TEST_F(TlsCluster, ANodesCertificateIsNoCoordinators) {
   Process impostor(command("coordinator", with({"0", "random"}, as("node"))));
   const std::string address = "127.0.0.1:" + std::to_string(announced_port(impostor));
   const Words look = with({"job", "list", "--coordinator", address}, as("operator"));
-  expect_end(run("client", look), 5, "its certificate is that of 'node'");
+  expect_end(run("client", look), 5, "its certificate was issued to 'node'");
   EXPECT_EQ(run("client", with(look, {"--tls-coordinators", "node"})).code, 0) << "if so asked";
 }
 
@@ -121,7 +121,8 @@ TEST_F(TlsCluster, AViewerLooksAndChangesNothing) {
     const Ended ended = client(cluster, words, as("viewer"));
     EXPECT_EQ(ended.code, 0) << words[1] << ": " << ended.err;
   }
-  const std::string why = "client: 'viewer' has the role viewer; this takes the role operator\n";
+  const std::string why =
+      "gradmill: 'viewer' has the role viewer; this operation requires the role operator\n";
   for (const Words& words : {job,
                              {"job", "cancel", "one"},
                              {"job", "pause", "one"},
@@ -137,7 +138,7 @@ TEST_F(TlsCluster, AViewerLooksAndChangesNothing) {
     EXPECT_EQ(ended.code, 5) << words[1];
     EXPECT_THAT(ended.err, HasSubstr(why)) << words[1];
   }
-  expect_end(client(cluster, {"job", "list"}, as("alice")), 5, "does not know 'alice'");
+  expect_end(client(cluster, {"job", "list"}, as("alice")), 5, "unknown certificate name 'alice'");
   expect_end(client(cluster, {"job", "list"}, as("node")), 5, "'node' is a node");
 }
 
@@ -147,13 +148,14 @@ TEST_F(TlsCluster, TakesUsersByTheirNames) {
   options.coordinator_options = with(options.coordinator_options, {"--tls-users", "alice=viewer"});
   const Cluster cluster(options);
   EXPECT_EQ(client(cluster, {"job", "list"}, as("alice")).code, 0);
-  expect_end(client(cluster, {"job", "list"}, as("operator")), 5, "does not know 'operator'");
+  expect_end(
+      client(cluster, {"job", "list"}, as("operator")), 5, "unknown certificate name 'operator'");
 }
 
 TEST_F(TlsCluster, RefusesWhoeverCannotProveWhoHeIs) {
   const Certificates others;
   const Cluster cluster(secure());
-  expect_end(client(cluster, {"job", "list"}, {}), 4, "wants TLS; give --tls-cert");
+  expect_end(client(cluster, {"job", "list"}, {}), 4, "requires TLS; pass --tls-cert");
   expect_end(client(cluster, {"job", "list"}, options_of(others.of("operator"))),
              5,
              "its certificate was not signed by the CA in --tls-ca");
@@ -162,12 +164,12 @@ TEST_F(TlsCluster, RefusesWhoeverCannotProveWhoHeIs) {
                   both);
   TlsFiles files = others.of("operator");
   files.ca = both;
-  expect_end(client(cluster, {"job", "list"}, options_of(files)), 5, "refuses our certificate");
+  expect_end(client(cluster, {"job", "list"}, options_of(files)), 5, "rejected our certificate");
 }
 
 TEST_F(TlsCluster, IsNotMetByAPlainCoordinator) {
   const Cluster plain;
-  expect_end(client(plain, {"job", "list"}, as("operator")), 4, "leave out --tls-*");
+  expect_end(client(plain, {"job", "list"}, as("operator")), 4, "omit the --tls-* options");
 }
 
 TEST_F(TlsCluster, RefusesFilesThatAreNoGood) {
@@ -227,13 +229,13 @@ TEST_F(TlsCluster, ServesOtherMachinesOnlyWithTlsOrWhenToldTo) {
   expect_end(run("compute_node", with({"0", "0", "--host", "192.0.2.1"}, as("node"))), 2, beyond);
   expect_end(run("compute_node", with({"0", "0", "--insecure"}, as("node"))),
              2,
-             "--insecure does not go with --tls-cert");
+             "--insecure cannot be used with --tls-cert");
   expect_end(run("compute_node", {"0", "0", "--tls-coordinators", "x"}),
              2,
-             "--tls-coordinators does not go without --tls-cert");
+             "--tls-coordinators requires --tls-cert");
   expect_end(run("coordinator", with({"0", "1", "--tls-users", "x=root"}, as("coordinator"))),
              2,
-             "'x=root' is not NAME=viewer or NAME=operator");
+             "'x=root' must be NAME=viewer, NAME=operator or NAME=admin");
 }
 
 TEST_F(TlsCluster, NodesJoinByTheirNames) {
@@ -248,7 +250,7 @@ TEST_F(TlsCluster, NodesJoinByTheirNames) {
       "compute_node",
       with({"0", "0", "--join", "127.0.0.1:" + std::to_string(cluster.port())}, as("stranger"))));
   EXPECT_TRUE(stranger.says("join_refused", seconds(20))) << stranger.err();
-  EXPECT_THAT(stranger.err(), HasSubstr("does not know 'stranger'"));
+  EXPECT_THAT(stranger.err(), HasSubstr("unknown certificate name 'stranger'"));
 }
 
 TEST_F(TlsCluster, CoordinatorAndNodeChooseEachOther) {
@@ -261,17 +263,19 @@ TEST_F(TlsCluster, CoordinatorAndNodeChooseEachOther) {
   Cluster::Options options = secure();
   options.coordinator_options = with(options.coordinator_options, {"--tls-nodes", "n1,n2"});
   EXPECT_TRUE(trouble_of_first_node(
-      Cluster(options), "its certificate is that of 'node', whom --tls-nodes does not name"));
+      Cluster(options), "its certificate was issued to 'node', which --tls-nodes does not list"));
   options = secure();
   options.node_options = with(options.node_options, {"--tls-coordinators", "other"});
-  EXPECT_TRUE(trouble_of_first_node(Cluster(options), "the node takes no calls of 'coordinator'"));
+  EXPECT_TRUE(trouble_of_first_node(Cluster(options),
+                                    "the node does not accept requests from 'coordinator'"));
 }
 
 TEST_F(TlsCluster, AHangupChangesNothingWithoutTls) {
   Cluster plain;
   for (Process* const server : {&plain.coordinator(), &plain.node(0)}) {
     server->signal(SIGHUP);
-    EXPECT_TRUE(server->says("SIGHUP: there are no certificates", seconds(20))) << server->err();
+    EXPECT_TRUE(server->says("SIGHUP: TLS is disabled, so there are no certificates", seconds(20)))
+        << server->err();
   }
   EXPECT_EQ(hash_of(plain.train(short_job())).size(), 64U);
 }
@@ -293,7 +297,7 @@ TEST_F(TlsCluster, ReloadsDuringAJobThatGoesOn) {
 
   test::run_shell("echo nothing >" + certificates_.path("coordinator.crt"));
   cluster.coordinator().signal(SIGHUP);
-  EXPECT_TRUE(cluster.coordinator().says("the certificate of before stays in use", seconds(20)));
+  EXPECT_TRUE(cluster.coordinator().says("keeping the previous certificate", seconds(20)));
   EXPECT_EQ(cluster.client({"node", "list"}).code, 0);
 }
 

@@ -84,8 +84,9 @@ TEST(OddData, Trains) {
     EXPECT_EQ(hash_of(result).size(), 64U) << result.err;
   };
   const std::pair<std::string, std::string> validate = {"validate_1.txt", "1,2,0\n"};
-  trains({{"train_1.txt", "1,2,0\n"}, validate});                          // one row, one class
-  trains({{"train_1.txt", "1,2,0"}, {"train_2.txt", "1,2,0"}, validate});  // the same file twice
+  const std::string rows = "1,2,0\n3,4,1\n2,1,0\n4,3,1";
+  trains({{"train_1.txt", "1,2,0\n"}, validate});  // one row, which is treated as a regression
+  trains({{"train_1.txt", rows}, {"train_2.txt", rows}, validate});  // the same file twice
   trains({{"train_1.txt",
            "\xEF\xBB\xBF"
            "1,2,0\r\n3,4,1\r\n"},
@@ -242,7 +243,7 @@ TEST(Jobs, CtrlCDetaches) {
   client.signal(SIGINT);
   EXPECT_EQ(client.wait(std::chrono::seconds(10)), 130);
   EXPECT_EQ(client.out(), "");
-  EXPECT_NE(client.err().find("client job follow left"), std::string::npos) << client.err();
+  EXPECT_NE(client.err().find("gradmill job follow left"), std::string::npos) << client.err();
   const Ended followed =
       run("client",
           {"job", "follow", "left", "--coordinator", "127.0.0.1:" + std::to_string(cluster.port())},
@@ -296,7 +297,7 @@ TEST(Divergence, EndsTheJobWithAReason) {
   const Ended result = cluster.train({GRADMILL_LETTERS, "9", "5", "24", "1e30"});
   EXPECT_EQ(result.code, 1) << result.out;
   EXPECT_NE(result.err.find("no longer finite"), std::string::npos) << result.err;
-  EXPECT_NE(result.err.find("a smaller eta may help"), std::string::npos) << result.err;
+  EXPECT_NE(result.err.find("try a smaller learning rate"), std::string::npos) << result.err;
   EXPECT_NE(result.err.find("are kept"), std::string::npos) << result.err;
   EXPECT_EQ(hash_of(cluster.train(short_job())).size(), 64U) << "the next job runs as ever";
 }

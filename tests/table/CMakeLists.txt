@@ -1,5 +1,5 @@
 gradmill_test(table_test unit
-  SOURCES cells_test.cc chosen_cells_test.cc dialect_test.cc encoder_test.cc large_table_test.cc read_table_test.cc schema_test.cc
+  SOURCES cells_test.cc adversarial_input_test.cc dialect_test.cc encoder_test.cc large_table_test.cc read_table_test.cc schema_test.cc
   LINK gradmill_engine)
 
 add_executable(print_table print_table.cc)

@@ -15,7 +15,7 @@
 namespace gradmill::table {
 namespace {
 
-/// Cells on both sides of the limits of each form.
+/// Returns cells on both sides of each codec's range limits.
 std::vector<Cell> edge_cells() {
   std::vector<Cell> cells = {Cell()};
   for (const double number :
@@ -35,12 +35,12 @@ std::vector<Cell> edge_cells() {
   return cells;
 }
 
-/// Cells are equal by their bits, so that -0 is not 0.
+/// Compares cells bitwise, so -0 differs from 0.
 bool are_same_cells(const Cells& cells, const std::vector<Cell>& plain) {
   return std::equal(cells.begin(), cells.end(), plain.begin(), plain.end());
 }
 
-/// Decimals of one length, and perhaps an odd cell among them.
+/// Returns random fixed-point decimals, occasionally including one boundary value.
 std::vector<Cell> random_run(std::mt19937& random, unsigned bits, double scale) {
   static const std::vector<Cell> edges = edge_cells();
   std::vector<Cell> run(1 + random() % (1U << random() % 16));
@@ -53,7 +53,7 @@ std::vector<Cell> random_run(std::mt19937& random, unsigned bits, double scale) 
   return run;
 }
 
-TEST(Cells, KeepTheBitsOfAnyCellBehindAnyOther) {
+TEST(Cells, RoundTripEveryPairOfBoundaryValues) {
   const std::vector<Cell> edges = edge_cells();
   for (const Cell first : edges) {
     for (const Cell second : edges) {
@@ -66,7 +66,7 @@ TEST(Cells, KeepTheBitsOfAnyCellBehindAnyOther) {
   }
 }
 
-TEST(Cells, AreThoseOfAVectorAfterAnyHistory) {
+TEST(Cells, MatchAVectorAfterRandomAppendsAndErases) {
   for (unsigned seed = 0; seed < 96; ++seed) {
     std::mt19937 random(seed);
     Cells cells;
@@ -87,7 +87,7 @@ TEST(Cells, AreThoseOfAVectorAfterAnyHistory) {
   }
 }
 
-TEST(Cells, TakeTheNarrowestForm) {
+TEST(Cells, UseTheNarrowestCodec) {
   const auto bytes_of = [](double number, Cell other) {
     return Cells(std::vector{Cell::of_number(number), other}).bytes() / 2;
   };
@@ -100,7 +100,7 @@ TEST(Cells, TakeTheNarrowestForm) {
   EXPECT_EQ(bytes_of(0.1 + 0.2, Cell()), 8U);
 }
 
-TEST(Cells, WidenOneChunkForAnOddCell) {
+TEST(Cells, WidenOnlyTheChunkWithAnOutlier) {
   Cells cells;
   for (std::size_t row = 0; row < 3 * Cells::kChunkCells; ++row) {
     cells.push_back(Cell::of_number(row == 20'000 ? 1e300 : 7));
@@ -108,9 +108,10 @@ TEST(Cells, WidenOneChunkForAnOddCell) {
   EXPECT_EQ(cells.bytes(), (1 + 8 + 1) * Cells::kChunkCells);
 }
 
-TEST(SplitUp, MakesPartsWhoseMessagesCountTheRowsOfTheWhole) {
-  const std::vector<Table> parts = split_up(table_of("7,0\n8,1\nelm,0\n9,1\n"), {{3, 0}, {2, 1}});
-  EXPECT_THAT(words_of(parts[0], 0), testing::ElementsAre("9", "7"));
+TEST(SplitTable, ErrorsReportOriginalRowNumbers) {
+  const std::vector<Table> parts =
+      split_table(table_of("7,0\n8,1\nelm,0\n9,1\n"), {{3, 0}, {2, 1}});
+  EXPECT_THAT(column_strings(parts[0], 0), testing::ElementsAre("9", "7"));
   EXPECT_THAT(
       formats::error_of([&] { return Encoder::plain(1, 1).encode(parts[1], std::vector{0U}); }),
       testing::HasSubstr("has 'elm' in row 3"));

@@ -8,34 +8,34 @@ namespace {
 
 using testing::ElementsAre;
 
-/// The delimiter and the decimal sign.
-std::pair<char, char> signs_of(std::string_view text) {
-  const char delimiter = dialect_of(text).delimiter;
-  return {delimiter, decimal_of(text, delimiter).value_or('.')};
+/// Returns the detected field delimiter and decimal separator.
+std::pair<char, char> separators_of(std::string_view text) {
+  const char delimiter = detect_dialect(text).delimiter;
+  return {delimiter, detect_decimal_separator(text, delimiter).value_or('.')};
 }
 
-TEST(Dialect, IsWhatCutsAllRowsAlike) {
-  EXPECT_EQ(signs_of("a,b c;d\n1,2\n"), std::pair(',', '.'));
-  EXPECT_EQ(signs_of("a;b\n1;2\n"), std::pair(';', '.'));
-  EXPECT_EQ(signs_of("a b\tc,d\n1 2\t3\n"), std::pair('\t', '.'));
-  EXPECT_EQ(signs_of("a|b\n1|2\n"), std::pair('|', '.'));
-  EXPECT_EQ(signs_of("  1.5   2\n 11.5  3\n"), std::pair(' ', '.'));
+TEST(Dialect, PicksTheDelimiterThatGivesEqualRowWidths) {
+  EXPECT_EQ(separators_of("a,b c;d\n1,2\n"), std::pair(',', '.'));
+  EXPECT_EQ(separators_of("a;b\n1;2\n"), std::pair(';', '.'));
+  EXPECT_EQ(separators_of("a b\tc,d\n1 2\t3\n"), std::pair('\t', '.'));
+  EXPECT_EQ(separators_of("a|b\n1|2\n"), std::pair('|', '.'));
+  EXPECT_EQ(separators_of("  1.5   2\n 11.5  3\n"), std::pair(' ', '.'));
 }
 
-TEST(Dialect, OfNumbersHasTheSignThatMakesDecimals) {
-  EXPECT_EQ(signs_of("3,56;2388,0;1\n-0,1;1,2;0\n"), std::pair(';', ','));
-  EXPECT_EQ(signs_of("3.56;2,388.0;1\n"), std::pair(';', '.'));
-  EXPECT_EQ(signs_of("1.234,5;1\n"), std::pair(';', ','));
-  EXPECT_EQ(signs_of("\"0,5\",1\n\"12,25\",2\n"), std::pair(',', ','));
-  EXPECT_EQ(signs_of("\"1,234\",1.5\n"), std::pair(',', '.'));
+TEST(Dialect, DetectsTheDecimalSeparator) {
+  EXPECT_EQ(separators_of("3,56;2388,0;1\n-0,1;1,2;0\n"), std::pair(';', ','));
+  EXPECT_EQ(separators_of("3.56;2,388.0;1\n"), std::pair(';', '.'));
+  EXPECT_EQ(separators_of("1.234,5;1\n"), std::pair(';', ','));
+  EXPECT_EQ(separators_of("\"0,5\",1\n\"12,25\",2\n"), std::pair(',', ','));
+  EXPECT_EQ(separators_of("\"1,234\",1.5\n"), std::pair(',', '.'));
 }
 
-TEST(Dialect, DoesNotCountWhatIsInQuotes) {
-  EXPECT_EQ(signs_of("\"a;b\",1\n\"c;d\",2\n"), std::pair(',', '.'));
-  EXPECT_EQ(signs_of("\"Smith, J\";1\n\"Jones\";2\n"), std::pair(';', '.'));
+TEST(Dialect, IgnoresDelimitersInsideQuotes) {
+  EXPECT_EQ(separators_of("\"a;b\",1\n\"c;d\",2\n"), std::pair(',', '.'));
+  EXPECT_EQ(separators_of("\"Smith, J\";1\n\"Jones\";2\n"), std::pair(';', '.'));
 }
 
-TEST(Fields, AreReadByRfc4180) {
+TEST(Fields, FollowRfc4180) {
   const Dialect commas;
   EXPECT_THAT(first_rows("a,\"b \"\"c\"\",\nd\", e \r\n", commas, 9),
               ElementsAre(ElementsAre("a", "b \"c\",\nd", "e")));
@@ -43,7 +43,7 @@ TEST(Fields, AreReadByRfc4180) {
               ElementsAre(ElementsAre("1", "2"), ElementsAre("3", "4"), ElementsAre("5", "")));
   EXPECT_THAT(first_rows("\"a\"b,\"c\" \n", commas, 9), ElementsAre(ElementsAre("ab", "c")));
   EXPECT_THAT(first_rows("1,2\n3,", commas, 9), ElementsAre(ElementsAre("1", "2")))
-      << "the last row is cut off";
+      << "the last row is incomplete";
 }
 
 }  // namespace

@@ -26,20 +26,24 @@ std::vector<std::uint32_t> all_rows(const Table& table) {
 }
 
 Encoder fitted(const Table& table, const EncoderOptions& options = {}) {
-  return Encoder::fitted(table, schema_of(table, {}), all_rows(table), options);
+  return Encoder::fitted(table, infer_schema(table, {}), all_rows(table), options);
 }
 
-TEST(Encoder, BringsNumbersToOneScaleInDouble) {
+TEST(Encoder, StandardizesInDoublePrecision) {
   const Table table = table_of("t,y\n1700000100,0\n1700000101,1\n1700000102,0\n1700000103,1\n");
   const std::vector<float> features = fitted(table).encode(table, all_rows(table));
-  const auto bent = [](double z) { return static_cast<float>(z / std::sqrt(1 + z * z / 9)); };
+  const auto smooth_clip = [](double z) {
+    return static_cast<float>(z / std::sqrt(1 + z * z / 9));
+  };
   const double unit = 1 / std::sqrt(1.25);
-  EXPECT_THAT(
-      features,
-      ElementsAre(bent(-1.5 * unit), bent(-0.5 * unit), bent(0.5 * unit), bent(1.5 * unit)));
+  EXPECT_THAT(features,
+              ElementsAre(smooth_clip(-1.5 * unit),
+                          smooth_clip(-0.5 * unit),
+                          smooth_clip(0.5 * unit),
+                          smooth_clip(1.5 * unit)));
 }
 
-TEST(Encoder, HasAFeatureForGapsAndOneForEachWord) {
+TEST(Encoder, AddsAMissingIndicatorAndOneHotCategories) {
   const Table table = table_of(
       "n,kind,y\n1,elm,0\n,ash,1\n3,fir,0\n1,elm,1\n3,ash,0\n1,fir,1\n3,elm,0\n1,ash,1\n3,fir,0\n"
       "2,oak,1\n");
@@ -49,12 +53,12 @@ TEST(Encoder, HasAFeatureForGapsAndOneForEachWord) {
   const std::vector<float> features = encoder.encode(row, all_rows(row));
   EXPECT_THAT(std::vector<float>(features.begin(), features.begin() + 6),
               ElementsAre(testing::_, 1, 0, 0, 0, 1))
-      << "a gap, and a word that is new stands with the rare ones";
+      << "the missing indicator is set, and an unseen category is encoded as other";
   EXPECT_THAT(std::vector<float>(features.begin() + 6, features.end()),
               ElementsAre(testing::_, 0, 0, 1, 0, 0));
 }
 
-TEST(Encoder, TellsStepsByTheEdgesOfEqualShares) {
+TEST(Encoder, UsesQuantileBinsForPiecewiseLinearEncoding) {
   std::string text = "n,y\n";
   for (int n = 0; n <= 160; ++n) {
     text += std::to_string(n) + "." + std::to_string(n % 2) + "," + std::to_string(n % 2) + "\n";
@@ -68,11 +72,11 @@ TEST(Encoder, TellsStepsByTheEdgesOfEqualShares) {
               ElementsAre(0.5F, FloatNear(0, 0.01F), -0.5F, -0.5F));
 }
 
-TEST(Encoder, ComesBackFromItsText) {
+TEST(Encoder, RoundTripsThroughJson) {
   const Table table = table_of(
       "n,day,kind,y\n1,2024-01-02,elm,0\n,2024-01-03,ash,1\n3.25,2024-02-01,"
       "elm,0\n0.1,2024-01-02,ash,1\n");
-  const Encoder encoder = fitted(table, {.bins = 4, .rows_of_value = 1});
+  const Encoder encoder = fitted(table, {.bins = 4, .min_category_rows = 1});
   EXPECT_EQ(Encoder::from_text(encoder.text()), encoder);
   for (const char* const name : {"day", "y", "no column"}) {
     std::vector<EncodedColumn> columns = encoder.columns();
@@ -84,11 +88,11 @@ TEST(Encoder, ComesBackFromItsText) {
   for (const char* const wrong :
        {"", "[1]", "[{\"name\":\"n\",\"type\":\"number\"}]", "{\"a\":1}"}) {
     EXPECT_EQ(formats::error_of([&] { return Encoder::from_text(wrong); }),
-              "its encoder is damaged");
+              "the model's encoder is corrupt");
   }
 }
 
-TEST(Encoder, LetsNoCodeForAGapFlattenAColumnOfMostlyZeros) {
+TEST(Encoder, SentinelDoesNotDominateTheScaleOfASparseColumn) {
   for (const std::string code : {"999999999", "-3.4028235e38"}) {
     std::string text = "refund,y\n0,a\n500,b\n" + code + ",b\n";
     for (int n = 1; n < 1000; ++n) {
@@ -100,40 +104,40 @@ TEST(Encoder, LetsNoCodeForAGapFlattenAColumnOfMostlyZeros) {
   }
 }
 
-TEST(Encoder, TakesAFewOddCellsAmongDatesForGaps) {
+TEST(Encoder, TreatsRareInvalidDatesAsMissing) {
   for (const std::string odd : {"0000-00-00", "unknown", "01/03/2024 10:00", "45123"}) {
     std::string text = "day,y\n" + odd + ",a\n13/01/2024,a\n";
-    for (int n = 0; n < 144; ++n) {  // One day alone shows which number is the month.
+    for (int n = 0; n < 144; ++n) {  // Only 13/01/2024 shows that the day comes first.
       text += std::to_string(1 + n % 12) + '/' + std::to_string(1 + n / 12) + "/2024,b\n";
     }
     Table table = table_of(text);
-    const Schema schema = schema_of(table, {});
+    const Schema schema = infer_schema(table, {});
     ASSERT_EQ(schema.columns[0].type, ColumnType::kDate) << odd;
-    EXPECT_EQ(schema.columns[0].largest, "12/12/2024");
+    EXPECT_EQ(schema.columns[0].maximum, "12/12/2024");
     EXPECT_THAT(schema.warnings,
-                testing::Contains(testing::HasSubstr("dates, as '" + odd + "', in 1 of")));
-    blank_strays_among_dates(table, schema);
+                testing::Contains(testing::HasSubstr("dates, such as '" + odd + "', in 1 of")));
+    set_invalid_dates_missing(table, schema);
     const Encoder encoder =
         Encoder::from_text(Encoder::fitted(table, schema, all_rows(table), {}).text());
     const std::vector<float> features = encoder.encode(table, all_rows(table));
-    EXPECT_EQ(features[1], 1) << "the flag of gaps";
+    EXPECT_EQ(features[1], 1) << "the missing-value indicator";
     EXPECT_EQ(features[encoder.features() + 1], 0);
     const Table others = table_of("day,y\nopen,a\n2024-01-13,a\n");
     EXPECT_EQ(encoder.encode(others, std::vector{0U})[1], 1);
     EXPECT_THAT(formats::error_of([&] { return encoder.encode(others, std::vector{1U}); }),
-                testing::HasSubstr("takes dates as"));
+                testing::HasSubstr("expects dates in the format"));
   }
 }
 
-TEST(Encoder, KeepsSeveralFrequentWordsAmongDatesApart) {
+TEST(Encoder, TreatsDatesMixedWithFrequentStringsAsCategorical) {
   std::string text = "day,y\n";
   for (int n = 0; n < 150; ++n) {
     text += "open,a\ncancelled,b\n" + std::to_string(1950 + n % 50) + "-01-13,c\n";
   }
-  EXPECT_EQ(schema_of(table_of(text), {}).columns[0].type, ColumnType::kCategory);
+  EXPECT_EQ(infer_schema(table_of(text), {}).columns[0].type, ColumnType::kCategory);
 }
 
-TEST(EncoderOfManyTargets, NamesColumnsInLinearTime) {
+TEST(Encoder, NamesColumnsInLinearTimeWithManyTargets) {
   const Encoder encoder = Encoder::plain(2, 200'000);
   Table table;
   table.columns.resize(3);
@@ -142,7 +146,7 @@ TEST(EncoderOfManyTargets, NamesColumnsInLinearTime) {
   EXPECT_LT(std::clock() - start, 10 * CLOCKS_PER_SEC);
 }
 
-TEST(EncoderOfManyInputs, IsReadInLinearTime) {
+TEST(Encoder, ParsesManyInputsInLinearTime) {
   std::string text = R"({"inputs": [{})";
   for (int n = 0; n < 100'000; ++n) {
     text += ",{}";
@@ -152,7 +156,7 @@ TEST(EncoderOfManyInputs, IsReadInLinearTime) {
   EXPECT_LT(std::clock() - start, 10 * CLOCKS_PER_SEC);
 }
 
-TEST(Encoder, IsRefusedHoweverDeeplyItsTextIsNested) {
+TEST(Encoder, RejectsDeeplyNestedJson) {
   const std::string deep = std::string(200'000, '[') + std::string(200'000, ']');
   const std::string header = R"({"columns": ["a"], "targets": [], "named": true, "inputs": )";
   for (const std::string& text : {R"({"columns": )" + deep + R"(, "b": 1, "c": 2, "d": 3})",
@@ -160,23 +164,23 @@ TEST(Encoder, IsRefusedHoweverDeeplyItsTextIsNested) {
                                   header + R"([], "more": )" + deep + '}',
                                   header + R"([{"name": "a", "type": )" + deep + "}]}"}) {
     EXPECT_EQ(formats::error_of([&] { return Encoder::from_text(text); }),
-              "its encoder is damaged");
+              "the model's encoder is corrupt");
   }
 }
 
-TEST(Encoder, DecodesANumberWithinItsRounding) {
-  NumberInput input;
+TEST(Encoder, DecodesWithinTheEstimatedRoundingError) {
+  NumericInput input;
   input.mean = 5;
   input.deviation = 2;
-  const Encoder encoder({.names = {"x"}, .targets = {}, .has_names = true}, {{"x", input}});
+  const Encoder encoder({.names = {"x"}, .targets = {}, .has_header = true}, {{"x", input}});
   for (double x = 0.001; x < 1e12; x *= 1.7) {
     const Table table = table_of("x\n" + number_text(x) + '\n');
     const std::vector<float> features = encoder.encode(table, all_rows(table));
     const double again = encoder.decode(features).columns[0].cells[0].number();
-    EXPECT_LE(std::abs(again - x), input.rounding(again)) << x;
+    EXPECT_LE(std::abs(again - x), input.rounding_error(again)) << x;
   }
   const Encoder plain = Encoder::plain(1, 1);
-  EXPECT_EQ(std::get<NumberInput>(plain.columns()[0].input).rounding(202401), 0);
+  EXPECT_EQ(std::get<NumericInput>(plain.columns()[0].input).rounding_error(202401), 0);
 }
 
 }  // namespace

@@ -17,7 +17,7 @@ import pandas
 PROGRAM = sys.argv.pop(1)
 TABLES = pathlib.Path(__file__).parents[1] / "data" / "tables"
 
-# What pandas has to be told, and gradmill finds out.
+# Format options that pandas needs explicitly and gradmill must detect.
 OPTIONS = {
     "excel_german.csv": {"sep": ";", "decimal": ",", "encoding": "cp1252"},
     "excel_unicode.txt": {"sep": "\t", "encoding": "utf-16"},
@@ -29,7 +29,7 @@ OPTIONS = {
 
 
 def read(path):
-    """The columns by their names, or the message of the refusal."""
+    """Returns a dict of columns by name, or the error message if the file is rejected."""
     done = subprocess.run([PROGRAM, path], capture_output=True, check=False)
     assert done.returncode in (0, 2), done.stderr
     if done.returncode == 2:
@@ -51,7 +51,7 @@ def numbered(*arrays):
 class Texts(unittest.TestCase):
     maxDiff = None
 
-    def test_have_the_cells_that_pandas_reads(self):
+    def test_cells_match_pandas(self):
         files = [*TABLES.glob("*.csv*"), *TABLES.glob("*.txt")]
         self.assertEqual(len(files), 14)
         for file in files:
@@ -62,7 +62,7 @@ class Texts(unittest.TestCase):
                 table = table.rename(columns={"Unnamed: 0": "row"})
                 self.assertEqual(read(file), {name: cells_of(table[name]) for name in table})
 
-    def test_are_what_spreadsheets_must_be_saved_as(self):
+    def test_spreadsheet_error_suggests_csv(self):
         self.assertIn("save the table as CSV", read(TABLES / "libreoffice.xlsx"))
 
 
@@ -71,28 +71,28 @@ class Arrays(unittest.TestCase):
     y = numpy.arange(300) % 3
 
     def setUp(self):
-        self.folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        self.directory = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
 
     def npz(self, *arrays, save=numpy.savez, **named):
-        save(self.folder / "a.npz", *arrays, **named)
-        return read(self.folder / "a.npz")
+        save(self.directory / "a.npz", *arrays, **named)
+        return read(self.directory / "a.npz")
 
-    def test_have_any_dtype_and_order(self):
+    def test_supports_all_numeric_dtypes_and_orders(self):
         for dtype in "? i1 u1 <i2 >u2 >i4 <u4 <i8 <f2 <f4 >f4 <f8 >f8".split():
             for order in "CF":
                 array = self.x.astype(dtype, order=order)
                 if "f" in dtype:
                     array[7, 1, 0] = numpy.nan
-                numpy.save(self.folder / "a.npy", array)
-                self.assertEqual(read(self.folder / "a.npy"), numbered(array), dtype + order)
+                numpy.save(self.directory / "a.npy", array)
+                self.assertEqual(read(self.directory / "a.npy"), numbered(array), dtype + order)
 
-    def test_may_be_longer_than_a_piece_and_a_chunk(self):
+    def test_array_spanning_several_chunks(self):
         for order in "CF":
             array = numpy.arange(120_000).reshape(-1, 2, 3).astype("<f8", order=order)
-            numpy.save(self.folder / "a.npy", array)
-            self.assertTrue(read(self.folder / "a.npy") == numbered(array), order)
+            numpy.save(self.directory / "a.npy", array)
+            self.assertTrue(read(self.directory / "a.npy") == numbered(array), order)
 
-    def test_are_found_in_archives(self):
+    def test_finds_features_and_labels_in_npz(self):
         x, y = self.x, self.y
         words = numpy.array(["elm", "café", "a"])[y]
         self.assertEqual(self.npz(y=words, X=x), numbered(x, words))
@@ -103,26 +103,26 @@ class Arrays(unittest.TestCase):
         self.assertEqual(self.npz(x), numbered(x))
         self.assertEqual(self.npz(n=y, kind=words), {"n": list(y), "kind": list(words)})
 
-    def test_are_refused_with_the_cause(self):
+    def test_errors_name_the_cause(self):
         self.assertIn("'y' has 9 labels for 300 rows", self.npz(X=self.x, y=self.y[:9]))
         self.assertIn("pickled objects", self.npz(self.y.astype(object)))
         self.assertIn("has no rows", self.npz(self.x[:0]))
         self.assertIn("X=features, y=labels", self.npz(a=self.x, b=self.x))
 
-    def test_find_their_labels_beside_them(self):
-        numpy.save(self.folder / "X_train.npy", self.x)
-        numpy.save(self.folder / "y_train.npy", self.y)
-        self.assertEqual(read(self.folder), numbered(self.x, self.y))
+    def test_finds_label_file_in_same_directory(self):
+        numpy.save(self.directory / "X_train.npy", self.x)
+        numpy.save(self.directory / "y_train.npy", self.y)
+        self.assertEqual(read(self.directory), numbered(self.x, self.y))
 
-    def test_may_be_those_of_mnist(self):
+    def test_reads_mnist_idx_files(self):
         x, y = self.x.astype("u1"), self.y.astype("u1")
-        images = self.folder / "train-images-idx3-ubyte.gz"
-        labels = self.folder / "train-labels-idx1-ubyte"
+        images = self.directory / "train-images-idx3-ubyte.gz"
+        labels = self.directory / "train-labels-idx1-ubyte"
         images.write_bytes(gzip.compress(struct.pack(">4I", 2051, *x.shape) + x.tobytes()))
-        self.assertIn("no file of labels", read(images))
+        self.assertIn("no label file found", read(images))
         labels.write_bytes(struct.pack(">2I", 2049, len(y)) + y.tobytes())
         self.assertEqual(read(images), numbered(x, y))
-        self.assertIn("has labels alone", read(labels))
+        self.assertIn("contains only labels", read(labels))
 
 
 if __name__ == "__main__":

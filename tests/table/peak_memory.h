@@ -1,4 +1,4 @@
-// How much memory a piece of a test takes.
+// Measures peak memory usage in tests.
 #pragma once
 
 #include <malloc.h>
@@ -9,8 +9,8 @@
 
 namespace gradmill::table {
 
-/// A figure of /proc/self/status, in bytes.
-inline std::size_t memory_figure(const std::string& name) {
+/// Returns a memory field of /proc/self/status, such as "VmHWM:", in bytes.
+inline std::size_t process_status_bytes(const std::string& name) {
   std::ifstream status("/proc/self/status");
   for (std::string word; status >> word && word != name;) {
   }
@@ -19,17 +19,18 @@ inline std::size_t memory_figure(const std::string& name) {
   return kibibytes << 10U;
 }
 
-/// Whether freed memory is free. Sanitizers have an allocator of their own, which holds it back.
-inline bool has_plain_allocator() { return ::mallinfo2().arena > 0; }
+/// Returns whether glibc's allocator is in use. Sanitizer allocators quarantine freed memory, which
+/// makes peak measurements meaningless.
+inline bool uses_glibc_allocator() { return ::mallinfo2().arena > 0; }
 
-/// The bytes by which `work` makes the process grow, at most.
+/// Runs `work` and returns the increase in the peak resident set size, in bytes.
 inline double peak_memory_of(const auto& work) {
-  // What earlier tests have freed, and their peak, would hide that of this one.
+  // Release freed memory and reset the peak, so that earlier tests do not mask this measurement.
   ::malloc_trim(0);
   std::ofstream("/proc/self/clear_refs") << "5";
-  const auto before = static_cast<double>(memory_figure("VmHWM:"));
+  const auto before = static_cast<double>(process_status_bytes("VmHWM:"));
   work();
-  return static_cast<double>(memory_figure("VmHWM:")) - before;
+  return static_cast<double>(process_status_bytes("VmHWM:")) - before;
 }
 
 }  // namespace gradmill::table

@@ -1,5 +1,7 @@
-// Prints a table as it is read, for other readers to compare: a line for each column, with its
-// name and its cells, which unit separators part. Texts begin with a quote. usage: print_table PATH
+// Dumps a parsed table for comparison with other readers. Usage: print_table PATH
+//
+// Each record is a column: its name and cells, delimited by the ASCII unit separator. Text cells
+// are prefixed with an apostrophe.
 #include <cstdio>
 #include <string>
 
@@ -8,11 +10,11 @@
 
 int main(int argc, char** argv) try {
   namespace table = gradmill::table;
-  const table::Table all = table::read_table(table::files_of(argc > 1 ? argv[1] : "-"));
+  const table::Table all = table::read_table(table::list_table_files(argc > 1 ? argv[1] : "-"));
   for (const table::Column& column : all.columns) {
     std::string line = column.name;
     for (const table::Cell cell : column.cells) {
-      line += (cell.is_text() ? "\x1F'" : "\x1F") + column.in_words(cell);
+      line += (cell.is_text() ? "\x1F'" : "\x1F") + column.format_cell(cell);
     }
     std::printf("%s\x1E\n", line.c_str());
   }

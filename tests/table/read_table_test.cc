@@ -40,15 +40,15 @@ std::vector<std::string> names_of(const Table& table) {
   return names;
 }
 
-/// How a program writes a table.
+/// The formatting conventions of a program that exports tables.
 struct Style {
   const char* name = "";
   char delimiter = ',';
   char decimal = '.';
   std::string end = "\n";
-  std::string gap = "";
+  std::string missing_marker = "";
   bool quotes_all = false;
-  enum { kPlain, kMark, kUtf16, kUtf16Big, kGzip } packed = kPlain;
+  enum { kPlain, kUtf8Bom, kUtf16, kUtf16Big, kGzip } packed = kPlain;
 };
 
 std::string in_quotes(const std::string& text) {
@@ -70,7 +70,7 @@ std::string packed(const std::string& text) {
 
 std::string in_utf16(const std::string& text, bool is_big) {
   std::string all = is_big ? "\xFE\xFF" : "\xFF\xFE";
-  for (const char byte : text) {  // ASCII alone
+  for (const char byte : text) {  // Handles ASCII only.
     all += is_big ? std::string({'\0', byte}) : std::string({byte, '\0'});
   }
   return all;
@@ -80,7 +80,7 @@ std::string written(const std::vector<std::vector<std::string>>& rows, const Sty
   std::string text;
   for (const auto& row : rows) {
     for (std::size_t n = 0; n < row.size(); ++n) {
-      std::string field = row[n].empty() ? style.gap : row[n];
+      std::string field = row[n].empty() ? style.missing_marker : row[n];
       const bool is_number = field.find_first_not_of("0123456789.-e+") == std::string::npos;
       if (is_number && style.decimal != '.' && field.find('.') != std::string::npos) {
         field[field.find('.')] = style.decimal;
@@ -93,7 +93,7 @@ std::string written(const std::vector<std::vector<std::string>>& rows, const Sty
     text += style.end;
   }
   switch (style.packed) {
-    case Style::kMark:
+    case Style::kUtf8Bom:
       return "\xEF\xBB\xBF" + text;
     case Style::kUtf16:
     case Style::kUtf16Big:
@@ -116,12 +116,12 @@ TEST_P(Styles, GiveTheSameTable) {
       {"0", "elm", "plain", ""},
   };
   const Table table = table_of(written(rows, GetParam()));
-  EXPECT_TRUE(table.has_names);
+  EXPECT_TRUE(table.has_header);
   ASSERT_EQ(names_of(table), rows.front());
   ASSERT_EQ(table.rows(), rows.size() - 1);
   for (std::size_t row = 1; row < rows.size(); ++row) {
     for (std::size_t n = 0; n < rows[row].size(); ++n) {
-      EXPECT_EQ(words_of(table, n)[row - 1], rows[row][n]);
+      EXPECT_EQ(column_strings(table, n)[row - 1], rows[row][n]);
     }
   }
   EXPECT_EQ(table.columns[0].cells[0].number(), -1.25);
@@ -132,35 +132,35 @@ INSTANTIATE_TEST_SUITE_P(
     Styles,
     testing::Values(
         Style{.name = "Csv"},
-        Style{.name = "Pandas", .gap = "NaN"},
-        Style{.name = "R", .gap = "NA", .quotes_all = true},
-        Style{.name = "Excel", .end = "\r\n", .packed = Style::kMark},
-        Style{.name = "ExcelAbroad", .delimiter = ';', .decimal = ',', .end = "\r\n"},
+        Style{.name = "Pandas", .missing_marker = "NaN"},
+        Style{.name = "R", .missing_marker = "NA", .quotes_all = true},
+        Style{.name = "Excel", .end = "\r\n", .packed = Style::kUtf8Bom},
+        Style{.name = "ExcelEuropean", .delimiter = ';', .decimal = ',', .end = "\r\n"},
         Style{.name = "ExcelUnicode", .delimiter = '\t', .end = "\r\n", .packed = Style::kUtf16},
         Style{.name = "Utf16Big", .packed = Style::kUtf16Big},
         Style{.name = "OldMac", .end = "\r"},
-        Style{.name = "Postgres", .delimiter = '\t', .gap = "\\N"},
-        Style{.name = "Uci", .gap = "?"},
-        Style{.name = "Pipes", .delimiter = '|', .gap = "NULL"},
+        Style{.name = "Postgres", .delimiter = '\t', .missing_marker = "\\N"},
+        Style{.name = "Uci", .missing_marker = "?"},
+        Style{.name = "Pipes", .delimiter = '|', .missing_marker = "NULL"},
         Style{.name = "Gzip", .packed = Style::kGzip}),
     [](const auto& style) { return std::string(style.param.name); });
 
-TEST(ReadTable, TakesTheFirstRowForNamesIfItReadsLikeThat) {
+TEST(ReadTable, DetectsAHeaderRow) {
   EXPECT_THAT(names_of(table_of("a,b\n1,2\n")), ElementsAre("a", "b"));
   EXPECT_THAT(names_of(table_of("1,x\n2,y\n3,x\n")), ElementsAre("1", "2"));
   EXPECT_THAT(names_of(table_of("red,x\nblue,y\nred,x\n")), ElementsAre("1", "2"))
-      << "red is there again";
+      << "'red' recurs in its column";
   EXPECT_THAT(names_of(table_of("colour,kind\nred,x\nblue,y\n")), ElementsAre("colour", "kind"));
   EXPECT_THAT(names_of(table_of("0,1,2,3\n.5,7.5,8,1\n.25,1.5,9,0\n")),
               ElementsAre("0", "1", "2", "3"))
-      << "what pandas calls columns without names";
+      << "the default column names of pandas";
   EXPECT_THAT(names_of(table_of("?,2.5\n1,3.5\n")), ElementsAre("1", "2"));
   EXPECT_THAT(names_of(table_of("\"a\" \"b\"\n\"1\" 2.5 3.5\n\"2\" 4.5 5.5\n")),
               ElementsAre("row", "a", "b"))
       << "R does not name the first column";
 }
 
-TEST(ReadTable, KnowsNamesThatItIsToldOfFew) {
+TEST(ReadTable, UsesExpectedNamesToDetectTheHeaderOfAShortFile) {
   const auto names = [](std::string_view text, const std::vector<std::string>& wanted) {
     const TableFile file(text);
     return names_of(read_table(std::vector{file.path()}, wanted));
@@ -169,7 +169,7 @@ TEST(ReadTable, KnowsNamesThatItIsToldOfFew) {
   EXPECT_THAT(names("kind,2021\nelm,2\n", {"2021", "kind"}), ElementsAre("kind", "2021"));
   EXPECT_THAT(names("443,490,560\n1,2,3\n", {"443", "490", "560", "fat"}),
               ElementsAre("443", "490", "560"))
-      << "rows to predict lack the label";
+      << "prediction input has no label column";
   EXPECT_THAT(names("smoker,sex\nsmoker,m\nno,f\n", {"sex", "smoker", "cost"}),
               ElementsAre("smoker", "sex"));
   EXPECT_THAT(names(",443,490,560\n0,1,2,3\n", {"row", "443", "490", "560", "fat"}),
@@ -178,17 +178,17 @@ TEST(ReadTable, KnowsNamesThatItIsToldOfFew) {
   EXPECT_THAT(names("1,2,3\n1,2,2\n", {"1", "2", "3", "y"}), ElementsAre("1", "2", "3"));
   EXPECT_THAT(names("0,1,2\n0,1,1\n", {"0", "1", "2", "y"}), ElementsAre("1", "2", "3"));
   EXPECT_THAT(names("0,1,2,3\n", {"1", "2", "3"}), ElementsAre("1", "2", "3", "4"))
-      << "a row for a model that knows no names";
+      << "a data row for a model trained without a header";
   EXPECT_THAT(names("a,b\n1,2\n", {"1", "2"}), ElementsAre("a", "b"));
 }
 
-TEST(ReadTable, AFirstRowOfOneWordInAllCellsIsARow) {
+TEST(ReadTable, FirstRowOfIdenticalMarkersIsData) {
   const std::vector<std::string> wanted = {"1", "2", "3"};
-  EXPECT_EQ(table_of_text("-,-,-\n1,2,3\n4,5,6\n", "t", wanted).rows(), 3U);
-  EXPECT_EQ(table_of_text("-,,-\n1,2,3\n4,5,6\n", "t", wanted).rows(), 3U);
+  EXPECT_EQ(parse_table("-,-,-\n1,2,3\n4,5,6\n", "t", wanted).rows(), 3U);
+  EXPECT_EQ(parse_table("-,,-\n1,2,3\n4,5,6\n", "t", wanted).rows(), 3U);
 }
 
-TEST(ReadTable, AFirstRowOfGapsIsARowWhateverTheDelimiter) {
+TEST(ReadTable, AllMissingFirstRowIsDataWithAnyDelimiter) {
   for (const char* const text :
        {",,\n1,2,3\n4,5,6\n", "\t\t\n1\t2\t3\n4\t5\t6\n", "\n\t\t\r\n\t\t\r\n4\t5\t6\r\n"}) {
     EXPECT_EQ(table_of(text).rows(), 3U) << text;
@@ -201,26 +201,26 @@ TEST(ReadTable, AFirstRowOfGapsIsARowWhateverTheDelimiter) {
   const TableFile second("\t\n3\t4\n");
   const Table joined = read_table(std::vector{first.path(), second.path(), second.path()});
   EXPECT_THAT(joined.file_ends, ElementsAre(1, 3, 5));
-  EXPECT_TRUE(joined.columns[0].cells[3].is_gap());
+  EXPECT_TRUE(joined.columns[0].cells[3].is_missing());
   EXPECT_EQ(joined.columns[0].cells[4].number(), 3);
-  WrittenRows written;
+  RawRows written;
   const std::vector<std::string> wanted = {"1", "2"};
-  EXPECT_EQ(
-      read_received_table(ByteInput(",\nerr,err\n1,2\n", "t"), wanted, written, DecimalSign::kVoted)
-          .rows(),
-      3U);
+  EXPECT_EQ(read_untrusted_table(
+                ByteInput(",\nerr,err\n1,2\n", "t"), wanted, written, DecimalSeparator::kDetect)
+                .rows(),
+            3U);
   EXPECT_THAT(written.fields_of(0), ElementsAre("", ""));
   EXPECT_THAT(written.fields_of(2), ElementsAre("1", "2"));
   for (const char* const text : {"\n1\n2\n", "# 5\n1\n2\n", "# 7,1\n8,2\n9,3\n"}) {
-    EXPECT_THAT(table_of(text).notes, ElementsAre(EndsWith("as line 1, are no rows")));
+    EXPECT_THAT(table_of(text).notes, ElementsAre(EndsWith("comment lines, first at line 1")));
   }
 }
 
-TEST(ReadTable, AnOddFirstRowIsARowIfItHasNoneOfTheNamesWanted) {
+TEST(ReadTable, FirstRowWithErrorMarkersAndNoExpectedNamesIsData) {
   for (const std::vector<std::string>& names :
        {std::vector<std::string>{"1", "2", "3", "4"}, {"w", "x", "y", "z"}}) {
     const auto rows = [&](const std::string& first) {
-      return table_of_text(first + "\n1,2,3,4\n4,5,6,7\n", "t", names).rows();
+      return parse_table(first + "\n1,2,3,4\n4,5,6,7\n", "t", names).rows();
     };
     for (const char* const odd : {"err,err,1,9",
                                   "<0.1,<0.5,3.5,9.5",
@@ -240,29 +240,29 @@ TEST(ReadTable, AnOddFirstRowIsARowIfItHasNoneOfTheNamesWanted) {
   EXPECT_EQ(read_table(std::vector{first.path(), second.path()}, wanted).rows(), 4U);
 }
 
-TEST(ReadTable, TakesForANumberWhateverSpellsIt) {
+TEST(ReadTable, ParsesCommonNumberFormats) {
   const Table table =
       table_of("\"2,388.5\",1e3,+7,01,-0,1.0\n\"1\",.5,-.25,2,12345678901234567890,3\n");
-  EXPECT_THAT(words_of(table, 0), ElementsAre("2388.5", "1"));
-  EXPECT_THAT(words_of(table, 1), ElementsAre("1000", "0.5"));
-  EXPECT_THAT(words_of(table, 2), ElementsAre("7", "-0.25"));
-  EXPECT_THAT(words_of(table, 3), ElementsAre("1", "2"));
+  EXPECT_THAT(column_strings(table, 0), ElementsAre("2388.5", "1"));
+  EXPECT_THAT(column_strings(table, 1), ElementsAre("1000", "0.5"));
+  EXPECT_THAT(column_strings(table, 2), ElementsAre("7", "-0.25"));
+  EXPECT_THAT(column_strings(table, 3), ElementsAre("1", "2"));
   EXPECT_FALSE(std::signbit(table.columns[4].cells[0].number()));
-  EXPECT_THAT(words_of(table, 5), ElementsAre("1", "3"));
+  EXPECT_THAT(column_strings(table, 5), ElementsAre("1", "3"));
 }
 
-TEST(ReadTable, ReadsCountsOfAnyLengthAndNothingBehindThem) {
+TEST(ReadTable, ParsesIntegersOfAnyLengthWithoutDroppingSuffixes) {
   std::vector<std::string> fields;
   std::string text = "x,y\n";
   for (std::size_t digits = 1; digits <= 12; ++digits) {
-    for (const char* const behind : {"", "9", ".5", ":", "/", "\u00E9"}) {
-      text += fields.emplace_back(std::string("990817263545", digits) + behind) + ",1\n";
+    for (const char* const after : {"", "9", ".5", ":", "/", "\u00E9"}) {
+      text += fields.emplace_back(std::string("990817263545", digits) + after) + ",1\n";
     }
   }
-  EXPECT_EQ(words_of(table_of(text), 0), fields);
+  EXPECT_EQ(column_strings(table_of(text), 0), fields);
 }
 
-TEST(ReadTable, FindsTheNearestDouble) {
+TEST(ReadTable, RoundsToTheNearestDouble) {
   for (const char* const text : {"0.1",
                                  "-0.3",
                                  "123456.789012345",
@@ -277,8 +277,9 @@ TEST(ReadTable, FindsTheNearestDouble) {
   }
 }
 
-// One in 2048 long ones comes so near to halfway between doubles that it must not be rounded twice.
-TEST(PlainNumber, IsThatOfStrtodForAnyDigitsAndExponent) {
+// About one long number in 2048 is close enough to halfway between doubles to expose double
+// rounding.
+TEST(PlainNumber, MatchesStrtod) {
   constexpr std::array kEndings = {
       "", "", "e+00", "e-03", "E+11", "e-19", "e5", "e-100", "e,12", "e+01e"};
   std::mt19937_64 random(1);
@@ -294,52 +295,52 @@ TEST(PlainNumber, IsThatOfStrtodForAnyDigitsAndExponent) {
   }
 }
 
-TEST(ReadTable, HasGapsForWhatIsNoFiniteNumber) {
-  EXPECT_THAT(words_of(table_of("x\ninf\n-Infinity\nnan\n1e999\n1\n"), 0),
+TEST(ReadTable, TreatsNonFiniteNumbersAsMissing) {
+  EXPECT_THAT(column_strings(table_of("x\ninf\n-Infinity\nnan\n1e999\n1\n"), 0),
               ElementsAre("", "", "", "", "1"));
 }
 
-TEST(ReadTable, ReadsTextOfOldPrograms) {
-  EXPECT_THAT(words_of(table_of("kind,n\ncaf\xE9,1\n"), 0), ElementsAre("caf\u00E9"));
+TEST(ReadTable, DecodesWindows1252) {
+  EXPECT_THAT(column_strings(table_of("kind,n\ncaf\xE9,1\n"), 0), ElementsAre("caf\u00E9"));
 }
 
-TEST(ReadTable, JoinsFilesByTheNamesOfTheirColumns) {
+TEST(ReadTable, JoinsFilesByColumnName) {
   const TableFile first("a,b\n1,2\n");
   const TableFile second("b,a\n4,3\n");
   const std::vector<std::string> paths = {first.path(), second.path()};
   const Table table = read_table(paths);
-  EXPECT_THAT(words_of(table, 0), ElementsAre("1", "3"));
-  EXPECT_THAT(words_of(table, 1), ElementsAre("2", "4"));
+  EXPECT_THAT(column_strings(table, 0), ElementsAre("1", "3"));
+  EXPECT_THAT(column_strings(table, 1), ElementsAre("2", "4"));
 }
 
-TEST(ReadTable, JoinsFilesWithoutNamesByPlace) {
+TEST(ReadTable, JoinsHeaderlessFilesByPosition) {
   const TableFile first("1,2\n");
   const TableFile second("3,4\n");
   const TableFile narrow("5\n");
-  EXPECT_THAT(words_of(read_table(std::vector{first.path(), second.path()}), 0),
+  EXPECT_THAT(column_strings(read_table(std::vector{first.path(), second.path()}), 0),
               ElementsAre("1", "3"));
   EXPECT_THAT(error_of([&] {
                 return read_table(std::vector{first.path(), narrow.path()});
               }),
-              EndsWith("has 1 column; the files before it have 2"));
+              EndsWith("has 1 column; the preceding files have 2"));
 }
 
-TEST(ReadTable, LosesNoRowsBetweenTwoStrayQuotesWithoutAWord) {
+TEST(ReadTable, ReportsRowsMergedByStrayQuotes) {
   EXPECT_THAT(
       error_of([] { return table_of("t\ta\nx\t1\n\"Best of\t2\ny\t3\n12\" round\t4\nz\t5\n"); }),
-      HasSubstr(": line 3 opens a quote that ends amid a field of line 5; "));
+      HasSubstr(": line 3 opens a quote that closes mid-field on line 5; "));
   EXPECT_THAT(error_of([] { return table_of("t,a\nx,1\n\"Best of,2\n\"sound\",3\nz,5\n"); }),
-              HasSubstr(": line 3 opens a quote that ends amid a field of line 4; "));
+              HasSubstr(": line 3 opens a quote that closes mid-field on line 4; "));
   EXPECT_THAT(
       table_of("t,a\r\nx,1\r\n\"Best of,2\r\ny,3\r\npipe 12\",4\r\nz,5\r\n").notes,
-      ElementsAre(HasSubstr("3 lines that look like rows are parts of cells, since line 3")));
+      ElementsAre(HasSubstr("3 lines that look like rows were merged by a quote on line 3")));
   const Table texts =
       table_of("t,a\n\"Dear all,\nsay \"\"no\"\"\nthanks\" ,1\n\"one\n\ntwo\",2\n\"12\" round,3\n");
   EXPECT_EQ(texts.rows(), 3U);
   EXPECT_THAT(texts.notes, testing::IsEmpty());
   EXPECT_THAT(table_of("t,a\n\"Hi Bob,\nthanks\",1\nx,2\ny,3\n").notes, testing::IsEmpty());
   EXPECT_THAT(table_of("t,a\n\"a\nb\",1\n\"c\nd\",1\n\"Best,2\ny,3\n12\",4\nz,5\n").notes,
-              ElementsAre(HasSubstr("since line 6")));
+              ElementsAre(HasSubstr("quote on line 6")));
   EXPECT_THAT(table_of("a,t\n1,x\n2,\"\n3,\"\n4,\"\n5,\"\n6,\"\n7,\"\n8,y\n").notes,
               ElementsAre(HasSubstr("6 lines that look like rows")));
   EXPECT_THAT(table_of("a, t\n1, x\n2, \"\n3, \"\n4, \"\n5, \"\n6, \"\n7, \"\n8, y\n").notes,
@@ -349,14 +350,14 @@ TEST(ReadTable, LosesNoRowsBetweenTwoStrayQuotesWithoutAWord) {
               testing::IsEmpty());
 }
 
-TEST(ReadTable, QuotesInCommentsTakeNoRows) {
+TEST(ReadTable, QuotesInCommentsDoNotConsumeRows) {
   const std::string head = "id,t,x\n1,a,1\n2,b,2\n3,c,3\n";
   EXPECT_EQ(table_of(head + "# by Smith, \"A long\n# title\" (1999)\n4,d,4\n").rows(), 4U);
   EXPECT_EQ(table_of(head + "# by Smith, \"A long\r\n4,d,4\r\n5,e,5\r\n# title\"\r\n").rows(), 5U);
   EXPECT_EQ(table_of(head + "# sizes, \"inches\n4,d,4\n5,\"e\",5\n").rows(), 5U);
   EXPECT_EQ(table_of(head + "# 4,\"a text\nof a row\",4\n").rows(), 4U);
   EXPECT_THAT(error_of([&] { return table_of(head + "#4,\"Best of,4\n#5,12\" long,5\n"); }),
-              HasSubstr(": line 5 opens a quote that ends amid a field of line 6; "));
+              HasSubstr(": line 5 opens a quote that closes mid-field on line 6; "));
   EXPECT_EQ(table_of(head + "# sizes, \"inches\n4,d,4\n5,e,5\n6,pipe 12\",6\n").rows(), 6U);
   EXPECT_EQ(table_of(head + "# sizes, \"inches\n4,d,4\n# more\n5,pipe 12\",5\n").rows(), 5U);
   const Table commented_out = table_of("# of 1999\n" + head + "# 4,\"a text\nof, a row\",4\n");
@@ -364,7 +365,7 @@ TEST(ReadTable, QuotesInCommentsTakeNoRows) {
   EXPECT_THAT(commented_out.notes, testing::Contains(HasSubstr("line 6 looks like a comment")));
 }
 
-TEST(ReadTable, RefusesCommentsWhoseQuotesWouldTakeQuadraticTime) {
+TEST(ReadTable, RejectsCommentsWhoseQuotesWouldTakeQuadraticTime) {
   std::string text = "id,t,x\n";
   for (int row = 0; row < 300; ++row) {
     text += "1,a,1\n";
@@ -373,31 +374,31 @@ TEST(ReadTable, RefusesCommentsWhoseQuotesWouldTakeQuadraticTime) {
     text += "# a\",\"" + std::string(4'000, 'b') + '\n';
   }
   EXPECT_THAT(error_of([&] { return table_of(text + "# a\"\n"); }),
-              HasSubstr(" is one of many comments that leave a quote open; "));
+              HasSubstr(" is one of too many comments with an unclosed quote; "));
 }
 
-TEST(ReadTable, NamesWhatIsWrongWithAFile) {
-  const auto refusal = [](std::string_view text) {
+TEST(ReadTable, ErrorsNameTheCause) {
+  const auto error_for = [](std::string_view text) {
     return error_of([&] { return table_of(text); });
   };
-  EXPECT_THAT(refusal(""), EndsWith(": is empty"));
-  EXPECT_THAT(refusal("a,b\n"), EndsWith(": has names of columns and no rows"));
-  EXPECT_THAT(refusal("1,2\n3\n4,5\n6,7,8\n9\n1\n"),
-              EndsWith(": rows that do not have 2 columns, as the first one has: 4; line 2 has 1, "
-                       "line 4 has 3, line 5 has 1; write empty fields out, and put those with a "
-                       "delimiter in quotes"));
-  EXPECT_THAT(refusal("1,2\n3,\"4\n5,6\n"), EndsWith(": line 2 opens a quote that nothing closes"));
-  EXPECT_THAT(refusal("a,b,a\n1,2,3\n"), EndsWith(": two columns are called 'a'"));
-  EXPECT_THAT(refusal("PK\x03\x04rest"),
-              EndsWith(": is a spreadsheet, or another zip archive; save the table as CSV"));
-  EXPECT_THAT(refusal(std::string("\0\1\2\3", 4)), HasSubstr("is no text"));
-  EXPECT_THAT(refusal(packed("1,2\n3,4\n5,6\n").substr(0, 20)), HasSubstr("cut off"));
+  EXPECT_THAT(error_for(""), EndsWith(": is empty"));
+  EXPECT_THAT(error_for("a,b\n"), EndsWith(": has a header but no data rows"));
+  EXPECT_THAT(error_for("1,2\n3\n4,5\n6,7,8\n9\n1\n"),
+              EndsWith(": expected 2 columns as in the first row, but 4 rows differ: line 2 has 1, "
+                       "line 4 has 3, line 5 has 1; include empty fields and quote fields that "
+                       "contain the delimiter"));
+  EXPECT_THAT(error_for("1,2\n3,\"4\n5,6\n"), EndsWith(": line 2 has an unclosed quote"));
+  EXPECT_THAT(error_for("a,b,a\n1,2,3\n"), EndsWith(": duplicate column name 'a'"));
+  EXPECT_THAT(error_for("PK\x03\x04rest"),
+              EndsWith(": is a spreadsheet or other zip archive; save the table as CSV"));
+  EXPECT_THAT(error_for(std::string("\0\1\2\3", 4)), HasSubstr("is a binary file"));
+  EXPECT_THAT(error_for(packed("1,2\n3,4\n5,6\n").substr(0, 20)), HasSubstr("truncated"));
   const std::vector<std::string> none = {"/no/such/file"};
   EXPECT_EQ(error_of([&] { return read_table(none); }),
             "/no/such/file: cannot be read: No such file or directory");
 }
 
-TEST(ReadTable, NamesTheLineOfAZeroByte) {
+TEST(ReadTable, ReportsTheLineOfANulByte) {
   for (const std::string end : {"\n", "\r\n", "\r"}) {
     for (const int lines : {2, 400000}) {
       std::string text = "1,\"a\nb\",3" + end;
@@ -406,14 +407,14 @@ TEST(ReadTable, NamesTheLineOfAZeroByte) {
       }
       text += std::string("1,2") + '\0' + ",3" + end;
       EXPECT_THAT(error_of([&] { return table_of(text); }),
-                  HasSubstr(": line " + std::to_string(lines + 1) + " has a zero byte"));
+                  HasSubstr(": line " + std::to_string(lines + 1) + " contains a NUL byte"));
     }
   }
   const std::string header = std::string("\3ab\0\0c\r", 7) + std::string(4000, '1');
   EXPECT_THAT(error_of([&] { return table_of(header); }), HasSubstr("binary file"));
 }
 
-TEST(ReadTable, OfAFileCutAtAnyByteIsATableOrAnError) {
+TEST(ReadTable, TruncatedCsvGivesATableOrAnInputError) {
   const std::string text =
       "kind,\"size, in m\",note\r\nelm,\"1,250.5\",\"a \"\"b\"\"\"\r\nash,2,c\r\n";
   for (std::size_t size = 0; size < text.size(); ++size) {
@@ -431,13 +432,13 @@ Rows rows_of(const Table& table) {
   Rows rows(table.rows());
   for (const Column& column : table.columns) {
     for (std::size_t row = 0; row < rows.size(); ++row) {
-      rows[row].push_back(column.in_words(column.cells[row]));
+      rows[row].push_back(column.format_cell(column.cells[row]));
     }
   }
   return rows;
 }
 
-/// The first column has measurements, without which nobody could tell names from rows.
+/// Generates random rows. The first column is always numeric, so that a header is detectable.
 Rows random_rows(std::mt19937& random) {
   const std::vector<std::string> words = {
       "elm", "red oak", "a,b", "c;d", "5\" nail", "two\nlines", "info", "x|y", "#1", "None"};
@@ -458,19 +459,20 @@ Rows random_rows(std::mt19937& random) {
 
 Style random_style(std::mt19937& random) {
   const char delimiter = ",;\t| "[random() % 5];
-  return {.delimiter = delimiter,
-          .decimal = ".,"[random() % 2],
-          .end = std::vector{"\n", "\r\n", "\r", "\n\n"}[random() % 4],
-          .gap = std::vector{"NA", "?", "NaN", ""}[random() % (delimiter == ' ' ? 3 : 4)],
-          .quotes_all = random() % 3 == 0,
-          .packed = static_cast<decltype(Style::packed)>(random() % 5)};
+  return {
+      .delimiter = delimiter,
+      .decimal = ".,"[random() % 2],
+      .end = std::vector{"\n", "\r\n", "\r", "\n\n"}[random() % 4],
+      .missing_marker = std::vector{"NA", "?", "NaN", ""}[random() % (delimiter == ' ' ? 3 : 4)],
+      .quotes_all = random() % 3 == 0,
+      .packed = static_cast<decltype(Style::packed)>(random() % 5)};
 }
 
-TEST(ReadTable, GivesTheSameCellsInAnyDialectsAndAnyFiles) {
+TEST(ReadTable, GivesTheSameCellsForAnyDialectAndFileSplit) {
   for (unsigned seed = 0; seed < 300; ++seed) {
     std::mt19937 random(seed);
     const Rows rows = random_rows(random);
-    const bool has_names = random() % 2 == 0;
+    const bool has_header = random() % 2 == 0;
     std::vector<std::string> names = {"size", "kind", "net weight", "d", "e1", "f"};
     names.resize(rows[0].size());
     std::deque<TableFile> files;
@@ -479,7 +481,7 @@ TEST(ReadTable, GivesTheSameCellsInAnyDialectsAndAnyFiles) {
     for (std::size_t n = 0, count = 1 + random() % 3; n < count; ++n) {
       ends.push_back(rows.size() * (n + 1) / count);
       Rows part(rows.data() + rows.size() * n / count, rows.data() + ends.back());
-      if (has_names) {
+      if (has_header) {
         part.insert(part.begin(), names);
         for (auto& row : part) {
           std::swap(row[0], row[n % 2]);
@@ -494,7 +496,7 @@ TEST(ReadTable, GivesTheSameCellsInAnyDialectsAndAnyFiles) {
   }
 }
 
-TEST(ReadTable, OfAnyKindOfFileCutAtAnyByteIsATableOrAnError) {
+TEST(ReadTable, TruncatedFileOfAnyFormatGivesATableOrAnInputError) {
   const std::string npy = formats::npy_header("<i2", {3, 2}) + "123456789012";
   std::vector<std::string> files = {npy,
                                     formats::write_zip({{"X.npy", npy, ""}}),
@@ -516,7 +518,7 @@ TEST(ReadTable, OfAnyKindOfFileCutAtAnyByteIsATableOrAnError) {
   }
 }
 
-TEST(ReadTable, FindsTheTableAmidWhatElseAFileHas) {
+TEST(ReadTable, SkipsTitlesCommentsAndOtherDecoration) {
   for (const char* const text : {"sep=;\na;b;c\n1;2;3\n4;5;6",
                                  "# by \"me, today\n#\na,b,c\n1,2,3\n# x,y,z\n4,5,6\n",
                                  "# a b c\n1 2 3 \n4  5 6\n",
@@ -527,37 +529,37 @@ TEST(ReadTable, FindsTheTableAmidWhatElseAFileHas) {
                                  "a,b,c\n1,2,3\na,b,c\n4,5,6\n",
                                  "a, b, c\r\n1, 2, 3\r\n4, 5, 6\r\n\x1A",
                                  "a,b,c\n$1,2%,3 \u20AC\n$4.00,5 %,\u00A36\n"}) {
-    const Table table = table_of_text(text, "text");
+    const Table table = parse_table(text, "text");
     EXPECT_THAT(names_of(table), ElementsAre("a", "b", "c")) << text;
     EXPECT_EQ(rows_of(table), (Rows{{"1", "2", "3"}, {"4", "5", "6"}})) << text;
   }
-  EXPECT_EQ(table_of("2,3,elm,ash\n.5,1,2,0\n.5,3,4,1\n").rows(), 2U) << "of scikit-learn";
+  EXPECT_EQ(table_of("2,3,elm,ash\n.5,1,2,0\n.5,3,4,1\n").rows(), 2U) << "scikit-learn's format";
   EXPECT_THAT(names_of(table_of("\"40\" \"45\"\n\"x\" 1 2\n")), ElementsAre("row", "40", "45"));
   EXPECT_THAT(names_of(table_of("#,a\n1,2\n")), ElementsAre("#", "a"));
   EXPECT_THAT(names_of(table_of("land,1990,2000\nx,1,2\ny,3,4\n")),
               ElementsAre("land", "1990", "2000"));
 }
 
-TEST(ReadTable, FindsTheDecimalSignInAnyRow) {
+TEST(ReadTable, DetectsTheDecimalSeparatorFromAnyRow) {
   std::string text;
   for (int n = 0; n < 300; ++n) {
     text += "1.234;7\n";
   }
-  EXPECT_EQ(words_of(table_of(text + "1.000,5;7\n"), 0).front(), "1234");
-  EXPECT_EQ(words_of(table_of(text + "7;0,5\n"), 0).front(), "1234");
-  EXPECT_EQ(words_of(table_of(text + "0.5;7\n"), 0).front(), "1.234");
+  EXPECT_EQ(column_strings(table_of(text + "1.000,5;7\n"), 0).front(), "1234");
+  EXPECT_EQ(column_strings(table_of(text + "7;0,5\n"), 0).front(), "1234");
+  EXPECT_EQ(column_strings(table_of(text + "0.5;7\n"), 0).front(), "1.234");
   EXPECT_THAT(table_of("1,234;1\n5,678;0\n").notes, ElementsAre(EndsWith("is read as 1.234")));
 }
 
-TEST(ReadTable, FindsTheDecimalSignInAColumnThatBeginsWithGaps) {
+TEST(ReadTable, DetectsTheDecimalSeparatorAfterLeadingMissingValues) {
   std::string text = "a\tb\n";
   for (int n = 0; n < 300; ++n) {
     text += "7\tNA\n";
   }
-  EXPECT_EQ(words_of(table_of(text + "7\t2,5\n7\t1,234\n"), 1).back(), "1.234");
+  EXPECT_EQ(column_strings(table_of(text + "7\t2,5\n7\t1,234\n"), 1).back(), "1.234");
 }
 
-TEST(ReadTable, LetsNoOddCellTurnFractionsIntoThousands) {
+TEST(ReadTable, OneTypoDoesNotTurnDecimalsIntoThousands) {
   for (const auto& [row, odd] : {std::pair("4.217,ok\n", "4.217,\"1,2\"\n"),
                                  std::pair("4.217,ok\n", "4.217,1.250.000\n"),
                                  std::pair("4.217,ok\n", "\"4,2\",ok\n"),
@@ -567,12 +569,12 @@ TEST(ReadTable, LetsNoOddCellTurnFractionsIntoThousands) {
       for (int n = 0; n < 1000; ++n) {
         text += n == place ? odd : row;
       }
-      EXPECT_EQ(words_of(table_of(text), 0).back(), "4.217") << odd << place;
+      EXPECT_EQ(column_strings(table_of(text), 0).back(), "4.217") << odd << place;
     }
   }
 }
 
-TEST(ReadTable, LetsNoOddCellTurnThousandsIntoFractions) {
+TEST(ReadTable, OneTypoDoesNotTurnThousandsIntoDecimals) {
   for (const auto& [row, odd, last] : {std::tuple("\"86,116\",ok\n", "\"45,00\",ok\n", "86116"),
                                        std::tuple("86,116\tok\n", "45,00\tok\n", "86116"),
                                        std::tuple("\"86,116\",ok\n", "\"0,068\",ok\n", "86.116"),
@@ -582,7 +584,7 @@ TEST(ReadTable, LetsNoOddCellTurnThousandsIntoFractions) {
       for (int n = 0; n < 1000; ++n) {
         text += n == place ? odd : row;
       }
-      EXPECT_EQ(words_of(table_of(text), 0).back(), last) << odd << place;
+      EXPECT_EQ(column_strings(table_of(text), 0).back(), last) << odd << place;
     }
   }
 }
@@ -595,35 +597,35 @@ std::string repeated(const std::string& row, std::size_t times) {
   return text;
 }
 
-TEST(ReadTable, TakesAnotherSignAmongThreePlacesForASlip) {
+TEST(ReadTable, TreatsALoneConflictingSeparatorAsATypo) {
   for (const auto& [row, odd] : {std::pair("7.492\tok\n", "2,5\tok\n"),
                                  std::pair("7.492|ok\n", "2,5|ok\n"),
                                  std::pair("7.492;ok\n", "2,5;ok\n"),
                                  std::pair("7,492;ok\n", "2.5;ok\n")}) {
     for (const std::size_t before : {3U, 100'000U}) {
       const std::string text = repeated(row, before) + odd + repeated(row, 100);
-      const auto words = words_of(table_of(text), 0);
+      const auto words = column_strings(table_of(text), 0);
       EXPECT_EQ(words.front(), "7.492") << odd << before;
       EXPECT_EQ(words.back(), "7.492") << odd << before;
     }
   }
 }
 
-TEST(ReadTable, SaysIfAFewCellsDecideWhatManyAre) {
+TEST(ReadTable, WarnsIfFewCellsDecideTheDecimalSeparator) {
   for (const auto& [row, odd, value, note] :
        {std::tuple("250.000;3\n", "1.200.000;3\n", "250000", "1.234 are read as 1234"),
         std::tuple("250.000;3\n", "310.000;3,5\n", "250000", "1.234 are read as 1234"),
         std::tuple("7,492;3\n", "7,492;3.5\n", "7492", "1,234 are read as 1234"),
         std::tuple("7,492\t3\n", "0,123\t3\n", "7.492", "1,234 are read as 1.234")}) {
     const Table table = table_of(repeated(row, 100) + odd);
-    EXPECT_EQ(words_of(table, 0).front(), value) << odd;
+    EXPECT_EQ(column_strings(table, 0).front(), value) << odd;
     EXPECT_THAT(table.notes, testing::Contains(testing::HasSubstr(note))) << odd;
     EXPECT_THAT(table_of(repeated(row, 100) + repeated(odd, 10)).notes,
                 testing::Not(testing::Contains(testing::HasSubstr(note))));
   }
 }
 
-TEST(ReadTable, ReadsMixedDecimalSignsAlikeInAnyOrder) {
+TEST(ReadTable, MixedDecimalSeparatorsParseIndependentlyOfRowOrder) {
   const std::vector<std::string> cells = {"0.5",
                                           "\"2,5\"",
                                           "1.234",
@@ -647,8 +649,7 @@ TEST(ReadTable, ReadsMixedDecimalSignsAlikeInAnyOrder) {
     const auto read = [&] {
       const std::string names = {'a', delimiter, 'b', '\n'};
       const std::vector<std::string> wanted = {"a", "b"};
-      auto rows =
-          rows_of(table_of_text(names + runs[0] + runs[1] + runs[2] + runs[3], "t", wanted));
+      auto rows = rows_of(parse_table(names + runs[0] + runs[1] + runs[2] + runs[3], "t", wanted));
       return std::set(rows.begin(), rows.end());
     };
     const auto first = read();
@@ -659,7 +660,7 @@ TEST(ReadTable, ReadsMixedDecimalSignsAlikeInAnyOrder) {
   }
 }
 
-TEST(ReadTable, RefusesAPipeWhoseFirstRowsMisleadAboutTheDecimalSign) {
+TEST(ReadTable, RejectsAPipeWhoseFirstRowsSuggestTheWrongDecimalSeparator) {
   const auto piped = [](const std::string& text) {
     std::array<int, 2> ends{};
     EXPECT_EQ(::pipe(ends.data()), 0);
@@ -670,28 +671,29 @@ TEST(ReadTable, RefusesAPipeWhoseFirstRowsMisleadAboutTheDecimalSign) {
   };
   const std::string few = repeated("0.5;1.234\n", 210);
   const std::string most = repeated("0,5;1.234\n", 300);
-  EXPECT_EQ(words_of(table_of(few + most), 1).front(), "1234");
-  EXPECT_EQ(words_of(piped(most + few), 1).back(), "1234");
-  EXPECT_THAT(error_of([&] { return piped(few + most); }), testing::HasSubstr("decimal sign"));
+  EXPECT_EQ(column_strings(table_of(few + most), 1).front(), "1234");
+  EXPECT_EQ(column_strings(piped(most + few), 1).back(), "1234");
+  EXPECT_THAT(error_of([&] { return piped(few + most); }), testing::HasSubstr("decimal separator"));
 }
 
-TEST(ReadTable, TakesOneLineOfValuesForARow) {
+TEST(ReadTable, TreatsASingleLineOfValuesAsData) {
   const std::vector<std::string> wanted = {"a", "b"};
   for (const char* const text :
        {"1,abc,3", "1,2,3", "x,y,z", "1,2,", "1, 2, 3", "1,New York,2", "1 2 3"}) {
-    EXPECT_THAT(rows_of(table_of_text(text, "--row", wanted)), ElementsAre(testing::SizeIs(3)))
+    EXPECT_THAT(rows_of(parse_table(text, "--row", wanted)), ElementsAre(testing::SizeIs(3)))
         << text;
   }
 }
 
-TEST(ReadTable, DoesNotExplainAFaultAway) {
-  const auto refusal = [](std::string_view text) {
+TEST(ReadTable, DetectionDoesNotMaskMalformedInput) {
+  const auto error_for = [](std::string_view text) {
     return error_of([&] { return table_of(text); });
   };
-  EXPECT_THAT(refusal("1,2\r3,4,5\r6,7,8\r"), HasSubstr("as most have: 1; line 1 has 2; write"));
-  EXPECT_THAT(refusal("2024-01-01 10:00,1\n2024-01-01 11:00,1\n2024-01-01 12:00,1,2\n"),
-              HasSubstr("line 3 has 3; write"));
-  EXPECT_THAT(refusal("[{\"a\": 1, \"b\": 2}]"), HasSubstr("is JSON"));
+  EXPECT_THAT(error_for("1,2\r3,4,5\r6,7,8\r"),
+              HasSubstr("as in most rows, but 1 row differs: line 1 has 2; include"));
+  EXPECT_THAT(error_for("2024-01-01 10:00,1\n2024-01-01 11:00,1\n2024-01-01 12:00,1,2\n"),
+              HasSubstr("line 3 has 3; include"));
+  EXPECT_THAT(error_for("[{\"a\": 1, \"b\": 2}]"), HasSubstr("is JSON"));
   const TableFile first("a,b\n1,2\n");
   const TableFile other("b,c\n4,3\n");
   EXPECT_THAT(error_of([&] {
@@ -700,12 +702,12 @@ TEST(ReadTable, DoesNotExplainAFaultAway) {
               HasSubstr("has no column 'a'"));
 }
 
-TEST(ReadTable, SaysSoIfOneRowDecidesTheDecimalSignOfASmallFile) {
+TEST(ReadTable, WarnsIfOneRowDecidesTheDecimalSeparatorOfASmallFile) {
   const std::string text = repeated("7.492\t1.234\t5.678\n", 9) + "2,5\t2,5\t2,5\n";
   EXPECT_THAT(table_of(text).notes,
               ElementsAre(HasSubstr("27 numbers such as 1.234 are read as 1234")));
   EXPECT_THAT(table_of(repeated("7.492\t1.234\t5.678\n", 9) + "2,5\t1\t1\n").notes,
-              ElementsAre(HasSubstr("since 1 other fits")));
+              ElementsAre(HasSubstr("because 1 value implies")));
 }
 
 }  // namespace

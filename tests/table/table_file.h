@@ -1,4 +1,4 @@
-// Tables in files, for tests.
+// Test helpers for creating and inspecting tables.
 #pragma once
 
 #include <unistd.h>
@@ -12,7 +12,7 @@
 
 namespace gradmill::table {
 
-/// A file with this content, as long as it lives.
+/// A temporary file with the given content, deleted on destruction.
 class TableFile {
  public:
   explicit TableFile(std::string_view content) {
@@ -37,11 +37,11 @@ inline Table table_of(std::string_view content) {
   return read_table({&path, 1});
 }
 
-/// A column as people write it.
-inline std::vector<std::string> words_of(const Table& table, std::size_t column) {
+/// Returns the cells of a column formatted as strings.
+inline std::vector<std::string> column_strings(const Table& table, std::size_t column) {
   std::vector<std::string> words;
   for (const Cell cell : table.columns.at(column).cells) {
-    words.push_back(table.columns[column].in_words(cell));
+    words.push_back(table.columns[column].format_cell(cell));
   }
   return words;
 }

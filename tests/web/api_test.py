@@ -196,7 +196,7 @@ class AsTheCommandLine(Case):
             # An id is refused unless it is of the very same job.
             self.client("job", "submit", "train", "--data", "fruit.csv", "--id", f"j{n}", "--no-wait", *options.split())
             self.ok("POST jobs", {"job_id": f"j{n}", "data_id": data, **fields})
-        self.refused(400, "exists with another specification", "POST jobs", {"job_id": "j0", "data_id": data, "seed": 2})
+        self.refused(400, "exists with a different specification", "POST jobs", {"job_id": "j0", "data_id": data, "seed": 2})
         self.assertEqual(len(self.ok("GET jobs")["jobs"]), 4)
 
     def test_the_same_predictions_files_and_errors(self):
@@ -256,7 +256,7 @@ class Lists(Case):
         eventually(lambda: list(folder.glob("*.new")))
         self.crash_and_start()
         self.client("gc")
-        self.refused(404, "no uploaded table", "DELETE data/" + "a" * 64)
+        self.refused(404, "no such uploaded table", "DELETE data/" + "a" * 64)
         self.assertCountEqual([path.name for path in folder.iterdir()], [data, "a" * 64])
         self.assertEqual((folder / data).stat().st_mode & 0o77, 0)
         (folder / data).write_bytes((folder / data).read_bytes().replace(b"red", b"rid"))

@@ -123,18 +123,18 @@ class OpenInference(Case):
                          [("label", [1], {"binary_data_size": 8}), ("probabilities", [1, 2], {"binary_data_size": 8})])
         self.assertEqual(answer.body[cut:], struct.pack("<I4s2f", 4, said["label"].encode(), *said["probabilities"].values()))
         check("fruit", self.ok("POST /v2/models/fruit/infer", body.replace(b": true", b":false"), length))
-        self.refused(400, "end too early", "POST /v2/models/fruit/infer", body[:-1], length)
+        self.refused(400, "binary data is truncated", "POST /v2/models/fruit/infer", body[:-1], length)
 
         line = "POST /v2/models/numbers/infer"
         self.assertEqual(len(self.ok(line, {"inputs": [matrix], "outputs": [{"name": "label"}]})["outputs"]), 1)
         self.refused(400, "no output 'x'", line, {"inputs": [matrix], "outputs": [{"name": "x"}]})
-        for wrong, words in (({"shape": [2, 1]}, "takes [rows, 2]"), ({"data": [1]}, "has 1 values"), ({"data": 1}, "'data'"),
+        for wrong, words in (({"shape": [2, 1]}, "expects [rows, 2]"), ({"data": [1]}, "has 1 values"), ({"data": 1}, "'data'"),
                              ({"name": "Features"}, "'features' is missing"), ({"datatype": "FP8"}, "'datatype'"),
-                             ({"name": ["features"]}, "'name'"), ({"shape": [[1], 2]}, "takes [rows, 2]"), ({"shape": {}}, "'shape'"),
-                             ({"data": [{"data": [1]}, 2]}, "a list or an object"), ({"datatype": 32}, "'datatype'"),
+                             ({"name": ["features"]}, "'name'"), ({"shape": [[1], 2]}, "expects [rows, 2]"), ({"shape": {}}, "'shape'"),
+                             ({"data": [{"data": [1]}, 2]}, "an array or an object"), ({"datatype": 32}, "'datatype'"),
                              ({"parameters": {"binary_data_size": -1}}, "'binary_data_size'")):
             self.refused(400, words, line, {"inputs": [{**matrix, **wrong}]})
-        for wrong, words in (([{"inputs": [matrix]}], "no object"), ({"inputs": matrix}, "'inputs'"), ({"inputs": [[matrix]]}, "'inputs'"),
+        for wrong, words in (([{"inputs": [matrix]}], "must be a JSON object"), ({"inputs": matrix}, "'inputs'"), ({"inputs": [[matrix]]}, "'inputs'"),
                              ({"inputs": [matrix, matrix]}, "twice"), ({"inputs": [matrix], "outputs": "label"}, "'outputs'"),
                              ({"inputs": [matrix], "outputs": [{}]}, "'name'")):
             self.refused(400, words, line, json.dumps(wrong).encode())
@@ -162,10 +162,10 @@ class OpenInference(Case):
             return [one["data"] for one in answer["outputs"]]
 
         good, odd, why = [0.001, 0.002], [-3.4028235e38] * 2, "the values of the row are too large for the model"
-        gap = "the row lacks a number that the model can take"
+        gap = "the row has a missing or invalid numeric value"
         for model, names, empty in (("classes", ["label", "probability"], [[""], [None]]), ("amounts", ["amounts"], [[None]])):
             line = f"POST /v2/models/{model}/infer"
-            self.refused(400, f"row 2: {why}; with 'error'", line, request([good, odd, good], names))
+            self.refused(400, f"row 2: {why}; request the 'error' output", line, request([good, odd, good], names))
             alone = data(self.ok(line, request([good], names)))
             for row, reason in ((odd, why), ([None, 1], gap), ([1, "abc"], gap), ([1, "1,234"], gap), ([1e39, 1], gap)):
                 self.assertEqual(data(self.ok(line, request([good, row, good], names + ["error"]))),

@@ -132,23 +132,23 @@ class BadInput(Case):
         self.start()
         self.train()
         with self.memory_grows_below(40):
-            for body, words in [(b"[" * 4_000_000, "nested too deeply"), (b'{"rows": [[NaN]]}', "no NaN"), (b"[]", "no object"),
-                                (b'{"rows": [[1e999]]}', "no double holds"), (b'{"model": "\xff"}', "not JSON"), (b"{}", "'model' is missing")]:
+            for body, words in [(b"[" * 4_000_000, "nested too deeply"), (b'{"rows": [[NaN]]}', "no NaN"), (b"[]", "must be a JSON object"),
+                                (b'{"rows": [[1e999]]}', "out of range for a double"), (b'{"model": "\xff"}', "not valid JSON"), (b"{}", "'model' is missing")]:
                 self.refused(400, words, "POST predictions", body, JSON)
-        for rows, words in [([], "one or more"), ([1, 2, 3, 4], "each an object or a list"), ([ROW, [1]], "row 2 has 1 columns; the model takes 4"),
+        for rows, words in [([], "non-empty array"), ([1, 2, 3, 4], "array of objects or arrays"), ([ROW, [1]], "row 2 has 1 columns; the model expects 4"),
                             ([{"weight": 1}], "no column 'colour'"), ([{**ROW, "weight": "\x1b[2J"}], "'weight' has '\\x1b[2J' in row 1"),
-                            ([{**ROW, "picked": "soon"}], "dates as %Y-%m-%d"), ([{**ROW, "price": {}}], "a cell is"),
-                            ([{**ROW, "picked": 20240517}], "dates as"), ([{**ROW, "price": "1,250"}], "each decimal sign")]:
+                            ([{**ROW, "picked": "soon"}], "dates as %Y-%m-%d"), ([{**ROW, "price": {}}], "a cell must be"),
+                            ([{**ROW, "picked": 20240517}], "expects dates in the format"), ([{**ROW, "price": "1,250"}], "decimal separator is ambiguous")]:
             self.refused(400, words, "POST predictions", {"model": "fruit", "rows": rows})
-        self.refused(400, "'columns.ignore[0]' is no text", "POST jobs", {"columns": {"ignore": [1]}})
+        self.refused(400, "'columns.ignore[0]' must be a string", "POST jobs", {"columns": {"ignore": [1]}})
         self.refused(400, "'data_id' is missing", "POST jobs", {})
         self.refused(415, "Content-Encoding", "POST /v2/models/fruit/infer", gzip.compress(b"{}"), {"Content-Encoding": "gzip"})
         self.refused(412, "If-Match", "DELETE models/fruit", None, {"If-Match": '"1"'})
         # None of these may be taken for the wish to delete all versions.
         self.refused(400, "no body", "DELETE models/fruit", {"version": 2})
         self.refused(400, "'verison' is unknown", "DELETE models/fruit?verison=2")
-        self.refused(400, "no integer", "DELETE models/fruit?version=")
-        self.refused(400, "counts from 1", "DELETE models/fruit?version=0")
+        self.refused(400, "must be an integer", "DELETE models/fruit?version=")
+        self.refused(400, "must be at least 1", "DELETE models/fruit?version=0")
         self.assertEqual(self.ask("DELETE models/fruit@2").status // 100, 4)
         self.ok("POST predictions", {"model": "fruit", "rows": [ROW]})
 
@@ -163,7 +163,7 @@ class BadInput(Case):
         self.assertEqual(self.ok("POST predictions", {"model": "fruit", "rows": [{}] + [ROW] * 9})["predictions"][1:], [sound] * 9)
         self.refused(400, "row 10 has 1 columns", "POST predictions", {"model": "fruit", "rows": [ROW] * 9 + [[1]]})
         line, names, csv = "POST predictions?model=fruit", b"weight,colour,picked,price\n", {"Content-Type": "text/csv"}
-        self.refused(400, "dates as", line, names + b"1,red,20240517,2\n", csv)
+        self.refused(400, "dates in the format", line, names + b"1,red,20240517,2\n", csv)
         # The prices of training have one digit before the point. That decides the first, and not the last.
         comma, point, neither = (self.ok(line, names + b"1,red,2024-05-17,%s\n" % price, csv)
                                  for price in (b'"1,250"', b"1.25", b'"900,250"'))
@@ -183,12 +183,12 @@ class BadInput(Case):
     def test_of_tables(self):
         self.start("--max-table-bytes", "1000000", "--cache-bytes", "100000", nodes=0)
         for body, words in [(b"", "table.csv: "), (random.Random(1).randbytes(9999), "table.csv: "), (b"PK\3\4" + bytes(99), "CSV"),
-                            (fruit() + b"1,2\n" + fruit(), "62"), (gzip.compress(b"1,2\n" * 5_000_000), "once it is unpacked"),
+                            (fruit() + b"1,2\n" + fruit(), "62"), (gzip.compress(b"1,2\n" * 5_000_000), "after decompression"),
                             (b"\x93NUMPY\1\0", "save it as CSV")]:
             self.refused(400, words, "POST data", body)
         self.refused(400, "'name'", "POST data?name=a%0Ab", fruit())
         self.assertEqual(list((self.folder / "state/tables").iterdir()), [])
-        self.refused(400, "the features of the table take", "POST jobs", {"data_id": self.upload(fruit(5000))})
+        self.refused(400, "the encoded table needs", "POST jobs", {"data_id": self.upload(fruit(5000))})
 
     def test_an_endless_upload_takes_no_memory(self):
         self.start("--max-table-bytes", "200000000", nodes=0)

@@ -164,7 +164,7 @@ class Submissions(Case):
         self.client("model", "promote", "fruit@2", "--force")
         file.rename(self.folder / "away")
         for move in ("rollback", "fruit"), ("promote", "fruit@1", "--force"):
-            self.assertIn("importing a copy", self.client("model", *move, code=1))
+            self.assertIn("import a copy", self.client("model", *move, code=1))
         self.assertEqual(self.ok("POST predictions?model=fruit", {"rows": [{"weight": 1}]})["version"], 2)
         (self.folder / "away").rename(file)
         self.client("model", "rollback", "fruit")
@@ -177,8 +177,8 @@ class Submissions(Case):
             self.client("job", "submit", "train", "--data", "t.csv", "--validation", "t.csv", "--label", label,
                         "--preset", "fast")
         for rows in (), ("--validation", "t.csv"):
-            self.assertIn("t@2 tells column 'kg', and t@1 column 'price'", self.client("model", "promote", "t@2", *rows, code=2))
-        self.refused(400, "other rows", "POST models/t@2:promote", {})
+            self.assertIn("t@2 predicts column 'kg', but t@1 predicts column 'price'", self.client("model", "promote", "t@2", *rows, code=2))
+        self.refused(400, "not validated on the same rows", "POST models/t@2:promote", {})
 
     def test_the_version_that_is_promoted_is_the_one_that_was_measured(self):
         self.start()
@@ -245,7 +245,7 @@ class Submissions(Case):
         self.crash_and_start()
         self.client("gc", "--keep-jobs", "1")
         self.assertEqual([job["job_id"] for job in self.ok("GET jobs")["jobs"]], ["last", "unfetched"])
-        self.assertIn("job last may have the last copy", said)
+        self.assertIn("job last may hold the last copy", said)
 
     def test_a_last_copy_is_let_go_once_there_is_another(self):
         def rebuild():
@@ -290,7 +290,7 @@ class Submissions(Case):
         [file] = (self.folder / "state/models").glob("[0-9]*")
         file.write_bytes(file.read_bytes()[:-100] + b"?" * 100)
         self.start(nodes=0)
-        self.assertIn("importing a copy", self.client("model", "export", "fruit", "--output", "x.safetensors", code=1))
+        self.assertIn("import a copy", self.client("model", "export", "fruit", "--output", "x.safetensors", code=1))
         self.assertEqual(self.client("model", "import", "copy.safetensors", "--model", "fruit")["version"], 1)
         self.crash_and_start()
         self.client("model", "export", "fruit", "--output", "x.safetensors")
@@ -377,7 +377,7 @@ class Submissions(Case):
             answer = self.ask("POST predictions?model=fruit", table.encode(), {"Content-Type": "text/csv", "Accept": "text/csv"})
             rows = csv.DictReader(answer.body.decode("utf-8-sig").splitlines())
             self.assertEqual([row["weight"] + row["predicted y"] for row in rows if row["weight"]], ["1a", "2b", "1a", "2b", "1a"])
-        self.assertIn("as line 4, are no rows", answer.headers["Gradmill-Note"])
+        self.assertIn("comment lines, first at line 4", answer.headers["Gradmill-Note"])
 
     def test_only_a_receipt_lets_predictions_go_before_older_ones(self):
         self.start()

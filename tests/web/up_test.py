@@ -44,3 +44,11 @@ class Up(Case):
         self.address = up.address
         self.assertEqual(self.client("gc", "--dry-run")["jobs"], [])
         self.assertEqual(self.client("job", "show", "j0")["state"], "succeeded")
+
+    def test_divides_the_cores_by_omp_num_threads(self):
+        self.enterContext(mock.patch.dict(os.environ, OMP_NUM_THREADS=str(len(os.sched_getaffinity(0)))))
+        up = self.launch([BIN / "gradmill", "up", "--http", "0", "--port", "0", "--nodes", "1", "--state-dir", "state", "--no-open"],
+                         r"GRADMILL_COORDINATOR=(\S+)\n")
+        self.address = up.address
+        eventually(lambda: [node["state"] for node in self.client("node", "list")] == ["alive"])
+        self.assertEqual(self.client("node", "list")[0]["slots"], 1)

@@ -21,7 +21,7 @@ class Users(Case):
         super().setUp()
         self.start(nodes=0)
         self.assertEqual(self.ok("GET session"), {"user": None, "role": "admin", "has_users": False})
-        self.assertIn(f"coordinator: page on {self.url}\n", self.coordinator.log())
+        self.assertIn(f"coordinator: web UI at {self.url}\n", self.coordinator.log())
         self.admin = self.add_user("admin")
         self.accounts = self.folder / "state/users/accounts"
 
@@ -84,9 +84,9 @@ class Users(Case):
     def test_changes_hold_at_once_and_after_a_crash(self):
         session = self.add_user("operator")
         kept, revoked, of_admin = self.token(session), self.token(session), self.token(self.admin)
-        self.refused(403, "no token can do more", "POST tokens", {"name": "x", "role": "admin"}, session)
-        self.refused(403, "makes no other", "POST tokens", {"name": "x"}, bearer(kept["secret"]))
-        self.refused(404, "no token", "DELETE tokens/" + of_admin["token"]["token_id"], None, session)
+        self.refused(403, "cannot create a token with a higher role", "POST tokens", {"name": "x", "role": "admin"}, session)
+        self.refused(403, "cannot create other tokens", "POST tokens", {"name": "x"}, bearer(kept["secret"]))
+        self.refused(404, "no such token", "DELETE tokens/" + of_admin["token"]["token_id"], None, session)
         self.assertEqual([len(self.ok("GET tokens", None, who)["tokens"]) for who in (session, self.admin)], [2, 3])
         self.ok("DELETE tokens/" + revoked["token"]["token_id"], None, bearer(revoked["secret"]))
         self.client("user", "role", "operator", "viewer")
@@ -174,7 +174,7 @@ def refusal_of(test, *options):
 
 class OtherMachines(Case):
     def test_need_tls_and_a_user(self):
-        self.assertIn("takes TLS and a user", refusal_of(self, "--http", "0.0.0.0:0"))
+        self.assertIn("requires TLS and a user", refusal_of(self, "--http", "0.0.0.0:0"))
         self.assertIn("is not PORT or HOST:PORT", refusal_of(self, "--http", "70000"))
         subprocess.run([ROOT / "scripts/make-certs", self.folder / "certs", "--host", "box.example"], check=True, capture_output=True)
 
@@ -184,7 +184,7 @@ class OtherMachines(Case):
         self.start(*tls("coordinator"), nodes=0, host="0.0.0.0:")  # It serves nobody who lacks this test's password.
         self.tls = ssl.create_default_context(cafile=self.folder / "certs/ca.crt")
         self.refused(401, "gradmill user add", "POST users", {"name": "mallory", "password": PASSWORD})
-        self.assertIn("takes the role admin", self.client("user", "add", "ada", *tls("operator"), stdin=PASSWORD, code=5))
+        self.assertIn("requires the role admin", self.client("user", "add", "ada", *tls("operator"), stdin=PASSWORD, code=5))
         self.client("gc", *tls("operator"))
         self.client("user", "add", "ada", *tls("admin"), stdin=PASSWORD)
         self.assertIn("; Secure", self.ask("POST session", {"name": "ada", "password": PASSWORD}).headers["Set-Cookie"])
@@ -201,7 +201,7 @@ class OtherMachines(Case):
 
     def test_cannot_leave_the_page_without_an_admin(self):
         self.start("--insecure", nodes=0)
-        self.refused(400, "first user is an admin", "POST users", {"name": "eve", "password": PASSWORD, "role": "viewer"})
+        self.refused(400, "first user must be an admin", "POST users", {"name": "eve", "password": PASSWORD, "role": "viewer"})
 
     def test_behind_a_proxy_need_a_user_unless_insecure(self):
         for options, status in (([], 401), (["--insecure"], 200)):

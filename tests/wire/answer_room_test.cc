@@ -172,7 +172,7 @@ gradmill::JobSpecification largest_training() {
   specification.training().validation = specification.shards;
   specification.training().rounds = 1;
   specification.training().rule.topology.units = {ml::kUnitsMax, 1, 1};
-  specification.training().rule.eta = 1;
+  specification.training().rule.learning_rate = 1;
   specification.training().rule.epochs = 1;
   specification.training().rule.standardization = {std::vector<double>(ml::kUnitsMax, 1),
                                                    std::vector<double>(ml::kUnitsMax, 1)};

@@ -34,10 +34,10 @@ TEST(FaultConvert, NamesTheFieldThatIsWrong) {
   const Wrongs<FaultState> wrongs = {
       {"dropped requests", [](auto& one) { one.faults.drop_requests = 2; }},
       {"dropped replies", [](auto& one) { one.faults.drop_replies = -1; }},
-      {"the delay", [](auto& one) { one.faults.delay_ms = -1; }},
-      {"the delay", [](auto& one) { one.faults.delay_ms = 60'001; }},
+      {"the request delay", [](auto& one) { one.faults.delay_ms = -1; }},
+      {"the request delay", [](auto& one) { one.faults.delay_ms = 60'001; }},
       {"corrupted results", [](auto& one) { one.faults.corrupt = 2; }},
-      {"slow tasks", [](auto& one) { one.faults.slow = 0; }},
+      {"slowdown factor", [](auto& one) { one.faults.slow = 0; }},
       {"before a crash", [](auto& one) { one.faults.crash_after = -1; }},
       {"injected faults", [](auto& one) { one.injected.drop_requests = -1; }},
       {"injected faults", [](auto& one) { one.injected.drop_replies = -1; }},
@@ -58,7 +58,7 @@ TEST(FaultConvert, TargetsComeBackAsTheyWere) {
     EXPECT_EQ(faults_from(request.faults), faults());
   }
   const Wrongs<SetFaultsRequest> wrongs = {
-      {"the scope", [](auto& one) { one.scope = FaultScope::UNKNOWN; }},
+      {"the fault scope", [](auto& one) { one.scope = FaultScope::UNKNOWN; }},
       {"the node's host", [](auto& one) { one.host = ""; }},
       {"the node's port", [](auto& one) { one.port = 0; }},
   };

@@ -20,10 +20,12 @@ TEST(GarbageConvert, RulesComeBackAsTheyWere) {
   EXPECT_EQ(got->jobs, 0U);
   EXPECT_EQ(got->age.count(), 5);
   const Wrongs<CollectGarbageRequest> wrongs = {
-      {"both of its parts or none", [](auto& rule) { rule.keep_jobs = -1; }},
-      {"both of its parts or none", [](auto& rule) { rule.keep_for_ms = -1; }},
+      {"must set both the number of jobs and the retention period, or neither",
+       [](auto& rule) { rule.keep_jobs = -1; }},
+      {"must set both the number of jobs and the retention period, or neither",
+       [](auto& rule) { rule.keep_for_ms = -1; }},
       {"the number of jobs to keep", [](auto& rule) { rule.keep_jobs = -2; }},
-      {"the time to keep jobs for", [](auto& rule) { rule.keep_for_ms = -2; }}};
+      {"the retention period", [](auto& rule) { rule.keep_for_ms = -2; }}};
   expect_refusals(sent, wrongs, retention_from);
 }
 

@@ -24,7 +24,7 @@ gradmill::JobSpecification specification() {
                          .activation = ml::Activation::kTanh,
                          .precision = ml::Precision::kDouble,
                          .optimizer = ml::Optimizer::kMomentum,
-                         .eta = 0.1,
+                         .learning_rate = 0.1,
                          .epochs = 0,
                          .steps_per_round = 7,
                          .batch_size = 16,
@@ -88,7 +88,8 @@ TEST(JobConvert, EveryChoiceComesBackAsItWas) {
     job.training().server.optimizer = optimizer;
     EXPECT_EQ(specification_from(to_wire(job)).training().server.optimizer, optimizer);
   }
-  job.training().rule = {.topology = {{2, 3}}, .eta = 1, .epochs = 2, .standardization = {}};
+  job.training().rule = {
+      .topology = {{2, 3}}, .learning_rate = 1, .epochs = 2, .standardization = {}};
   job.training().server = {};
   const gradmill::JobSpecification back = specification_from(to_wire(job));
   EXPECT_EQ(back.training().rule.optimizer, ml::Optimizer::kGd);
@@ -101,7 +102,7 @@ TEST(JobConvert, KeepsEveryHyperparameter) {
     ml::TrainingRule rule = specification().training().rule;
     rule.optimizer = one.optimizers.back();
     if (rule.optimizer == ml::Optimizer::kGd) {
-      rule = {.topology = {{2, 3}}, .eta = 1, .epochs = 1};
+      rule = {.topology = {{2, 3}}, .learning_rate = 1, .epochs = 1};
     }
     ml::set_other_value(one, rule);
     EXPECT_EQ(rule_from(to_wire(rule)), rule) << one.name;
@@ -126,7 +127,7 @@ TEST(JobConvert, NamesTheFieldThatIsWrong) {
       {"eta", [](auto& job) { job.training.rule.numbers["eta"] = kNan; }},
       {"eta", [](auto& job) { job.training.rule.numbers.erase("eta"); }},
       {"epochs", [](auto& job) { job.training.rule.numbers["epochs"] = -1; }},
-      {"epochs or steps", [](auto& job) { job.training.rule.numbers["epochs"] = 1; }},
+      {"epochs and steps", [](auto& job) { job.training.rule.numbers["epochs"] = 1; }},
       {"steps-per-round", [](auto& job) { job.training.rule.numbers["steps-per-round"] = 1.5; }},
       {"batch-size", [](auto& job) { job.training.rule.numbers["batch-size"] = 1e300; }},
       {"batch-size", [](auto& job) { job.training.rule.numbers.erase("batch-size"); }},
@@ -136,19 +137,20 @@ TEST(JobConvert, NamesTheFieldThatIsWrong) {
       {"'patience'; use the same release",
        [](auto& job) { job.training.rule.numbers["patience"] = 1; }},
       {"the seed", [](auto& job) { job.training.rule.seed = -1; }},
-      {"a mean and a deviation a column",
+      {"one mean and one standard deviation per column",
        [](auto& job) { job.training.rule.mean.assign(65'536, 0); }},
-      {"a mean and a deviation a column", [](auto& job) { job.training.rule.deviation.clear(); }},
-      {"a mean", [](auto& job) { job.training.rule.mean[0] = kNan; }},
-      {"a deviation", [](auto& job) { job.training.rule.deviation[1] = 0; }},
+      {"one mean and one standard deviation per column",
+       [](auto& job) { job.training.rule.deviation.clear(); }},
+      {"finite means", [](auto& job) { job.training.rule.mean[0] = kNan; }},
+      {"positive standard deviations", [](auto& job) { job.training.rule.deviation[1] = 0; }},
       {"the server optimizer", [](auto& job) { job.training.server = {}; }},
       {"server-eta", [](auto& job) { job.training.server.eta = -1; }},
       {"server-momentum", [](auto& job) { job.training.server.momentum = 1; }},
       {"the number of rounds", [](auto& job) { job.training.rounds = -1; }},
-      {"an early stop", [](auto& job) { job.training.early_stop = -1; }},
+      {"early stopping", [](auto& job) { job.training.early_stop = -1; }},
       {"the quorum", [](auto& job) { job.training.quorum = -1; }},
-      {"the deadline of a round", [](auto& job) { job.training.round_deadline_ms = -1; }},
-      {"the deadline of a round",
+      {"the round deadline", [](auto& job) { job.training.round_deadline_ms = -1; }},
+      {"the round deadline",
        [](auto& job) {
          job.training.round_deadline_ms = std::numeric_limits<std::int64_t>::max();
        }},
@@ -209,12 +211,12 @@ TEST(JobConvert, NamesWhatIsWrongOfAPredictionJob) {
       {"classes", [](auto& job) { job.prediction.labels.clear(); }},
       {"classes", [](auto& job) { job.prediction.labels.assign(65'537, "x"); }},
       {"labelled", [](auto& job) { job.prediction.labels.assign(65'536, "x"); }},
-      {"the rows of a batch", [](auto& job) { job.prediction.batch_rows = -1; }},
+      {"the batch size", [](auto& job) { job.prediction.batch_rows = -1; }},
       {"batch-size", [](auto& job) { job.prediction.batch_rows = 0; }},
       {"batch-size", [](auto& job) { job.prediction.batch_rows = 1'000'001; }},
       {"a shard", [](auto& job) { job.shards[0].digest = "short"; }},
-      {"the plan of one kind", [](auto& job) { job.__set_training({}); }},
-      {"the plan of one kind", [](auto& job) { job.__isset.prediction = false; }},
+      {"exactly one plan", [](auto& job) { job.__set_training({}); }},
+      {"exactly one plan", [](auto& job) { job.__isset.prediction = false; }},
   };
   expect_refusals(to_wire(prediction_job()), wrongs, specification_from);
 }

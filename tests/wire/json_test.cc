@@ -83,8 +83,8 @@ TEST(WireJson, SpellsEnumerationsAsOptionsAndReasonsDo) {
   EXPECT_EQ(json["objective"], nullptr);
   EXPECT_EQ(from_json<TrainingRule>(json), rule);
   EXPECT_EQ(refusal<TrainingRule>(R"({"schedule": "ONE_CYCLE"})"),
-            "'schedule' is none of: constant, cosine, one-cycle");
-  EXPECT_EQ(refusal<TrainingRule>(R"({"schedule": 3})"), "'schedule' is no text");
+            "'schedule' must be one of: constant, cosine, one-cycle");
+  EXPECT_EQ(refusal<TrainingRule>(R"({"schedule": 3})"), "'schedule' must be a string");
 }
 
 TEST(WireJson, SpellsTimesInUtc) {
@@ -97,19 +97,18 @@ TEST(WireJson, SpellsTimesInUtc) {
 TEST(WireJson, NamesWhatItRefusesByItsPath) {
   EXPECT_EQ(refusal<SubmitJobRequest>(R"({"jobid": "j"})"), "'jobid' is unknown");
   EXPECT_EQ(refusal<SubmitJobRequest>(R"({"weight": "7"})"),
-            "'weight' is no integer from -2147483648 to 2147483647");
+            "'weight' must be an integer from -2147483648 to 2147483647");
   EXPECT_EQ(refusal<SubmitJobRequest>(R"({"weight": 2147483648})"),
-            "'weight' is no integer from -2147483648 to 2147483647");
+            "'weight' must be an integer from -2147483648 to 2147483647");
   EXPECT_EQ(refusal<SubmitJobRequest>(R"({"specification": {"shards": [{}, {"bytes": 1.5}]}})"),
-            "'specification.shards[1].bytes' is no integer from -9223372036854775808 to "
+            "'specification.shards[1].bytes' must be an integer from -9223372036854775808 to "
             "9223372036854775807");
   EXPECT_EQ(refusal<SubmitJobRequest>(R"({"specification": {"shards": [{"digest": "0G"}]}})"),
-            "'specification.shards[0].digest' is not spelled in pairs of hexadecimal digits, 0 to "
-            "9 and a to f");
+            "'specification.shards[0].digest' must be pairs of hexadecimal digits (0-9, a-f)");
   EXPECT_EQ(refusal<SubmitJobRequest>(
                 R"({"specification": {"training": {"rule": {"numbers": {"eta": "x"}}}}})"),
-            "'specification.training.rule.numbers.eta' is no number");
-  EXPECT_EQ(refusal<SubmitJobRequest>("[]"), "the request is no object");
+            "'specification.training.rule.numbers.eta' must be a number");
+  EXPECT_EQ(refusal<SubmitJobRequest>("[]"), "the request must be an object");
 }
 
 }  // namespace

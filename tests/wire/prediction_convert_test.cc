@@ -38,7 +38,7 @@ TEST(PredictionConvert, RowsAreChecked) {
   const float infinity = std::numeric_limits<float>::infinity();
   expect_refusals<Rows>(
       sound,
-      {{"the type of the rows' elements", [](Rows& r) { r.elements = ElementType::UNKNOWN; }},
+      {{"the element type of the rows", [](Rows& r) { r.elements = ElementType::UNKNOWN; }},
        {"the number of rows", [](Rows& r) { r.rows = -1; }},
        {"no rows", [](Rows& r) { r.rows = 0; }},
        {"the number of features", [](Rows& r) { r.features = -1; }},
@@ -118,13 +118,13 @@ TEST(PredictionConvert, PredictionsOfAJobAreThoseThatWereAskedFor) {
   const float infinity = std::numeric_limits<float>::infinity();
   expect_refusals<JobPredictionsResponse>(
       to_wire(JobPredictions(sent)),
-      {{"other rows", [](auto& r) { r.first_row = 6; }},
+      {{"not for the requested rows", [](auto& r) { r.first_row = 6; }},
        {"the number of rows", [](auto& r) { r.rows = -1; }},
        {"the number of rows", [](auto& r) { r.rows = 3; }},
-       {"as many as rows", [](auto& r) { r.rows = 1; }},
-       {"as many as rows", [](auto& r) { r.classes.pop_back(); }},
-       {"as many as rows", [](auto& r) { r.values.clear(); }},
-       {"not from 0 to 1",
+       {"does not match the number of rows", [](auto& r) { r.rows = 1; }},
+       {"does not match the number of rows", [](auto& r) { r.classes.pop_back(); }},
+       {"does not match the number of rows", [](auto& r) { r.values.clear(); }},
+       {"not between 0 and 1",
         [&](auto& r) {
           r.values = bytes_of({0.5, infinity});
         }}},

@@ -1,9 +1,9 @@
-// The frame of all pages: who is there, and which page the address names.
+// The application shell: session, navigation and routing.
 import { render } from "preact";
 import { useContext, useEffect, useState } from "preact/hooks";
-import { api, got } from "./api/client";
+import { api, unwrap } from "./api/client";
 import { connect } from "./api/events";
-import { Session, useAction, useAsk } from "./api/hooks";
+import { Session, useAction, useQuery } from "./api/hooks";
 import { DocsPage } from "./pages/docs";
 import { JobPage } from "./pages/job";
 import { JobsPage } from "./pages/jobs";
@@ -15,7 +15,7 @@ import { SignInPage, UsersPage } from "./pages/users";
 import { link } from "./text";
 import "./style.css";
 
-function placeNow(): string[] {
+function currentRoute(): string[] {
   try {
     return location.pathname === "/docs" ? ["docs"] : location.hash.split("/").slice(1).map(decodeURIComponent);
   } catch {
@@ -60,40 +60,40 @@ function Header({ part }: { part: string }) {
       </nav>
       {user ? (
         <span class="who">
-          {user} ({role}) <button onClick={() => act(() => got(api.DELETE("/api/v1/session")))}>Sign out</button>
+          {user} ({role}) <button onClick={() => act(() => unwrap(api.DELETE("/api/v1/session")))}>Sign out</button>
         </span>
       ) : (
-        role && <span class="who">No users: whoever reaches this page may do everything.</span>
+        role && <span class="who">No users: anyone who can open this page has full access.</span>
       )}
     </header>
   );
 }
 
 function App() {
-  const [place, setPlace] = useState(placeNow);
+  const [route, setRoute] = useState(currentRoute);
   const [isOnline, setOnline] = useState(true);
-  // A stream that ends may mean that the session has.
-  const { data: session, error } = useAsk(() => got(api.GET("/api/v1/session")), [], {
+  // Poll while disconnected, because the event stream also closes when the session ends.
+  const { data: session, error } = useQuery(() => unwrap(api.GET("/api/v1/session")), [], {
     always: !isOnline,
     pause: 1000,
   });
   useEffect(() => {
     window.onhashchange = () => {
-      setPlace(placeNow());
+      setRoute(currentRoute());
       scrollTo(0, 0);
     };
-    setPlace(placeNow());
+    setRoute(currentRoute());
   }, []);
   useEffect(() => (session?.role ? connect(setOnline) : setOnline(true)), [session?.role, session?.user]);
-  const part = (place[0] || "train") === "train" ? (session?.role === "viewer" ? "jobs" : "train") : place[0];
-  const id = part === place[0] ? place[1] : undefined;
+  const part = (route[0] || "train") === "train" ? (session?.role === "viewer" ? "jobs" : "train") : route[0];
+  const id = part === route[0] ? route[1] : undefined;
   return (
     <Session.Provider value={session ?? { user: null, role: null, has_users: true }}>
       <Header part={part} />
       <main>
         {(!isOnline || error) && (
           <p class="notice" role="alert">
-            The coordinator does not answer. This page goes on by itself once it does.
+            The coordinator is not responding. Reconnecting…
           </p>
         )}
         {session && <Page key={`${part}/${id}`} part={part} id={id} />}

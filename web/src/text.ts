@@ -1,4 +1,4 @@
-// Numbers, times and the coordinator's sentences as people read them.
+// Formats numbers, times and server messages for display.
 type Maybe = number | null | undefined;
 
 const whole = new Intl.NumberFormat("en", { maximumFractionDigits: 0 });
@@ -29,15 +29,15 @@ export const timeOfDay = (time: string | null) => (time ? times.format(new Date(
 
 export const words = (code: string) => code.replaceAll("_", " ");
 
-/** Of a job or a version, which has one metric at most. */
+/** Formats the metric of a job or model summary. The map has at most one entry. */
 export function metricText(metric: Record<string, number>) {
   const [name, value] = Object.entries(metric)[0] ?? [];
   if (!name) return "–";
-  if (name === "error") return `${percent(1 - value)} right`;
+  if (name === "error") return `${percent(1 - value)} accuracy`;
   return `${name.length <= 4 ? name.toUpperCase() : words(name)} ${number(value)}`;
 }
 
-/** Leaves out advice about the options of the command line, for which the page has controls. */
+/** Formats a server message as a sentence, dropping hints about command-line options. */
 export function sentence(line: string): string {
   const text = line
     .replace(/^--[a-z]+: |: --ignore .*$/g, "")
@@ -47,5 +47,5 @@ export function sentence(line: string): string {
   return `${text.replace(/^[a-z]+ /, (word) => word[0].toUpperCase() + word.slice(1))}${text.endsWith("?") ? "" : "."}`;
 }
 
-/** The address of a part of the page. */
+/** Builds the URL fragment of a page from its path segments. */
 export const link = (...parts: string[]) => `#/${parts.map(encodeURIComponent).join("/")}`;

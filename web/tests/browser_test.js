@@ -1,4 +1,4 @@
-// The page in Chromium, against real processes. The tests go on from each other, as a visit does.
+// Tests the web UI in Chromium against a real cluster. The tests share state and must run in order.
 import assert from "node:assert/strict";
 import { execSync } from "node:child_process";
 import { readFileSync, writeFileSync } from "node:fs";
@@ -9,10 +9,10 @@ import { Cluster, launchBrowser, ROOT } from "./cluster.js";
 const MODEL = "homes-sold_in_a_month";
 const WIDE = { width: 1200, height: 800 };
 const cluster = new Cluster();
-const complaints = [];
+const problems = [];
 let browser, page;
 
-/** As a spreadsheet of the continent saves it. */
+/** Generates a CSV file as a European spreadsheet exports it: BOM, semicolons and decimal commas. */
 function homes() {
   let state = 7;
   const draw = (below) => (state = (state * 48271) % 2147483647) % below;
@@ -35,13 +35,13 @@ function homes() {
   return `\ufeffid;area;district;built;rooms;listed;price;sold in a month\r\n${rows.join("\r\n")}\r\n`;
 }
 
-async function open(place = "") {
+async function open(route = "") {
   const one = await browser.newPage({ viewport: WIDE });
-  one.on("pageerror", (error) => complaints.push(error.stack));
-  one.on("console", (line) => /Content.Security/.test(line.text()) && complaints.push(line.text()));
-  one.on("request", (request) => request.url().includes(cluster.url) || complaints.push(request.url()));
+  one.on("pageerror", (error) => problems.push(error.stack));
+  one.on("console", (line) => /Content.Security/.test(line.text()) && problems.push(line.text()));
+  one.on("request", (request) => request.url().includes(cluster.url) || problems.push(request.url()));
   one.on("dialog", (dialog) => dialog.accept());
-  await one.goto(`${cluster.url}/${place}`);
+  await one.goto(`${cluster.url}/${route}`);
   return one;
 }
 
@@ -50,7 +50,7 @@ const follow = (name, on = page) => on.getByRole("link", { name, exact: true }).
 const see = (text, on = page) => on.getByText(text).filter({ visible: true }).first().waitFor();
 const find = (selector, on = page) => on.locator(selector).first().waitFor({ state: "attached" });
 const card = (name) => page.getByRole("region", { name });
-const unfold = (title) => page.locator("summary", { hasText: title }).first().click();
+const expand = (title) => page.locator("summary", { hasText: title }).first().click();
 const download = async (start) =>
   readFileSync(await (await Promise.all([page.waitForEvent("download"), start()]))[0].path());
 
@@ -67,7 +67,7 @@ async function drop(name, text) {
   await page.dispatchEvent(".drop", "drop", { dataTransfer });
 }
 
-/** Leaves pictures for people, and lets axe look: dark on a phone, and light on a desk. */
+/** Saves screenshots and checks accessibility, in dark mode at phone size and light mode at desktop size. */
 async function inspect(name) {
   await page.evaluate(axe.source);
   for (const [colorScheme, size] of [
@@ -84,29 +84,29 @@ async function inspect(name) {
       caret: "initial",
     });
     for (const { id, impact, nodes } of violations) {
-      if (["serious", "critical"].includes(impact)) complaints.push(`${name}, ${colorScheme}: ${id} ${nodes[0].html}`);
+      if (["serious", "critical"].includes(impact)) problems.push(`${name}, ${colorScheme}: ${id} ${nodes[0].html}`);
     }
     if ((await page.evaluate(() => document.documentElement.scrollWidth)) > size.width)
-      complaints.push(`${name} is too wide`);
+      problems.push(`${name} is too wide`);
   }
 }
 
-describe("the page", () => {
+describe("the web UI", () => {
   before(async () => {
     await cluster.startCoordinator();
     await cluster.startNode();
     await cluster.startNode("0.3");
-    writeFileSync(`${cluster.folder}/homes.csv`, homes());
+    writeFileSync(`${cluster.directory}/homes.csv`, homes());
     browser = await launchBrowser();
     page = await open();
   });
-  afterEach(() => assert.deepEqual(complaints.splice(0), []));
+  afterEach(() => assert.deepEqual(problems.splice(0), []));
   after(() => Promise.all([browser?.close(), cluster.stop()]));
 
-  it("is small, paints at once, and says that it is open to all", async () => {
+  it("is small, paints quickly and warns that authentication is off", async () => {
     await see("No users");
     await inspect("upload");
-    const fresh = await open(); // The browser is up by now, and this has no cache.
+    const fresh = await open(); // A warm browser with an empty cache.
     const paint = await fresh.evaluate(
       () =>
         new Promise((resolve) =>
@@ -123,37 +123,37 @@ describe("the page", () => {
     assert.ok(paint < 500 && bytes > 10_000 && bytes < 300_000);
   });
 
-  it("trains a table that is dropped, and predicts while one types", async () => {
+  it("trains on a dropped file and predicts as the user types", async () => {
     await drop("homes.xlsx", "PK\x03\x04\0\0\0");
     await see("CSV", page.getByRole("alert"));
     await drop("homes.csv", homes());
-    await see("2 different answers in 600 rows");
+    await see("2 classes in 600 rows");
     await page.getByRole("checkbox", { name: "listed" }).uncheck();
     await page.getByLabel("Type of rooms").selectOption("category");
     await page
       .getByRole("row", { name: /^rooms/ })
-      .getByText("as it seems")
+      .getByText("auto-detect")
       .waitFor({ state: "attached" });
     await find("button.main:enabled");
     await page.getByLabel("Type of district").selectOption("number");
-    await see("is no number");
-    await press("Undo that change");
+    await see("is not a number");
+    await press("Undo change");
     await page.getByRole("alert").waitFor({ state: "detached" });
     await inspect("train");
     cluster.client("fault", "set", "all", "--delay-ms", "700");
     await press("Train");
-    await page.getByRole("img", { name: /^wrong rows by network: [1-7] points/ }).waitFor();
+    await page.getByRole("img", { name: /^error rate by member: [1-7] points/ }).waitFor();
     cluster.client("fault", "clear", "all");
-    await see(/Right in about [789]\d/);
-    await find("[aria-label^='wrong rows by network: 8 points']");
+    await see(/Accuracy: [789]\d/);
+    await find("[aria-label^='error rate by member: 8 points']");
     await card("Try it").getByLabel("rooms").selectOption("3");
     assert.equal(await card("Try it").getByLabel("listed").count(), 0);
-    for (const [price, answer] of [
+    for (const [price, label] of [
       ["700", "no"],
       ["230,5", "yes"],
     ]) {
       await card("Try it").getByLabel("price").fill(price);
-      await see(`sold in a month: ${answer}`);
+      await see(`sold in a month: ${label}`);
     }
     const confusions = await page.locator(".matrix td").allTextContents();
     assert.equal(
@@ -162,23 +162,23 @@ describe("the page", () => {
     );
     await inspect("result");
     await card("Try it").getByLabel("area").fill("9999");
-    await see("has only seen area");
-    const answers = await download(() =>
-      page.getByLabel("Predict a whole file").setInputFiles(`${cluster.folder}/homes.csv`),
+    await see("outside the training range of area");
+    const predictions = await download(() =>
+      page.getByLabel("Predict a whole file").setInputFiles(`${cluster.directory}/homes.csv`),
     );
-    assert.equal(String(answers).match(/;(yes|no);0,\d+\r$/gm).length, 600);
-    assert.equal(String(answers).replace(/;[^;]+;[^;]+\r/g, "\r"), homes());
+    assert.equal(String(predictions).match(/;(yes|no);0,\d+\r$/gm).length, 600);
+    assert.equal(String(predictions).replace(/;[^;]+;[^;]+\r/g, "\r"), homes());
   });
 
-  it("trains again with the corrections of before, and says which version is in use", async () => {
-    await follow("Change and train again");
+  it("retrains with the saved column options and shows the champion", async () => {
+    await follow("Edit and retrain");
     assert.equal(await page.getByRole("checkbox", { name: "listed" }).isChecked(), false);
     await page.getByRole("checkbox", { name: "price" }).uncheck();
     await press("Train");
-    await see("Version 1 is the one in use");
+    await see("Version 1 is still the champion");
   });
 
-  it("trains an amount of a table from before, by the keyboard alone", async () => {
+  it("trains a regression model on an uploaded table using only the keyboard", async () => {
     const tabTo = async (target) => {
       for (let n = 0; !(await target.evaluate((one) => one === document.activeElement)); ++n) {
         assert.ok(n < 20);
@@ -190,7 +190,7 @@ describe("the page", () => {
     await page.keyboard.press("Enter");
     await tabTo(page.getByLabel("Column to predict"));
     await page.keyboard.press("ArrowUp");
-    await see("An amount from");
+    await see("Target values range from");
     await tabTo(page.getByRole("button", { name: "Train" }));
     await page.keyboard.press("Enter");
     await find("[aria-label='Actual minus predicted by Predicted: 600 points']");
@@ -198,22 +198,22 @@ describe("the page", () => {
     await inspect("regression");
   });
 
-  it("promotes, rolls back, downloads, and shows lines that work", async () => {
+  it("promotes, rolls back, downloads, and shows working code examples", async () => {
     await follow("Models");
     await see("version 1");
     await inspect("models");
     await follow(MODEL);
     await press("Promote");
-    await press(`Promote ${MODEL}@2 all the same`);
+    await press(`Promote ${MODEL}@2 anyway`);
     await see(`${MODEL}, version 2`);
     await press("Roll back");
     await see(`"model":"${MODEL}@1"`);
-    const [curl, python] = await card("Use it").locator("pre").allTextContents();
+    const [curl, python] = await card("Usage").locator("pre").allTextContents();
     assert.match(execSync(curl, { encoding: "utf8", stdio: "pipe" }), /"probabilities"/);
     assert.match(execSync("python3", { input: python, encoding: "utf8" }), /'probabilities'/);
     cluster.client("model", "export", MODEL, "--output", "homes.onnx");
-    assert.ok((await download(() => follow("onnx"))).equals(readFileSync(`${cluster.folder}/homes.onnx`)));
-    await unfold("Lineage");
+    assert.ok((await download(() => follow("onnx"))).equals(readFileSync(`${cluster.directory}/homes.onnx`)));
+    await expand("Lineage");
     await see("rolled back");
     await inspect("model");
   });
@@ -236,12 +236,12 @@ describe("the page", () => {
     await inspect("predictions");
   });
 
-  it("shows in one browser what another does", async () => {
+  it("shows changes made in another browser", async () => {
     await follow("Jobs");
     cluster.submitEndless("letters");
     cluster.submitEndless("rival");
     await see(/\d.* left/);
-    await see("rival", card("Running jobs side by side"));
+    await see("rival", card("Running jobs"));
     await inspect("jobs");
     const other = await open("#/jobs/rival");
     for (const [button, state] of [
@@ -255,11 +255,11 @@ describe("the page", () => {
     await other.close();
   });
 
-  it("shows in the timeline what policy and faults do", async () => {
+  it("shows the effects of the policy and of faults in the timeline", async () => {
     await follow("Nodes");
     await find(".lanes .refused");
     await press("round-robin");
-    await page.locator(".lanes .refused").first().waitFor({ state: "detached" }); // By this policy, load only delays.
+    await page.locator(".lanes .refused").first().waitFor({ state: "detached" }); // Round-robin never refuses.
     await find(".lanes .waiting");
     await press("mid (30%)");
     await find(".lanes .repeated");
@@ -273,7 +273,7 @@ describe("the page", () => {
 
   it("shows the task of a node that is killed", async () => {
     cluster.client("job", "cancel", "letters");
-    cluster.client("fault", "set", "all", "--delay-ms", "100"); // So a node has a task nearly all the time.
+    cluster.client("fault", "set", "all", "--delay-ms", "100"); // Keeps the nodes busy almost all the time.
     cluster.submitEndless("survivor");
     await follow("Jobs");
     await follow("survivor");
@@ -282,19 +282,20 @@ describe("the page", () => {
     await page.waitForFunction(() => document.querySelector(".bar[title*='running'][title*='\u00a0s\\a']"));
     await cluster.kill(cluster.nodes[1]);
     await find(".lanes .failed");
-    for (const title of ["Placement", "Statistics", "Log"]) await unfold(title);
+    for (const title of ["Task placement", "Statistics", "Log"]) await expand(title);
     await see("Median");
     await see("round finished");
     await inspect("job");
   });
 
-  it("goes on by itself after a restart of the coordinator", async () => {
-    const points = async () => +(await card("Error").getByRole("img").getAttribute("aria-label")).match(/\d+/)[0];
+  it("reconnects after the coordinator restarts", async () => {
+    const points = async () =>
+      +(await card("Validation error").getByRole("img").getAttribute("aria-label")).match(/\d+/)[0];
     await cluster.kill(cluster.coordinator);
-    await see("does not answer");
+    await see("is not responding");
     const before = await points();
     await cluster.startCoordinator();
-    await page.getByText("does not answer").waitFor({ state: "detached" });
+    await page.getByText("is not responding").waitFor({ state: "detached" });
     await page.waitForFunction(
       (least) => document.querySelector(".chart").ariaLabel.match(/\d+/)[0] > least,
       before + 1,
@@ -303,7 +304,7 @@ describe("the page", () => {
     await find("[data-word=cancelled]");
   });
 
-  it("has users, who sign in and out", async () => {
+  it("creates users and signs them in and out", async () => {
     const fill = async (name, password, on = page) => {
       await on.getByLabel("Name").fill(name);
       await on.getByLabel("Password").fill(password);
@@ -316,12 +317,12 @@ describe("the page", () => {
     await fill("eve", "eve's password");
     await press("Add user");
     await page.getByLabel("Role of eve").waitFor();
-    await page.getByLabel("What it is for").fill("<b>prometheus</b>");
-    await press("Make token");
+    await page.getByLabel("Description").fill("<b>prometheus</b>");
+    await press("Create token");
     await see("<b>prometheus</b>");
     const headers = { Authorization: `Bearer ${await card("API tokens").locator("pre").textContent()}` };
     assert.equal((await fetch(`${cluster.url}/metrics`, { headers })).status, 200);
-    await unfold("Who did what");
+    await expand("Audit log");
     await see("addToken");
     await inspect("users");
 
@@ -336,14 +337,14 @@ describe("the page", () => {
     await page.getByRole("heading", { name: "Sign in", exact: true }).waitFor();
     await fill("ada", "a guess");
     await press("Sign in");
-    await see("password is wrong");
+    await see("Incorrect user name or password");
     await inspect("sign-in");
   });
 
-  it("describes the API to anybody", async () => {
+  it("shows the API reference without authentication", async () => {
     await follow("API");
-    await unfold("Trains a model of a table");
-    await see("the same id again is the same job");
+    await expand("Train a model on a table");
+    await see("Resubmitting an ID refers to the existing job");
     await inspect("docs");
   });
 });

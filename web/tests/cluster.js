@@ -1,4 +1,4 @@
-// Real processes on free ports.
+// Runs a test cluster of real processes on free ports.
 import { execFileSync, execSync, spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdtempSync, rmSync } from "node:fs";
@@ -17,16 +17,16 @@ export const launchBrowser = () =>
   });
 
 export class Cluster {
-  folder = mkdtempSync(join(tmpdir(), "gradmill-page-"));
+  directory = mkdtempSync(join(tmpdir(), "gradmill-page-"));
   address = ":0";
   url = ":0";
   nodes = [];
   #all = [];
 
-  /** Returns the process once it listens, with its `address` and `log`. */
+  /** Starts a server. Resolves to its process, with `address` and `log`, once it is listening. */
   #start(program, ...words) {
     const server = Object.assign(
-      spawn(join(BIN, program), words, { cwd: this.folder, stdio: ["ignore", "ignore", "pipe"] }),
+      spawn(join(BIN, program), words, { cwd: this.directory, stdio: ["ignore", "ignore", "pipe"] }),
       { log: "" },
     );
     server.ended = once(server, "exit");
@@ -40,7 +40,7 @@ export class Cluster {
     });
   }
 
-  /** On the ports that it had before, if any. */
+  /** Starts the coordinator, reusing its previous ports on a restart. */
   async startCoordinator() {
     const port = (address) => address.split(":").at(-1);
     this.coordinator = await this.#start(
@@ -55,7 +55,7 @@ export class Cluster {
       "10000",
     );
     this.address = this.coordinator.address;
-    this.url = this.coordinator.log.match(/page on (\S+)/)[1];
+    this.url = this.coordinator.log.match(/web UI at (\S+)/)[1];
   }
 
   async startNode(load = "0") {
@@ -67,14 +67,16 @@ export class Cluster {
 
   client(...words) {
     return execFileSync(join(BIN, "gradmill"), [...words, "--coordinator", this.address], {
-      cwd: this.folder,
+      cwd: this.directory,
       encoding: "utf8",
       stdio: "pipe",
     });
   }
 
   submitEndless(id) {
-    const words = "job submit train --rounds 100000 --epochs 20 --hidden 24 --eta 0.0001 --no-wait".split(" ");
+    const words = "job submit train --rounds 100000 --epochs 20 --hidden 24 --learning-rate 0.0001 --no-wait".split(
+      " ",
+    );
     this.client(...words, "--id", id, "--data", join(ROOT, "data/letters"));
   }
 
@@ -85,6 +87,6 @@ export class Cluster {
 
   async stop() {
     await Promise.all(this.#all.map((server) => this.kill(server)));
-    rmSync(this.folder, { recursive: true });
+    rmSync(this.directory, { recursive: true });
   }
 }

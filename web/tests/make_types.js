@@ -1,4 +1,4 @@
-// Writes src/api/schema.d.ts from what a coordinator says of its API.
+// Generates src/api/schema.d.ts from the coordinator's OpenAPI document.
 import { writeFileSync } from "node:fs";
 import openapiTS, { astToString } from "openapi-typescript";
 import { Cluster, ROOT } from "./cluster.js";

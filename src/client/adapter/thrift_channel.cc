@@ -21,30 +21,30 @@ class ThriftChannel final : public CallChannel {
   ThriftChannel(const Address& address, const rpc::ClientTls& tls)
       : connection_(address,
                     rpc::ConnectionOptions{.connect_timeout = kConnectTimeout, .tls = tls},
-                    [this](wire::CoordinatorServiceClient& client) { say_hello(client); }) {}
+                    [this](wire::CoordinatorServiceClient& client) { handshake(client); }) {}
 
   [[nodiscard]] bool reached() const override { return reached_; }
   void call(std::chrono::milliseconds deadline, const Call& call) override {
     try {
       wire::untranslate("", [&] { connection_.call(deadline, call); });
-    } catch (const rpc::ClosedAtOnce& closed) {  // Somebody is there, so that it is worth a wait.
+    } catch (const rpc::ClosedImmediately& closed) {  // The server is up but full: worth a retry.
       throw Error(ErrorCode::kUnavailable, closed.what());
     }
   }
   [[nodiscard]] bool is_alive(std::chrono::milliseconds deadline) override {
     drop();
     try {
-      call(deadline, [](wire::CoordinatorServiceIf&) {});  // To connect is to say hello.
+      call(deadline, [](wire::CoordinatorServiceIf&) {});  // Connecting performs the handshake.
       return true;
     } catch (const Error& error) {
-      return error.code() == ErrorCode::kUnavailable;  // It has no room for another connection.
+      return error.code() == ErrorCode::kUnavailable;  // Alive, but at its connection limit.
     }
   }
   void drop() noexcept override { connection_.drop(); }
   void interrupt() override { connection_.interrupt(); }
 
  private:
-  void say_hello(wire::CoordinatorServiceClient& client) {
+  void handshake(wire::CoordinatorServiceClient& client) {
     wire::HelloResponse response;
     wire::untranslate("", [&] { client.hello(response, wire::hello_request(wire::Role::CLIENT)); });
     const std::string other = wire::other_kind(response, wire::Role::COORDINATOR);

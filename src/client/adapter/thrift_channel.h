@@ -1,4 +1,4 @@
-// CallChannel over Thrift.
+// The Thrift implementation of CallChannel.
 #pragma once
 
 #include <memory>
@@ -12,8 +12,10 @@
 
 namespace gradmill::client {
 
-/// A connection under TLS if there are files for it, to a coordinator whose certificate has one of
-/// `names`. Throws Error(kInvalidInput) if the files are no good.
+/// Creates a channel to the coordinator at `address`. The channel connects on its first call.
+///
+/// If `tls` is set, the connection uses TLS and the coordinator's certificate must carry one of
+/// `names`. Throws Error(kInvalidInput) if the TLS files cannot be loaded.
 [[nodiscard]] std::unique_ptr<CallChannel> make_thrift_channel(
     const Address& address,
     const std::optional<TlsFiles>& tls,

@@ -24,10 +24,11 @@
 #include "client/commands/node_commands.h"
 #include "client/commands/predict_command.h"
 #include "client/commands/prediction_job.h"
-#include "client/commands/questions.h"
+#include "client/commands/query_commands.h"
 #include "client/commands/training_command.h"
 #include "client/commands/up_command.h"
 #include "client/commands/user_commands.h"
+#include "client/request/command.h"
 #include "client/request/describe_request.h"
 #include "client/request/fault_request.h"
 #include "client/request/job_request.h"
@@ -38,8 +39,6 @@
 #include "client/request/train_request.h"
 #include "client/request/training_options.h"
 #include "client/request/training_reader.h"
-#include "client/request/verb.h"
-#include "formats/text.h"
 #include "program/arguments.h"
 #include "program/completion.h"
 #include "program/exit_code.h"
@@ -51,117 +50,131 @@ using program::Arguments;
 using program::CommandLine;
 using Words = std::vector<std::string>;
 
-/// What the first word of a command may be, and what can be done with it.
-struct Noun {
+/// A command that has subcommands, such as `job` or `model`.
+struct CommandGroup {
   std::string_view name;
-  std::vector<Verb> verbs;
+  std::vector<Command> commands;
 };
 
-/// Of each noun the questions come first.
-std::vector<Noun> nouns() {
-  std::vector<Noun> all;
-  const auto add = [&](std::string_view name, const Verb& verb) {
-    auto noun =
-        std::find_if(all.begin(), all.end(), [&](const Noun& one) { return one.name == name; });
-    if (noun == all.end()) {
-      noun = all.insert(noun, {name, {}});
+/// Returns all command groups. Within a group, read-only subcommands come first.
+std::vector<CommandGroup> command_groups() {
+  std::vector<CommandGroup> all;
+  const auto add = [&](std::string_view name, const Command& command) {
+    auto group = std::find_if(
+        all.begin(), all.end(), [&](const CommandGroup& one) { return one.name == name; });
+    if (group == all.end()) {
+      group = all.insert(group, {name, {}});
     }
-    noun->verbs.push_back(verb);
+    group->commands.push_back(command);
   };
-  for (const auto& [noun, verb] : questions()) {
-    add(noun, verb);
+  for (const auto& [group, command] : query_commands()) {
+    add(group, command);
   }
-  for (const auto& [noun, verbs] : {std::pair("job", job_verbs()),
-                                    std::pair("model", model_verbs()),
-                                    std::pair("node", node_verbs()),
-                                    std::pair("fault", fault_verbs()),
-                                    std::pair("user", user_verbs())}) {
-    for (const Verb& verb : verbs) {
-      add(noun, verb);
+  for (const auto& [group, commands] : {std::pair("job", job_subcommands()),
+                                        std::pair("model", model_subcommands()),
+                                        std::pair("node", node_subcommands()),
+                                        std::pair("fault", fault_subcommands()),
+                                        std::pair("user", user_verbs())}) {
+    for (const Command& command : commands) {
+      add(group, command);
     }
   }
   return all;
 }
 
-/// Commands of one word.
-std::span<const Verb> lone_verbs() {
-  static const std::array<Verb, 5> verbs = {{
-      {"describe", "", "describe FILE", "what a table holds, and what looks wrong", parse_describe},
-      {"gc", "", "gc", "as job gc", parse_collect_garbage},
-      {"train", "", "train FILE", "a model of any table", parse_train},
-      {"predict", "", "predict MODEL", "classes or amounts of rows, by a model", parse_predict},
-      {"up", "", "up", "a cluster on this machine, and its page", parse_up},
+/// The number of entries at the start of top_level_commands() that the help lists as the main
+/// commands.
+constexpr std::size_t kMainCommandCount = 3;
+
+std::optional<Request> parse_help(const Words& words);
+
+/// Returns the commands that have no subcommands.
+std::span<const Command> top_level_commands() {
+  static const std::array<Command, 6> commands = {{
+      {"train", "", "train FILE", "Train a model on a table", parse_train},
+      {"predict", "", "predict MODEL FILE", "Predict classes or values for rows", parse_predict},
+      {"up", "", "up", "Start a local cluster and the web UI", parse_up},
+      {"describe", "", "describe FILE", "Summarise a table and report problems", parse_describe},
+      {"gc", "", "gc", "Delete old jobs (same as job gc)", parse_collect_garbage},
+      {"help", "", "help [COMMAND...]", "Show the options of a command", parse_help},
   }};
-  return verbs;
+  return commands;
 }
 
-std::vector<std::string_view> first_words() {
-  std::vector<std::string_view> words;
-  for (const Noun& noun : nouns()) {
-    words.push_back(noun.name);
+std::vector<std::string_view> top_level_names() {
+  std::vector<std::string_view> names = names_of(top_level_commands());
+  for (const CommandGroup& group : command_groups()) {
+    names.push_back(group.name);
   }
-  for (const Verb& verb : lone_verbs()) {
-    words.push_back(verb.name);
-  }
-  return words;
+  return names;
 }
 
-std::string all_verbs_text() {
-  std::string text;
-  for (const Noun& noun : nouns()) {
-    text += verbs_text(std::string(noun.name), noun.verbs);
+constexpr const char* kExamplesHelp = R"(
+Examples:
+  gradmill train houses.csv --target price
+  gradmill predict houses.safetensors new.csv --output prices.csv
+  gradmill up
+)";
+
+constexpr const char* kExitCodesHelp =
+    "Exit codes: 0 succeeded, 1 the job failed, 2 usage or bad input, 3 cancelled,\n"
+    "4 coordinator unreachable, 5 not allowed, 6 no such job, model, node or file,\n"
+    "130 detached by Ctrl-C.\n";
+
+std::string command_overview() {
+  std::string text = "Main commands:\n" +
+                     format_command_list("", top_level_commands().first(kMainCommandCount)) +
+                     kExamplesHelp + "\nOther commands:\n" +
+                     format_command_list("", top_level_commands().subspan(kMainCommandCount)) +
+                     "\nCluster commands (set --coordinator HOST:PORT or GRADMILL_COORDINATOR):\n";
+  for (const CommandGroup& group : command_groups()) {
+    text += format_command_list(std::string(group.name), group.commands) + '\n';
   }
-  return text + verbs_text("", lone_verbs());
+  return text + "Use 'latest' as the ID of the most recent job.\n";
 }
 
-CommandLine train_line() {
-  CommandLine line("client", "Trains a perceptron on a folder of data and shows how well it does.");
-  line.positional("<coordinator_ip>", "host of the coordinator")
-      .values(first_words())
-      .positional("<coordinator_port>", "its port")
-      .positional("<dir>", "folder with train_*.txt and validate_*.txt, or any table")
-      .optional_positional("<rounds>", "rounds of training on all shards and averaging")
-      .optional_positional("<epochs>",
-                           "passes of a task over its shard in a round; --steps-per-round wins")
-      .optional_positional("<h>", "units of the hidden layer, or of several: 256,128")
-      .optional_positional("<eta>", "step size: of the summed gradient for gd, else the mean");
+CommandLine positional_command_line() {
+  CommandLine line("client", "Train an MLP on a cluster and report its validation error.");
+  line.positional("<coordinator_ip>", "host name or IP address of the coordinator")
+      .values(top_level_names())
+      .positional("<coordinator_port>", "port of the coordinator")
+      .positional("<dir>", "directory containing train_*.txt and validate_*.txt, or any table")
+      .optional_positional("<rounds>", "number of rounds; a round trains all shards and averages")
+      .optional_positional("<epochs>", "epochs per round; --steps-per-round overrides this")
+      .optional_positional("<h>", "hidden layer sizes, e.g. 24 or 256,128")
+      .optional_positional("<eta>", "learning rate; see --learning-rate");
   add_training_options(line);
   add_weight_option(line);
-  line.epilogue(
-      "With --preset, what follows <dir> may be left out.\n"
-      "\n"
-      "Other commands, with --coordinator HOST:PORT or GRADMILL_COORDINATOR; each has --help:\n" +
-      all_verbs_text() +
-      "\n"
-      "ID may be latest: the newest job.\n"
-      "\n"
-      "Exit codes: 0 succeeded, 1 the job failed, 2 usage or bad input, 3 cancelled,\n"
-      "4 coordinator unreachable, 5 not allowed, 6 no such job, model, node or file,\n"
-      "130 detached by Ctrl-C.\n");
+  line.epilogue(std::string("With --preset, the arguments after <dir> are optional.\n"
+                            "client also accepts all gradmill commands; see gradmill --help.\n\n") +
+                kExitCodesHelp);
   return line;
 }
 
-/// Whether the words may be those of the first release: <coordinator_ip> <coordinator_port> <dir>
-/// ... That is how a client is called; for people it is gradmill, and begins with a verb.
-bool may_be_positional() { return program_name() == "client"; }
-
-/// Without a verb: for help, the version and completion.
-std::optional<Request> parse_bare(const Words& words) {
+std::optional<Request> parse_without_command(const Words& words) {
   CommandLine line(program_name(),
-                   "Learns models from tables, on this machine or on a cluster of them.");
-  line.epilogue(all_verbs_text() +
-                "\nup, train, predict and describe need nothing else. Those that begin with job, "
-                "model, node, fault or\nuser take --coordinator HOST:PORT or GRADMILL_COORDINATOR. "
-                "Each has --help.\n");
-  return answer(
+                   "Train and serve neural networks for tabular data, locally or on a cluster.");
+  line.prologue(command_overview()).epilogue(kExitCodesHelp);
+  return handle_missing_command(
       line,
-      first_words(),
+      top_level_names(),
       words,
-      "what to do is missing: train FILE, for example; see " + program_name() + " --help");
+      "a command is required, such as train, predict or up; see " + program_name() + " --help");
+}
+
+/// Treats `help COMMAND...` as `COMMAND... --help`.
+std::optional<Request> parse_help(const Words& words) {
+  Words topic = words;
+  std::erase(topic, "help");
+  std::erase(topic, "--help");
+  if (topic.empty() || !topic.front().starts_with(program::kCompleteOption)) {
+    topic.insert(topic.begin(), "--help");
+  }
+  return parse_request(topic, InvokedAs::kGradmill);
 }
 
 std::optional<Request> parse_positional(const Words& words) {
-  const std::optional<Arguments> arguments = train_line().parse(words);
+  const std::optional<Arguments> arguments = positional_command_line().parse(words);
   if (!arguments) {
     return std::nullopt;
   }
@@ -174,31 +187,32 @@ std::optional<Request> parse_positional(const Words& words) {
   return request;
 }
 
-/// The positional form has a port behind its first word. Nothing or a word there, and not all that
-/// the form needs behind that, is a noun that there is not.
-bool is_unknown_noun(const Words& words, std::size_t noun) {
+/// Distinguishes a misspelt command from the host of the positional form. It is a command if
+/// nothing follows it, or if a word stands in place of the port and few arguments follow.
+bool is_unknown_command(const Words& words, std::size_t group) {
   for (const std::string& word : words) {
     if (word == "--help" || word == "--version" || word.starts_with(program::kCompleteOption)) {
       return false;
     }
   }
-  const std::size_t verb = plain_word(words, noun + 1);
-  if (verb == words.size()) {
+  const std::size_t command = find_positional(words, group + 1);
+  if (command == words.size()) {
     return true;
   }
-  const bool is_word =
-      !words[verb].empty() && std::isalpha(static_cast<unsigned char>(words[verb].front())) != 0;
-  return is_word && plain_word(words, plain_word(words, verb + 1) + 1) == words.size();
+  const bool is_word = !words[command].empty() &&
+                       std::isalpha(static_cast<unsigned char>(words[command].front())) != 0;
+  return is_word && find_positional(words, find_positional(words, command + 1) + 1) == words.size();
 }
 
-/// Whether a port is behind the word, which is then a host: no verb is a number.
+/// Returns true if a number follows words[host], which is then a host name: no subcommand is a
+/// number.
 bool has_port(const Words& words, std::size_t host) {
-  const std::size_t port = plain_word(words, host + 1);
+  const std::size_t port = find_positional(words, host + 1);
   return port < words.size() && !words[port].empty() &&
          words[port].find_first_not_of("0123456789") == std::string::npos;
 }
 
-/// --search is the one option whose value may be left out.
+/// Supplies the default value of --search, the only option whose value is optional.
 Words with_search_value(Words words) {
   const auto search = std::find(words.begin(), words.end(), "--search");
   const bool is_completion = !words.empty() && words.front().starts_with(program::kCompleteOption);
@@ -209,40 +223,35 @@ Words with_search_value(Words words) {
   return words;
 }
 
-int run(const AskRequest& request, CoordinatorClient& link, const Console& console) {
-  request.ask(link, console, request.format);
+int run(const QueryRequest& request, CoordinatorClient& link, const Console& console) {
+  request.execute(link, console, request.format);
   return program::kSucceeded;
 }
 
 }  // namespace
 
-std::optional<Request> parse_request(const Words& given) {
+std::optional<Request> parse_request(const Words& given, InvokedAs invoked_as) {
+  const bool allows_positional = invoked_as == InvokedAs::kClient;
   const Words words = with_search_value(given);
-  const std::size_t noun = plain_word(words);
-  if (noun == words.size()) {
-    return may_be_positional() ? parse_positional(words) : parse_bare(words);
+  const std::size_t group = find_positional(words);
+  if (group == words.size()) {
+    return allows_positional ? parse_positional(words) : parse_without_command(words);
   }
-  const std::string& name = words[noun];
+  const std::string& name = words[group];
   Words rest = words;
-  rest.erase(rest.begin() + static_cast<std::ptrdiff_t>(noun));
-  for (const Noun& one : nouns()) {
-    if (one.name == name && !has_port(words, noun)) {
-      return parse_verb(name, one.verbs, rest);
+  rest.erase(rest.begin() + static_cast<std::ptrdiff_t>(group));
+  for (const CommandGroup& one : command_groups()) {
+    if (one.name == name && !has_port(words, group)) {
+      return parse_subcommand(name, one.commands, rest);
     }
   }
-  for (const Verb& verb : lone_verbs()) {
-    if (verb.name == name) {
-      return verb.parse(rest);
+  for (const Command& command : top_level_commands()) {
+    if (command.name == name) {
+      return command.parse(rest);
     }
   }
-  if (!may_be_positional() || is_unknown_noun(words, noun)) {
-    std::string known;
-    for (const std::string_view word : first_words()) {
-      known += std::string(word) + ", ";
-    }
-    throw invalid_input(formats::in_quotes(name) + " is none of " + known +
-                        (may_be_positional() ? "<coordinator_ip>" : "--help") + "; see " +
-                        program_name() + " --help");
+  if (!allows_positional || is_unknown_command(words, group)) {
+    throw_unknown_command("", name, top_level_names());
   }
   return parse_positional(words);
 }

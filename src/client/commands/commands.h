@@ -1,4 +1,4 @@
-// What the client does.
+// Parsing and dispatching the client's commands.
 #pragma once
 
 #include <optional>
@@ -11,13 +11,19 @@
 
 namespace gradmill::client {
 
-/// Reads the words after the program's name; nothing if help or the version was asked for. Throws
-/// Error(kInvalidInput) that names the argument and its value, and program::Completion if that was
-/// asked for.
-[[nodiscard]] std::optional<Request> parse_request(const std::vector<std::string>& words);
+/// The name under which the client was started. Both names accept all commands. Only `client` also
+/// accepts the positional form, `client <coordinator_ip> <coordinator_port> <dir> ...`.
+enum class InvokedAs { kClient, kGradmill };
 
-/// Does what was asked for. Returns the exit code; throws Error for what cannot be done. As every
-/// run() of a request.
+/// Parses the command line, without the program name, into a request.
+///
+/// Returns std::nullopt after printing help or the version. Throws Error(kInvalidInput) naming the
+/// invalid argument, or program::Completion if the shell requested completion.
+[[nodiscard]] std::optional<Request> parse_request(const std::vector<std::string>& words,
+                                                   InvokedAs invoked_as = InvokedAs::kClient);
+
+/// Executes a parsed command and returns the process exit code. Throws Error if the command fails.
+/// The run() overload of each request type follows the same convention.
 [[nodiscard]] int run(const Request& request, CoordinatorClient& link, const Console& console);
 
 }  // namespace gradmill::client

@@ -22,17 +22,17 @@ Values jobs(const program::Completion& /*asked*/, CoordinatorClient& link) {
   return ids;
 }
 
-Values models(const program::Completion& asked, CoordinatorClient& link) {
+Values models(const program::Completion& completion, CoordinatorClient& link) {
   Values names;
-  const std::size_t at = asked.beginning.find('@');
+  const std::size_t at = completion.typed.find('@');
   if (at == std::string::npos) {
     for (const wire::ModelSummary& model : find_models(link, "")) {
       names.push_back(model.model);
     }
     return names;
   }
-  const std::string model_at = asked.beginning.substr(0, at + 1);
-  for (const wire::ModelSummary& version : find_models(link, asked.beginning.substr(0, at))) {
+  const std::string model_at = completion.typed.substr(0, at + 1);
+  for (const wire::ModelSummary& version : find_models(link, completion.typed.substr(0, at))) {
     names.push_back(model_at + std::to_string(version.version));
     for (const std::string& alias : version.aliases) {
       names.push_back(model_at + alias);
@@ -41,10 +41,10 @@ Values models(const program::Completion& asked, CoordinatorClient& link) {
   return names;
 }
 
-Values aliases(const program::Completion& asked, CoordinatorClient& link) {
+Values aliases(const program::Completion& completion, CoordinatorClient& link) {
   Values names;
-  if (asked.arguments.has("<model>")) {
-    const std::string& model = asked.arguments.text("<model>");
+  if (completion.arguments.has("<model>")) {
+    const std::string& model = completion.arguments.text("<model>");
     for (const wire::ModelSummary& one : find_models(link, model.substr(0, model.find('@')))) {
       names.insert(names.end(), one.aliases.begin(), one.aliases.end());
     }
@@ -79,9 +79,9 @@ constexpr std::array<std::pair<std::string_view, Source>, 6> kSources = {{
     {"<user>", users},
 }};
 
-Source source_of(const program::Completion& asked) {
-  for (const auto& [wanted, source] : kSources) {
-    if (wanted == asked.wanted) {
+Source source_of(const program::Completion& completion) {
+  for (const auto& [argument, source] : kSources) {
+    if (argument == completion.argument) {
       return source;
     }
   }
@@ -90,14 +90,15 @@ Source source_of(const program::Completion& asked) {
 
 }  // namespace
 
-bool is_known_to_coordinator(const program::Completion& asked) {
-  return source_of(asked) != nullptr && asked.arguments.has("--coordinator");
+bool completion_needs_coordinator(const program::Completion& completion) {
+  return source_of(completion) != nullptr && completion.arguments.has("--coordinator");
 }
 
-std::vector<std::string> known_values(const program::Completion& asked, CoordinatorClient& link) {
-  const Source source = source_of(asked);
-  Values values = source == nullptr ? Values() : source(asked, link);
-  // Names of others must not become options.
+std::vector<std::string> fetch_completions(const program::Completion& completion,
+                                           CoordinatorClient& link) {
+  const Source source = source_of(completion);
+  Values values = source == nullptr ? Values() : source(completion, link);
+  // Other users choose these names, so none may be completed into something that is an option.
   std::erase_if(values, [](const std::string& value) { return value.starts_with('-'); });
   return values;
 }

@@ -1,4 +1,4 @@
-// What the coordinator knows that may complete a command line.
+// Shell completion of values that have to be fetched from the coordinator.
 #pragma once
 
 #include <string>
@@ -9,12 +9,14 @@
 
 namespace gradmill::client {
 
-/// Whether the values asked for are names that the coordinator knows.
-[[nodiscard]] bool is_known_to_coordinator(const program::Completion& asked);
+/// Returns whether completing the current argument takes a query to the coordinator, as it does for
+/// job ids and model names.
+[[nodiscard]] bool completion_needs_coordinator(const program::Completion& completion);
 
-/// The ids of the newest jobs; names of models, or behind an '@' of versions and aliases; aliases;
-/// or addresses of nodes. Throws Error as the link does.
-[[nodiscard]] std::vector<std::string> known_values(const program::Completion& asked,
-                                                    CoordinatorClient& link);
+/// Fetches the completion candidates for the current argument: recent job ids, model names
+/// (versions and aliases after an '@'), aliases, node addresses or user names. Throws Error if the
+/// RPC fails.
+[[nodiscard]] std::vector<std::string> fetch_completions(const program::Completion& completion,
+                                                         CoordinatorClient& link);
 
 }  // namespace gradmill::client

@@ -10,7 +10,7 @@ namespace gradmill::client {
 int run(const DescribeRequest& request, CoordinatorClient& /*link*/, const Console& console) {
   const table::Table table =
       table::read_table(engine::find_data_files(request.tables, "").training);
-  write_schema(console.out, table::schema_of(table, request.wishes), request.format);
+  write_schema(console.out, table::infer_schema(table, request.columns), request.format);
   return program::kSucceeded;
 }
 

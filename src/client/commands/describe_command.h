@@ -1,4 +1,4 @@
-// client describe.
+// The `describe` command.
 #pragma once
 
 #include "client/link/coordinator_client.h"
@@ -7,7 +7,8 @@
 
 namespace gradmill::client {
 
-/// As run() in commands.h; it calls no coordinator.
+/// Reads a table and prints its inferred schema and data warnings, without contacting a
+/// coordinator. Returns the exit code; throws Error if the table cannot be read.
 [[nodiscard]] int run(const DescribeRequest& request,
                       CoordinatorClient& link,
                       const Console& console);

@@ -17,7 +17,8 @@ int set(const FaultTarget& target,
         CoordinatorClient& link,
         const Console& console) {
   const std::vector<wire::FaultReport> reports =
-      link.call(&Service::setFaults, [&](auto& ask) { ask = wire::to_wire(target, faults); })
+      link.call(&Service::setFaults,
+                [&](auto& rpc_request) { rpc_request = wire::to_wire(target, faults); })
           .reports;
   const auto failed = std::find_if(reports.begin(), reports.end(), [](const auto& report) {
     return report.reason != wire::FaultProblem::NONE;

@@ -1,4 +1,4 @@
-// Commands about faults that processes inject on purpose.
+// The commands that control fault injection.
 #pragma once
 
 #include "client/link/coordinator_client.h"
@@ -7,12 +7,16 @@
 
 namespace gradmill::client {
 
-/// Each as run() in commands.h. One process that does not do as it is told is an Error, kNotAllowed
-/// if it was not started for it; of all nodes, the table names those and the exit code is that of
-/// the first.
+/// Configures fault injection on the target servers, prints their settings and returns the exit
+/// code.
+///
+/// With a single target, a failure throws Error: kNotAllowed if the server was started without
+/// fault injection, otherwise kUnreachable. With several targets, failures are listed in the table
+/// and the first one determines the exit code.
 [[nodiscard]] int run(const SetFaultsRequest& request,
                       CoordinatorClient& link,
                       const Console& console);
+/// Turns off fault injection on the target servers. Failures are reported as when setting faults.
 [[nodiscard]] int run(const ClearFaultsRequest& request,
                       CoordinatorClient& link,
                       const Console& console);

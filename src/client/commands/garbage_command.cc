@@ -8,7 +8,7 @@
 #include <nlohmann/json.hpp>
 
 #include "base/plain_text.h"
-#include "client/report/figures.h"
+#include "client/report/formatting.h"
 #include "client/report/json_output.h"
 #include "program/exit_code.h"
 #include "wire/garbage_convert.h"
@@ -17,14 +17,14 @@
 namespace gradmill::client {
 
 int run(const CollectGarbageRequest& request, CoordinatorClient& link, const Console& console) {
-  const wire::CollectGarbageResponse garbage = link.call(&Service::collectGarbage, [&](auto& ask) {
-    ask = wire::to_wire(request.dry_run, request.rule);
-  });
-  if (link.was_repeated() && !request.dry_run) {
-    console.tell("an earlier try had no answer; what it deleted is not counted here");
+  const wire::CollectGarbageResponse garbage = link.call(
+      &Service::collectGarbage,
+      [&](auto& rpc_request) { rpc_request = wire::to_wire(request.dry_run, request.rule); });
+  if (link.was_retried() && !request.dry_run) {
+    console.notify("an earlier attempt got no response; anything it deleted is not counted here");
   }
   if (garbage.unfinished) {
-    console.tell("more is left to delete; run this once more");
+    console.notify("garbage collection is incomplete; run this command again");
   }
   if (request.format == Format::kJson) {
     write_json(console.out, wire::to_json(garbage));

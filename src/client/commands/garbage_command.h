@@ -1,4 +1,4 @@
-// Deleting what nobody needs.
+// The `gc` command.
 #pragma once
 
 #include "client/link/coordinator_client.h"
@@ -7,7 +7,8 @@
 
 namespace gradmill::client {
 
-/// As run() in commands.h.
+/// Asks the coordinator to garbage-collect old jobs and unreferenced files, and prints what was
+/// deleted (or would be, in a dry run). Returns the exit code.
 [[nodiscard]] int run(const CollectGarbageRequest& request,
                       CoordinatorClient& link,
                       const Console& console);

@@ -35,8 +35,8 @@ void show_output(Format format,
                  const Console& console) {
   const wire::RoundReport& round = *result_round(job);
   if (format == Format::kText) {
-    console.out << (job.is_ensemble() ? "the networks up to " : "the weights of ") << job.step()
-                << ' ' << round.round << " are in " << plain_line(path) << '\n'
+    console.out << (job.is_ensemble() ? "saved the ensemble up to " : "saved the weights of ")
+                << job.step() << ' ' << round.round << " to " << plain_line(path) << '\n'
                 << std::flush;
     return;
   }
@@ -55,50 +55,50 @@ void show_output(Format format,
 
 int run(const JobOutputRequest& request, CoordinatorClient& link, const Console& console) {
   check_writable("--output", request.output);
-  const std::string id = job_called(request.job, link);
+  const std::string id = resolve_job_id(request.job, link);
   const wire::GetJobResponse details = find_job(link, id);
   if (details.specification.__isset.prediction) {
     return write_predictions(request, details, link, console);
   }
   if (request.output.empty()) {
-    throw invalid_input("--output is missing: job " + id + " trains a model; see " +
+    throw invalid_input("--output is required: job " + id + " trains a model; see " +
                         program_name() + " job output --help");
   }
   check_model_output(request.output);
   if (!has_ended(details.status.state)) {
     throw invalid_input("job " + id + " is " + wire::word_of(details.status.state) +
                         " and has no result yet; wait for it with: " + program_name() +
-                        " job follow " + id +
-                        "; once it is cancelled, this gives the model so far");
+                        " job follow " + id + "; or cancel it to get the partially trained model");
   }
-  // The model names its round and that one's error, so the reports of the rounds are needed.
-  std::ostringstream nowhere;
-  Progress silent(nowhere, 0);
-  const std::optional<FollowedJob> job = follow_to_end(link, id, false, silent, console);
+  // The model's metadata records its round and validation error, so fetch the round reports.
+  std::ostringstream discarded;
+  Progress silent(discarded, 0);
+  const std::optional<FollowedJob> job = follow_until_done(link, id, false, silent, console);
   if (!job) {
     return program::kDetached;
   }
   check_same_job(id, details.status.submitted, job->status.submitted);
   if (result_round(*job) == nullptr || !job->status.__isset.parameters_sha256) {
     throw Error(ErrorCode::kNotFound,
-                "job " + id + " has no model: no round of it was finished; " + request.output +
-                    " is not written");
+                "job " + id + " has no model: no round was completed; " + request.output +
+                    " was not written");
   }
-  const Blob weights = find_weights(link, job->status);
-  const bool is_whole = job->status.state == wire::JobState::SUCCEEDED;
-  const std::string path = is_whole ? request.output : place_of_partial(request.output).string();
+  const Blob weights = fetch_weights(link, job->status);
+  const bool is_complete = job->status.state == wire::JobState::SUCCEEDED;
+  const std::string path =
+      is_complete ? request.output : partial_model_path(request.output).string();
   write_model(path, wire::specification_from(details.specification), *job, weights);
-  confirm_weights(link, weights.ref);
-  if (!is_whole) {
-    console.tell("job ", id, ' ', wire::word_of(job->status.state), ": ", job->status.message);
+  acknowledge_weights(link, weights.ref);
+  if (!is_complete) {
+    console.notify("job ", id, ' ', wire::word_of(job->status.state), ": ", job->status.message);
   }
   show_output(request.format, path, *job, weights.ref.digest, console);
   return program::kSucceeded;
 }
 
 int run(const DeleteJobRequest& request, CoordinatorClient& link, const Console& console) {
-  const std::string id = job_called(request.job, link);
-  link.call(&Service::deleteJob, [&](auto& ask) { ask.job_id = id; });
+  const std::string id = resolve_job_id(request.job, link);
+  link.call(&Service::deleteJob, [&](auto& rpc_request) { rpc_request.job_id = id; });
   if (request.format == Format::kJson) {
     wire::JobDeleted shown;
     shown.job_id = id;

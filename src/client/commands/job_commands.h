@@ -1,4 +1,4 @@
-// Commands about what jobs left.
+// The `job output` and `job delete` commands.
 #pragma once
 
 #include "client/link/coordinator_client.h"
@@ -7,11 +7,14 @@
 
 namespace gradmill::client {
 
-/// Each as run() in commands.h. Throws Error(kNotFound) for a job that there is not, and
-/// Error(kInvalidInput) if the output of a job is wanted that has not ended.
+/// Downloads a job's result (a model or predictions) and returns the exit code.
+///
+/// Throws Error(kNotFound) if the job does not exist or produced no model, and Error(kInvalidInput)
+/// if it is a training job that has not ended.
 [[nodiscard]] int run(const JobOutputRequest& request,
                       CoordinatorClient& link,
                       const Console& console);
+/// Deletes a job and returns the exit code. Throws Error(kNotFound) if the job does not exist.
 [[nodiscard]] int run(const DeleteJobRequest& request,
                       CoordinatorClient& link,
                       const Console& console);

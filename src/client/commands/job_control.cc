@@ -19,21 +19,22 @@
 namespace gradmill::client {
 namespace {
 
-// Each takes a second, unless all is done earlier.
+// Each call is a long poll of up to one second, so the command times out after 30 s.
 constexpr int kCallsMax = 30;
 
 std::string verb_of(JobCommand command) { return wire::word_of(wire::to_wire(command)); }
 
-/// Whether there is nothing left to wait for.
+/// Returns whether the command has taken effect and every node has acknowledged it.
 bool is_done(JobCommand command, const wire::ControlJobResponse& job) {
   const bool is_paused = job.state == wire::JobState::PAUSED;
-  const bool is_obeyed = command == JobCommand::kResume
-                             ? !is_paused
-                             : has_ended(job.state) || (command == JobCommand::kPause && is_paused);
-  return is_obeyed && job.asked.empty();
+  const bool is_applied =
+      command == JobCommand::kResume
+          ? !is_paused
+          : has_ended(job.state) || (command == JobCommand::kPause && is_paused);
+  return is_applied && job.asked.empty();
 }
 
-/// The nodes that still work; some of it may be for other jobs.
+/// Lists the nodes that are running tasks, which may belong to other jobs.
 std::string busy_nodes(CoordinatorClient& link) {
   std::string names;
   for (const wire::NodeStatus& node : find_nodes(link)) {
@@ -44,21 +45,21 @@ std::string busy_nodes(CoordinatorClient& link) {
   return names.empty() ? "no node has tasks" : "nodes with tasks: " + names;
 }
 
-/// Nothing once the user interrupts.
+/// Sends the command and polls until it takes effect. Returns nullopt if the user interrupts.
 std::optional<wire::ControlJobResponse> control(const std::string& job,
                                                 JobCommand command,
                                                 CoordinatorClient& link,
                                                 const Console& console) {
   const std::string id = random_id(32);
   for (int call = 0; call < kCallsMax && !console.interrupted; ++call) {
-    wire::ControlJobResponse answer;
+    wire::ControlJobResponse response;
     try {
-      answer = link.await(
+      response = link.long_poll(
           &Service::controlJob,
-          [&](auto& ask) {
-            ask.job_id = job;
-            ask.command = wire::to_wire(command);
-            ask.call_id = id;
+          [&](auto& rpc_request) {
+            rpc_request.job_id = job;
+            rpc_request.command = wire::to_wire(command);
+            rpc_request.call_id = id;
           },
           [](const auto& now) { return now.asked.empty(); });
     } catch (const Error& error) {
@@ -69,15 +70,15 @@ std::optional<wire::ControlJobResponse> control(const std::string& job,
         throw;
       }
       throw Error(error.code(),
-                  "job " + job + ": " + verb_of(command) + " is asked for; " + error.what());
+                  "job " + job + ": " + verb_of(command) + " was requested; " + error.what());
     }
-    if (is_done(command, answer)) {
-      return answer;
+    if (is_done(command, response)) {
+      return response;
     }
-    if (answer.asked.empty()) {
+    if (response.asked.empty()) {
       throw Error(ErrorCode::kFailed,
-                  "job " + job + " is " + wire::word_of(answer.state) +
-                      ": another command came after this one");
+                  "job " + job + " is " + wire::word_of(response.state) +
+                      ": a later command superseded this one");
     }
   }
   if (console.interrupted) {
@@ -85,25 +86,25 @@ std::optional<wire::ControlJobResponse> control(const std::string& job,
   }
   const std::string notice = find_job(link, job).status.notice;
   throw Error(ErrorCode::kFailed,
-              "job " + job + ": " + verb_of(command) + " is asked for, but not " +
+              "job " + job + ": " + verb_of(command) + " was requested but not " +
                   (notice.empty() ? "acknowledged by all nodes after 30 s; " + busy_nodes(link)
-                                  : "done after 30 s: " + notice));
+                                  : "completed after 30 s: " + notice));
 }
 
 }  // namespace
 
 int run(const ControlJobRequest& request, CoordinatorClient& link, const Console& console) {
-  const std::string id = job_called(request.job, link);
+  const std::string id = resolve_job_id(request.job, link);
   const std::optional<wire::ControlJobResponse> job = control(id, request.command, link, console);
   if (!job) {
-    console.tell("left; the coordinator goes on to ", verb_of(request.command), " job ", id);
+    console.notify("detached; the coordinator will still ", verb_of(request.command), " job ", id);
     return program::kDetached;
   }
   const bool cancelled =
       request.command == JobCommand::kCancel && job->state == wire::JobState::CANCELLED;
-  // The coordinator itself refuses to resume a job that has ended: this one has ended since.
+  // The coordinator rejects resuming an ended job, so a resumed job that has ended ran on first.
   if (has_ended(job->state) && !cancelled && request.command != JobCommand::kResume) {
-    throw invalid_input("job " + id + " had already ended: " + wire::word_of(job->state));
+    throw invalid_input("job " + id + " has already ended: " + wire::word_of(job->state));
   }
   if (request.format == Format::kJson) {
     write_json(console.out, wire::to_json(*job));

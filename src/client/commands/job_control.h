@@ -7,9 +7,11 @@
 
 namespace gradmill::client {
 
-/// As run() in commands.h. Cancelling and pausing take until every node has acknowledged them, or
-/// half a minute: then it throws Error(kFailed) that names what is outstanding. Throws
-/// Error(kInvalidInput) if the job had already ended otherwise.
+/// Cancels, pauses or resumes a job and returns the exit code.
+///
+/// Cancelling and pausing wait until every node has acknowledged the command, and throw
+/// Error(kFailed) after 30 seconds. Throws Error(kInvalidInput) if the job had already ended,
+/// except that cancelling a cancelled job succeeds.
 [[nodiscard]] int run(const ControlJobRequest& request,
                       CoordinatorClient& link,
                       const Console& console);

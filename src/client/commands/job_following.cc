@@ -26,24 +26,25 @@
 namespace gradmill::client {
 namespace {
 
-// Rounds may take a millisecond; nobody reads faster than this.
+// Rounds can take a millisecond, so the coordinator batches updates for this long.
 constexpr std::int32_t kGatherMs = 20;
 
-/// A line for who takes a model's name for what was trained last; empty if that is so.
+/// Returns a hint that the bare model name still resolves to another version than the one just
+/// trained, or an empty string if no hint is needed.
 std::string champion_notice(const wire::JobStatus& job) {
   const std::string name = job.registered.substr(0, job.registered.rfind('@'));
   if (job.champion == 0 || !job.doubt.empty() ||
       job.registered == name + '@' + std::to_string(job.champion)) {
     return "";
   }
-  return plain_line(name + " alone stands for version " + std::to_string(job.champion) +
-                    "; this changes that if the new one is better: " + program_name() +
+  return plain_line(name + " still refers to version " + std::to_string(job.champion) +
+                    "; to switch to the new version if it is better, run: " + program_name() +
                     " model promote " + as_argument(job.registered)) +
          '\n';
 }
 
-/// The version that a job which is gone has left; empty if none is found.
-std::string version_left_by(const SubmittedJob& submitted, CoordinatorClient& link) try {
+/// Finds the model version that a deleted job registered. Returns an empty string if there is none.
+std::string find_registered_version(const SubmittedJob& submitted, CoordinatorClient& link) try {
   if (submitted.model.empty()) {
     return "";
   }
@@ -59,55 +60,56 @@ std::string version_left_by(const SubmittedJob& submitted, CoordinatorClient& li
   return "";
 }
 
-std::string gone_text(const SubmittedJob& submitted, CoordinatorClient& link) {
-  const std::string gone = "job " + submitted.job + " is gone: deleted, ";
-  if (const std::string version = version_left_by(submitted, link); !version.empty()) {
-    return gone + "or beyond the coordinator's --keep-jobs; its model is there: " + program_name() +
-           " model export " + as_argument(version) + " --output FILE";
+std::string job_not_found_message(const SubmittedJob& submitted, CoordinatorClient& link) {
+  const std::string gone =
+      "job " + submitted.job + " no longer exists: it was deleted or expired (--keep-jobs)";
+  if (const std::string version = find_registered_version(submitted, link); !version.empty()) {
+    return gone + "; export its model with: " + program_name() + " model export " +
+           as_argument(version) + " --output FILE";
   }
-  return gone + "beyond the coordinator's --keep-jobs, or the one at " +
-         submitted.coordinator.text() + " was started anew without its state";
+  return gone + ", or the coordinator at " + submitted.coordinator.text() +
+         " restarted without its state";
 }
 
 }  // namespace
 
-std::optional<FollowedJob> follow_to_end(CoordinatorClient& link,
-                                         const std::string& job,
-                                         bool with_tasks,
-                                         Progress& progress,
-                                         const Console& console) {
+std::optional<FollowedJob> follow_until_done(CoordinatorClient& link,
+                                             const std::string& job,
+                                             bool with_tasks,
+                                             Progress& progress,
+                                             const Console& console) {
   FollowedJob followed;
   while (!console.interrupted) {
     const std::int64_t submitted_ms = followed.status.submitted;
     try {
-      followed.status = link.await(
+      followed.status = link.long_poll(
           &Service::followJob,
-          [&](auto& ask) {
-            ask.job_id = job;
-            ask.revision = followed.status.revision;
-            ask.rounds_known = static_cast<std::int32_t>(followed.rounds.size());
-            ask.with_tasks = with_tasks;
-            ask.gather_ms = kGatherMs;
+          [&](auto& rpc_request) {
+            rpc_request.job_id = job;
+            rpc_request.revision = followed.status.revision;
+            rpc_request.rounds_known = static_cast<std::int32_t>(followed.rounds.size());
+            rpc_request.with_tasks = with_tasks;
+            rpc_request.gather_ms = kGatherMs;
           },
           [&](const auto& status) { return status.revision != followed.status.revision; });
     } catch (const Error&) {
       if (console.interrupted) {
         break;
       }
-      progress.finish();  // The error is to have a line of its own.
+      progress.finish();  // Start the error message on a new line.
       throw;
     }
     check_same_job(job, submitted_ms, followed.status.submitted);
-    auto& news = followed.status.finished;
-    const bool all = news.empty();
-    std::move(news.begin(), news.end(), std::back_inserter(followed.rounds));
-    news.clear();
+    auto& update = followed.status.finished;
+    const bool all = update.empty();
+    std::move(update.begin(), update.end(), std::back_inserter(followed.rounds));
+    update.clear();
     progress.show(followed);
     if (has_ended(followed.status.state)) {
       if (all) {
         return followed;
       }
-      followed.status.revision = 0;  // Ask at once whether there are more reports.
+      followed.status.revision = 0;  // Poll for remaining reports without waiting.
     }
   }
   return std::nullopt;
@@ -130,20 +132,20 @@ std::optional<FollowedJob> follow_submitted(CoordinatorClient& link,
                                             const Console& console) {
   try {
     std::optional<FollowedJob> job =
-        follow_to_end(link, submitted.job, submitted.with_tasks, progress, console);
+        follow_until_done(link, submitted.job, submitted.with_tasks, progress, console);
     if (job && !job->status.job_digest.empty() &&
         job->status.job_digest != wire::to_wire(submitted.digest)) {
-      throw Error(ErrorCode::kNotFound, "another one has its id now");
+      throw Error(ErrorCode::kNotFound, "the job id was reused");
     }
     return job;
   } catch (const Error& error) {
-    if (error.code() != ErrorCode::kNotFound) {  // Else it would look like a refusal.
+    if (error.code() != ErrorCode::kNotFound) {  // Make clear that the job was accepted.
       throw Error(error.code(),
-                  std::string(error.what()) + "; the coordinator has job " + submitted.job +
-                      ", which goes on once it runs: " + program_name() + " job follow " +
-                      submitted.job);
+                  std::string(error.what()) + "; job " + submitted.job +
+                      " was accepted and continues when the coordinator is back: " +
+                      program_name() + " job follow " + submitted.job);
     }
-    throw Error(ErrorCode::kNotFound, gone_text(submitted, link));
+    throw Error(ErrorCode::kNotFound, job_not_found_message(submitted, link));
   }
 }
 
@@ -156,13 +158,13 @@ void show_submitted(const std::string& job, Format format, const Console& consol
     console.out << job << '\n';
   }
   if (!console.out.flush()) {
-    console.tell("the coordinator has job ", job, ", which goes on");
+    console.notify("job ", job, " was accepted and is still running");
   }
 }
 
-bool tell_of_failure(const std::function<void()>& write,
-                     const std::string& advice,
-                     const Console& console) {
+bool try_write_output(const std::function<void()>& write,
+                      const std::string& advice,
+                      const Console& console) {
   try {
     write();
     return true;
@@ -171,12 +173,12 @@ bool tell_of_failure(const std::function<void()>& write,
       throw Error(error.code(), std::string(error.what()) + "; " + advice);
     }
     const bool is_gone = error.code() == ErrorCode::kNotFound;
-    console.tell(error.what(), (is_gone ? "" : "; " + advice));
+    console.notify(error.what(), (is_gone ? "" : "; " + advice));
     return false;
   }
 }
 
-int show_end(const FollowedJob& job, Format format, Progress& progress, const Console& console) {
+int show_result(const FollowedJob& job, Format format, Progress& progress, const Console& console) {
   progress.finish();
   nlohmann::ordered_json chosen;
   std::copy_if(job.candidates.begin(),
@@ -192,21 +194,21 @@ int show_end(const FollowedJob& job, Format format, Progress& progress, const Co
                 << champion_notice(job.status) << std::flush;
   }
   if (!job.output.empty()) {
-    console.say("the model is in ", job.output);
+    console.print_line("model saved to ", job.output);
   }
   if (!job.status.metrics.empty()) {
-    console.say(metrics_text(job.status.metrics));
+    console.print_line(metrics_text(job.status.metrics));
   }
-  // A success may have something to tell, too.
+  // A job can succeed with a different reason, whose message the user should see too.
   if (job.status.reason != "succeeded") {
-    console.tell(
+    console.notify(
         "job ", job.status.job_id, ' ', wire::word_of(job.status.state), ": ", job.status.message);
   }
   write_result(console.out, job, format);
   if (!job.status.doubt.empty()) {
     console.err << "warning: " << plain_line(job.status.doubt)
                 << (job.status.registered.empty() ? "\n"
-                                                  : " (it does not become champion by itself)\n")
+                                                  : " (not promoted to champion automatically)\n")
                 << std::flush;
   }
   return exit_code_of(job.status.state);
@@ -218,7 +220,7 @@ int detach(const std::string& job,
            const Console& console) {
   progress.finish();
   const std::string at = " --coordinator " + coordinator.text();
-  console.err << program_name() << ": detached; job " << job << " goes on\n"
+  console.err << program_name() << ": detached; job " << job << " is still running\n"
               << program_name() << ": follow it with: " + program_name() + " job follow " << job
               << at << '\n'
               << program_name() << ": cancel it with: " + program_name() + " job cancel " << job
@@ -228,15 +230,15 @@ int detach(const std::string& job,
 }
 
 int run(const FollowJobRequest& request, CoordinatorClient& link, const Console& console) {
-  const std::string id = job_called(request.job, link);
+  const std::string id = resolve_job_id(request.job, link);
   Progress progress(console.err, console.columns);
-  std::optional<FollowedJob> job = follow_to_end(link, id, false, progress, console);
+  std::optional<FollowedJob> job = follow_until_done(link, id, false, progress, console);
   if (!job) {
     return detach(id, request.coordinator, progress, console);
   }
   job->is_cross_validated =
       job->is_ensemble() && find_job(link, id).specification.training.validation.empty();
-  return show_end(*job, request.format, progress, console);
+  return show_result(*job, request.format, progress, console);
 }
 
 }  // namespace gradmill::client

@@ -1,4 +1,4 @@
-// Following a job to its end.
+// Following a job's progress and printing its result.
 #pragma once
 
 #include <functional>
@@ -14,56 +14,60 @@
 
 namespace gradmill::client {
 
-/// Asks until the job has ended and all reports are here; nothing once the user interrupts. A
-/// paused job has not ended. Throws what the link throws.
-[[nodiscard]] std::optional<FollowedJob> follow_to_end(CoordinatorClient& link,
-                                                       const std::string& job,
-                                                       bool with_tasks,
-                                                       Progress& progress,
-                                                       const Console& console);
+/// Polls a job and displays its progress until it has ended and all round reports have arrived.
+///
+/// Keeps waiting while the job is paused. `with_tasks` also fetches per-task timings. Returns
+/// nullopt if the user interrupts; throws Error if an RPC fails.
+[[nodiscard]] std::optional<FollowedJob> follow_until_done(CoordinatorClient& link,
+                                                           const std::string& job,
+                                                           bool with_tasks,
+                                                           Progress& progress,
+                                                           const Console& console);
 
-/// A job that was just submitted.
+/// Identifies a job that this process has just submitted.
 struct SubmittedJob {
   const std::string& job;
   const Digest digest;
   const Address& coordinator;
   bool with_tasks = false;
-  std::string model{};  ///< That its result becomes a version of; empty: none.
+  std::string model{};  ///< The name under which its model is registered, or empty.
 };
 
-/// As follow_to_end(), of a job that the coordinator must know even after a restart. If it is
-/// gone all the same, the error names the version that it has left.
+/// Follows a newly submitted job like follow_until_done(), adding recovery hints to errors. If the
+/// job has been deleted, the Error(kNotFound) names the model version that it registered, if any.
 [[nodiscard]] std::optional<FollowedJob> follow_submitted(CoordinatorClient& link,
                                                           const SubmittedJob& submitted,
                                                           Progress& progress,
                                                           const Console& console);
 
-/// Shows the id of a job that was submitted and is not followed.
+/// Prints the id of a job that was submitted with --no-wait.
 void show_submitted(const std::string& job, Format format, const Console& console);
 
-/// What a client that showed the end of a job exits with.
+/// Maps the final state of a job to the process exit code.
 [[nodiscard]] int exit_code_of(wire::JobState::type state);
 
-/// Writes what a job that has ended left, by `write`. A failure takes nothing else from the user:
-/// it is told, with `advice` unless the job is gone, and the result is false. Once the user has
-/// interrupted, it is thrown on with the advice.
-[[nodiscard]] bool tell_of_failure(const std::function<void()>& write,
-                                   const std::string& advice,
-                                   const Console& console);
+/// Calls `write`, which saves an output of a finished job, and returns whether it succeeded.
+///
+/// An Error is printed rather than thrown, so that the user still gets the job's other results.
+/// `advice` is appended to the message unless the job no longer exists. After Ctrl-C the Error is
+/// rethrown, with `advice` appended.
+[[nodiscard]] bool try_write_output(const std::function<void()>& write,
+                                    const std::string& advice,
+                                    const Console& console);
 
-/// Shows the result of a job that has ended. Returns the exit code.
-[[nodiscard]] int show_end(const FollowedJob& job,
-                           Format format,
-                           Progress& progress,
-                           const Console& console);
+/// Prints the result of a finished job to stdout and its details to stderr. Returns the exit code.
+[[nodiscard]] int show_result(const FollowedJob& job,
+                              Format format,
+                              Progress& progress,
+                              const Console& console);
 
-/// Says how to come back to a job that goes on. Returns the exit code.
+/// Prints how to follow or cancel a job that keeps running after Ctrl-C. Returns exit code 130.
 [[nodiscard]] int detach(const std::string& job,
                          const Address& coordinator,
                          Progress& progress,
                          const Console& console);
 
-/// Follows a job that is already there. As run() in commands.h.
+/// Runs `job follow`: displays the progress and result of an existing job. Returns the exit code.
 [[nodiscard]] int run(const FollowJobRequest& request,
                       CoordinatorClient& link,
                       const Console& console);

@@ -8,7 +8,7 @@
 
 #include "base/plain_text.h"
 #include "client/commands/job_reference.h"
-#include "client/report/figures.h"
+#include "client/report/formatting.h"
 #include "client/report/json_output.h"
 #include "program/exit_code.h"
 #include "wire/json.h"
@@ -31,7 +31,7 @@ std::string line_of(const wire::JobEvent& event) {
   return plain_line(line + (event.__isset.message ? ": " + event.message : ""));
 }
 
-/// Writes events as they come, but a whole array at its end.
+/// Streams events as they arrive, except that a JSON array is buffered until finish().
 class LogWriter {
  public:
   LogWriter(std::ostream& to, const JobLogsRequest& request) : to_(to), request_(request) {}
@@ -62,7 +62,7 @@ class LogWriter {
 }  // namespace
 
 int run(const JobLogsRequest& request, CoordinatorClient& link, const Console& console) {
-  const std::string id = job_called(request.job, link);
+  const std::string id = resolve_job_id(request.job, link);
   LogWriter writer(console.out, request);
   std::int64_t last = 0;
   std::int64_t submitted = 0;
@@ -70,16 +70,17 @@ int run(const JobLogsRequest& request, CoordinatorClient& link, const Console& c
     if (console.interrupted) {
       return program::kDetached;
     }
-    const auto fill = [&](auto& ask) {
-      ask.job_id = id;
-      ask.after = last;
+    const auto fill = [&](auto& rpc_request) {
+      rpc_request.job_id = id;
+      rpc_request.after = last;
     };
     const wire::JobLogsResponse log =
-        request.follow
-            ? link.await(&Service::jobLogs,
-                         fill,
-                         [](const auto& news) { return news.ended || !news.events.empty(); })
-            : link.call(&Service::jobLogs, fill);
+        request.follow ? link.long_poll(&Service::jobLogs,
+                                        fill,
+                                        [](const auto& update) {
+                                          return update.ended || !update.events.empty();
+                                        })
+                       : link.call(&Service::jobLogs, fill);
     check_same_job(id, submitted, log.submitted);
     submitted = log.submitted;
     for (const wire::JobEvent& event : log.events) {

@@ -1,4 +1,4 @@
-// What happened to a job.
+// The `job logs` command.
 #pragma once
 
 #include "client/link/coordinator_client.h"
@@ -7,8 +7,9 @@
 
 namespace gradmill::client {
 
-/// Shows the events so far, or all until the job has ended. As run() in commands.h. Events are a
-/// line each as text; in JSON one array, or an object a line while following.
+/// Prints a job's event log and returns the exit code. With --follow, continues until the job ends.
+///
+/// Text output has one line per event. JSON output is an array, or JSON Lines with --follow.
 [[nodiscard]] int run(const JobLogsRequest& request,
                       CoordinatorClient& link,
                       const Console& console);

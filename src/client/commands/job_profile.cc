@@ -18,13 +18,14 @@
 
 namespace gradmill::client {
 
-std::vector<wire::RoundReport> reports_of(CoordinatorClient& link, const wire::JobStatus& job) {
+std::vector<wire::RoundReport> fetch_round_reports(CoordinatorClient& link,
+                                                   const wire::JobStatus& job) {
   std::vector<wire::RoundReport> rounds;
   while (true) {
-    wire::JobStatus status = link.call(&Service::followJob, [&](auto& ask) {
-      ask.job_id = job.job_id;  // Without a revision, so that it is answered at once.
-      ask.rounds_known = static_cast<std::int32_t>(rounds.size());
-      ask.with_tasks = true;
+    wire::JobStatus status = link.call(&Service::followJob, [&](auto& rpc_request) {
+      rpc_request.job_id = job.job_id;  // Without a revision, the call returns immediately.
+      rpc_request.rounds_known = static_cast<std::int32_t>(rounds.size());
+      rpc_request.with_tasks = true;
     });
     check_same_job(job.job_id, job.submitted, status.submitted);
     if (status.finished.empty()) {
@@ -39,21 +40,21 @@ void show_profile(const ProfileOptions& options,
                   const Console& console,
                   Format format) {
   check_writable("--plot", options.plot);
-  const std::string id = job_called(options.job, link);
+  const std::string id = resolve_job_id(options.job, link);
   const wire::GetJobResponse job = find_job(link, id);
   if (job.specification.__isset.prediction) {
-    throw invalid_input("job " + id + " predicts; only training jobs have a profile");
+    throw invalid_input("job " + id + " is a prediction job; only training jobs have a profile");
   }
-  const JobProfile profile = profile_of(
-      job, wire::rule_from(job.specification.training.rule), reports_of(link, job.status));
+  const JobProfile profile = compute_profile(
+      job, wire::rule_from(job.specification.training.rule), fetch_round_reports(link, job.status));
   if (!options.plot.empty()) {
     if (profile.rounds.empty()) {
-      throw invalid_input("--plot: no round of job " + id + " is finished yet");
+      throw invalid_input("--plot: job " + id + " has not completed a round yet");
     }
     const std::string svg = run_gnuplot(plot_script(profile, "job " + id));
     const std::string_view all = svg;
     write_file_durably(options.plot, {&all, 1});
-    console.tell("the plot is in ", options.plot);
+    console.notify("plot saved to ", options.plot);
   }
   write_profile(console.out, job, profile, format);
 }

@@ -1,4 +1,4 @@
-// Where the time of a job went.
+// The `job show --profile` command.
 #pragma once
 
 #include <string>
@@ -11,18 +11,19 @@
 namespace gradmill::client {
 
 struct ProfileOptions {
-  std::string job;   ///< Its id, or `latest`.
-  std::string plot;  ///< Where a plot goes; empty: nowhere.
+  std::string job;   ///< A job id, or `latest`.
+  std::string plot;  ///< The path of the SVG plot to write, or empty for no plot.
 };
 
-/// Of all rounds that are finished. Throws Error(kInvalidInput) for a job that has no profile.
+/// Prints a timing breakdown of a training job's completed rounds, and optionally plots it. Throws
+/// Error(kInvalidInput) for a prediction job.
 void show_profile(const ProfileOptions& options,
                   CoordinatorClient& link,
                   const Console& console,
                   Format format);
 
-/// Of all rounds so far, with their tasks.
-[[nodiscard]] std::vector<wire::RoundReport> reports_of(CoordinatorClient& link,
-                                                        const wire::JobStatus& job);
+/// Fetches the reports of all completed rounds of a job, including per-task timings.
+[[nodiscard]] std::vector<wire::RoundReport> fetch_round_reports(CoordinatorClient& link,
+                                                                 const wire::JobStatus& job);
 
 }  // namespace gradmill::client

@@ -9,27 +9,27 @@
 
 namespace gradmill::client {
 
-std::string job_called(const std::string& name, CoordinatorClient& link) {
+std::string resolve_job_id(const std::string& name, CoordinatorClient& link) {
   if (name != kLatestJob) {
     return name;
   }
   const std::vector<wire::JobSummary> jobs = find_jobs(link, 1);
   if (jobs.empty()) {
-    throw Error(ErrorCode::kNotFound, "there is no job yet");
+    throw Error(ErrorCode::kNotFound, "there are no jobs yet");
   }
   const std::string& id = jobs.front().job_id;
   try {
-    check_job_id(id);  // It goes into commands that people copy.
+    check_job_id(id);  // The id appears in hints that users paste into a shell.
   } catch (const Error& error) {
     throw Error(ErrorCode::kUnreachable,
-                std::string("the coordinator names none: ") + error.what());
+                std::string("the coordinator returned an invalid job id: ") + error.what());
   }
   return id;
 }
 
 void check_same_job(const std::string& id, std::int64_t before_ms, std::int64_t now_ms) {
   if (before_ms != 0 && now_ms != 0 && before_ms != now_ms) {
-    throw Error(ErrorCode::kNotFound, "job " + id + " is gone; another one has its id now");
+    throw Error(ErrorCode::kNotFound, "job " + id + " was deleted and its id was reused");
   }
 }
 

@@ -1,4 +1,4 @@
-// How users name jobs.
+// Resolving job ids given on the command line.
 #pragma once
 
 #include <cstdint>
@@ -8,12 +8,12 @@
 
 namespace gradmill::client {
 
-/// The id of the job that the user calls `name`: the newest one's if that is `latest`. Throws
-/// Error(kNotFound) if there is no job yet.
-[[nodiscard]] std::string job_called(const std::string& name, CoordinatorClient& link);
+/// Resolves `latest` to the id of the newest job, and returns any other `name` unchanged. Throws
+/// Error(kNotFound) for `latest` if there are no jobs.
+[[nodiscard]] std::string resolve_job_id(const std::string& name, CoordinatorClient& link);
 
-/// Throws Error(kNotFound) if two answers about job `id` are of jobs that were submitted at
-/// different times, in milliseconds since 1970; 0: an answer does not say.
+/// Detects that a job was deleted and its id reused between two responses. Throws Error(kNotFound)
+/// if the two submission times (Unix milliseconds) differ. A time of 0 is unknown and matches any.
 void check_same_job(const std::string& id, std::int64_t before_ms, std::int64_t now_ms);
 
 }  // namespace gradmill::client

@@ -14,7 +14,8 @@ namespace gradmill::client {
 
 int run(const SchedulingRequest& request, CoordinatorClient& link, const Console& console) {
   if (request.mode) {
-    link.call(&Service::setScheduling, [&](auto& ask) { ask.mode = wire::to_wire(*request.mode); });
+    link.call(&Service::setScheduling,
+              [&](auto& rpc_request) { rpc_request.mode = wire::to_wire(*request.mode); });
   }
   const SchedulingMode mode =
       request.mode ? *request.mode : wire::scheduling_from(link.call(&Service::getScheduling).mode);

@@ -1,4 +1,4 @@
-// How jobs share the nodes.
+// The `job scheduling` command.
 #pragma once
 
 #include "client/link/coordinator_client.h"
@@ -7,7 +7,8 @@
 
 namespace gradmill::client {
 
-/// Shows or sets the mode. As run() in commands.h.
+/// Prints the scheduling mode, which decides how jobs share nodes, after changing it if the request
+/// gives a new mode. Returns the exit code.
 [[nodiscard]] int run(const SchedulingRequest& request,
                       CoordinatorClient& link,
                       const Console& console);

@@ -16,7 +16,7 @@
 #include "base/number.h"
 #include "base/plain_text.h"
 #include "client/commands/model_source.h"
-#include "client/commands/remeasurement.h"
+#include "client/commands/reevaluation.h"
 #include "client/link/lookups.h"
 #include "client/report/json_output.h"
 #include "client/report/model_output.h"
@@ -38,7 +38,7 @@ namespace {
 
 constexpr std::size_t kModelBytesMax = std::size_t{1} << 30U;
 
-/// Writes what the coordinator keeps, which is safetensors, in the format of the path's ending.
+/// Writes a safetensors blob to `path`, converting it to the format that the extension names.
 void write_in_format(const std::string& path, const Blob& file) {
   if (exchange::model_format_of(path) == exchange::ModelFormat::kSafetensors) {
     const std::array<std::string_view, 1> parts = {*file.bytes};
@@ -48,26 +48,26 @@ void write_in_format(const std::string& path, const Blob& file) {
   }
 }
 
-/// The model in the file as safetensors. One that does not say its activation has `activation`.
+/// Reads a model file as safetensors. `activation` is required if the file does not specify one.
 Blob read_as_safetensors(const std::string& path,
                          std::optional<ml::Activation> activation,
                          const Console& console) {
   formats::ModelFile model = exchange::read_model_as_written(path);
   const std::optional<ml::Activation> named = formats::activation_of(model, path);
   if (named && activation && *named != *activation) {
-    throw invalid_input("--activation: " + path + " has the activation " +
+    throw invalid_input("--activation: " + path + " already specifies the activation " +
                         std::string(name_of(*named)));
   }
   if (!named && !activation) {
-    throw invalid_input(path + ": does not say its activation; use --activation NAME");
+    throw invalid_input(path + ": does not specify an activation; use --activation NAME");
   }
   if (model.metadata.contains("encoder")) {
     static_cast<void>(engine::Signature::of(model, path));
   }
-  if (formats::widen_logistic(model, path)) {
-    console.say(path,
-                " has one output, which is taken as the logistic one of two classes; a "
-                "regression says objective squared-error in its metadata");
+  if (formats::convert_logistic_to_softmax(model, path)) {
+    console.print_line(path,
+                       " has one output and is imported as a binary logistic classifier; for "
+                       "regression, set objective to squared-error in its metadata");
   } else if (exchange::model_format_of(path) == exchange::ModelFormat::kSafetensors && named) {
     return make_blob(read_file(path, kModelBytesMax));
   }
@@ -75,15 +75,15 @@ Blob read_as_safetensors(const std::string& path,
   return make_blob(formats::encode_model_header(model) + model.parameters);
 }
 
-/// What is wrong with the file is said of it by the name that the user knows.
+/// Uploads and registers the model. Validation errors are prefixed with the local file name.
 wire::ImportModelResponse import_file(const ImportModelRequest& request,
                                       const Blob& file,
                                       CoordinatorClient& link) {
   check_model_name(request.model);
   try {
-    return link.call_with_blob(file, &Service::importModel, [&](auto& ask) {
-      ask.model = request.model;
-      ask.file = wire::to_wire(file.ref);
+    return link.call_with_blob(file, &Service::importModel, [&](auto& rpc_request) {
+      rpc_request.model = request.model;
+      rpc_request.file = wire::to_wire(file.ref);
     });
   } catch (const Error& error) {
     if (error.code() != ErrorCode::kInvalidInput) {
@@ -99,13 +99,13 @@ int run(const ExportModelRequest& request, CoordinatorClient& link, const Consol
   check_model_output(request.output);
   wire::ModelDetails model;
   const std::optional<std::string> file =
-      request.is_local ? local_model_file(request.model) : model_file_beside(link, request.model);
+      request.is_local ? local_model_file(request.model) : resolve_model_file(link, request.model);
   if (file) {
-    check_is_another("--output", request.output, *file, "the model");
+    check_distinct_file("--output", request.output, *file, "the model");
     exchange::write_model_file(request.output, exchange::read_model_file(*file));
     model.model = *file;
   } else {
-    model = use_model(link, request.model, console);
+    model = resolve_model(link, request.model, console);
     write_in_format(request.output, link.get_blob(file_of(model)));
   }
   if (request.format == Format::kJson) {
@@ -125,50 +125,53 @@ int run(const ExportModelRequest& request, CoordinatorClient& link, const Consol
 
 int run(const ImportModelRequest& request, CoordinatorClient& link, const Console& console) {
   const Blob file = read_as_safetensors(request.file, request.activation, console);
-  const wire::ImportModelResponse answer = import_file(request, file, link);
+  const wire::ImportModelResponse response = import_file(request, file, link);
   if (request.format == Format::kJson) {
-    write_json(console.out, wire::to_json(answer));
+    write_json(console.out, wire::to_json(response));
   } else {
-    console.out << version_reference(answer.model, answer.version) << '\n' << std::flush;
+    console.out << version_reference(response.model, response.version) << '\n' << std::flush;
   }
   return program::kSucceeded;
 }
 
 int run(const PromoteModelRequest& request, CoordinatorClient& link, const Console& console) {
-  // By its number from here on: an alias that names it may move while it is measured.
-  const wire::ModelDetails ours = find_model(link, request.model);
+  // Pin the version number, because an alias could move during the evaluation.
+  const wire::ModelDetails candidate = find_model(link, request.model);
   const std::optional<wire::Remeasurement> measured =
-      request.force ? std::nullopt : remeasure(ours, request, link, console);
-  const auto answer = link.call(&Service::promoteModel, [&](auto& ask) {
-    ask.reference = version_reference(ours.model, ours.version);
-    ask.alias_name = request.alias;
-    ask.force = request.force;
+      request.force ? std::nullopt : reevaluate(candidate, request, link, console);
+  const auto response = link.call(&Service::promoteModel, [&](auto& rpc_request) {
+    rpc_request.reference = version_reference(candidate.model, candidate.version);
+    rpc_request.alias_name = request.alias;
+    rpc_request.force = request.force;
     if (measured) {
-      ask.__set_measured(*measured);
+      rpc_request.__set_measured(*measured);
     }
   });
-  if (!ours.doubt.empty()) {
-    console.say("warning: ", version_reference(ours.model, ours.version) + ": " + ours.doubt);
+  if (!candidate.doubt.empty()) {
+    console.print_line(
+        "warning: ",
+        version_reference(candidate.model, candidate.version) + ": " + candidate.doubt);
   }
-  write_move(console.out, parse_model_reference(request.model).model, answer.move, request.format);
+  write_alias_move(
+      console.out, parse_model_reference(request.model).model, response.move, request.format);
   return program::kSucceeded;
 }
 
 int run(const RollBackModelRequest& request, CoordinatorClient& link, const Console& console) {
   const std::int64_t from = find_model(link, request.model + "@" + request.alias).version;
-  const auto answer = link.call(&Service::rollbackModel, [&](auto& ask) {
-    ask.model = request.model;
-    ask.alias_name = request.alias;
-    ask.from_version = from;
+  const auto response = link.call(&Service::rollbackModel, [&](auto& rpc_request) {
+    rpc_request.model = request.model;
+    rpc_request.alias_name = request.alias;
+    rpc_request.from_version = from;
   });
-  write_move(console.out, request.model, answer.move, request.format);
+  write_alias_move(console.out, request.model, response.move, request.format);
   return program::kSucceeded;
 }
 
 int run(const DeleteModelRequest& request, CoordinatorClient& link, const Console& console) {
-  link.call(&Service::deleteModel, [&](auto& ask) {
-    ask.model = request.model;
-    ask.version = request.version;
+  link.call(&Service::deleteModel, [&](auto& rpc_request) {
+    rpc_request.model = request.model;
+    rpc_request.version = request.version;
   });
   if (request.format == Format::kJson) {
     wire::ModelDeleted shown;
@@ -192,12 +195,13 @@ void show_model_file(const std::string& path, Format format, const Console& cons
   const BlobRef whole = make_blob(read_file(path, kModelBytesMax)).ref;
   wire::ModelDetails model;
   model.model = path;
-  if (const std::optional<double> error = parse_real<double>(file.said("validation_error"))) {
+  if (const std::optional<double> error =
+          parse_real<double>(file.metadata_value("validation_error"))) {
     model.__set_validation_error(*error);
   }
   model.topology.assign(file.topology.units.begin(), file.topology.units.end());
   model.members = static_cast<std::int32_t>(file.members);
-  model.activation = file.said("activation");
+  model.activation = file.metadata_value("activation");
   const ml::Objective objective = formats::objective_of(file.metadata, path);
   model.objective = name_of(objective);
   model.precision = gradmill::name_of(file.precision);
@@ -207,12 +211,13 @@ void show_model_file(const std::string& path, Format format, const Console& cons
   model.file_sha256 = wire::to_wire(whole.digest);
   model.file_bytes = static_cast<std::int64_t>(whole.bytes);
   model.parameters_sha256 = wire::to_wire(sha256(file.parameters));
-  model.job_id = file.said("job");
-  model.round = parse_integer<std::int32_t>(file.said("round")).value_or(0);
-  model.seed = parse_integer<std::int64_t>(file.said("seed")).value_or(0);
-  model.metrics = evaluation::metrics_in(file);
-  model.metric = metric_called(evaluation::metric_in(file, objective), objective).name;
-  for (const auto& [name, value] : evaluation::rule_in(file)) {
+  model.job_id = file.metadata_value("job");
+  model.round = parse_integer<std::int32_t>(file.metadata_value("round")).value_or(0);
+  model.seed = parse_integer<std::int64_t>(file.metadata_value("seed")).value_or(0);
+  model.metrics = evaluation::stored_metrics(file);
+  model.metric =
+      metric_called(evaluation::stored_selection_metric(file, objective), objective).name;
+  for (const auto& [name, value] : evaluation::stored_hyperparameters(file)) {
     model.rule.emplace_back().name = name;
     model.rule.back().value = value;
   }
@@ -223,7 +228,7 @@ void show_version(const std::string& reference,
                   Format format,
                   CoordinatorClient& link,
                   const Console& console) {
-  const wire::ModelDetails model = use_model(link, reference, console);
+  const wire::ModelDetails model = resolve_model(link, reference, console);
   write_model_details(
       console.out,
       model,

@@ -1,4 +1,5 @@
-// Commands that change models, or write them.
+// Model registry commands. Each run() returns the exit code, and throws Error(kNotFound) if the
+// model, version or alias does not exist.
 #pragma once
 
 #include <string>
@@ -9,26 +10,31 @@
 
 namespace gradmill::client {
 
-/// Each as run() in commands.h. Throws Error(kNotFound) for a model, version or alias that there is
-/// not.
+/// Writes a registered or local model to a file, in the format given by the file's extension.
 [[nodiscard]] int run(const ExportModelRequest& request,
                       CoordinatorClient& link,
                       const Console& console);
+/// Uploads a model file and registers it as a new version.
 [[nodiscard]] int run(const ImportModelRequest& request,
                       CoordinatorClient& link,
                       const Console& console);
+/// Points an alias at a model version. Unless forced, the version is first compared with the
+/// version that currently has the alias.
 [[nodiscard]] int run(const PromoteModelRequest& request,
                       CoordinatorClient& link,
                       const Console& console);
+/// Moves an alias back to the version that it pointed to before.
 [[nodiscard]] int run(const RollBackModelRequest& request,
                       CoordinatorClient& link,
                       const Console& console);
+/// Deletes one version of a model, or the whole model.
 [[nodiscard]] int run(const DeleteModelRequest& request,
                       CoordinatorClient& link,
                       const Console& console);
 
-/// What model show says of a model file, and of a registered version.
+/// Prints the metadata, metrics and input columns of a local model file.
 void show_model_file(const std::string& path, Format format, const Console& console);
+/// Prints the metadata, metrics and input columns of a registered model version.
 void show_version(const std::string& reference,
                   Format format,
                   CoordinatorClient& link,

@@ -9,7 +9,7 @@
 #include "base/plain_text.h"
 #include "client/link/lookups.h"
 #include "client/request/program_name.h"
-#include "engine/decimal_choice.h"
+#include "engine/decimal_separator.h"
 #include "exchange/model_format.h"
 #include "protocol/model_name.h"
 #include "table/read_table.h"
@@ -23,25 +23,28 @@ bool is_file(const std::string& path) {
   return std::filesystem::is_regular_file(path, failure);
 }
 
-void tell_of_stand_in(const std::string& model, std::int64_t version, const Console& console) {
+void report_missing_champion(const std::string& model,
+                             std::int64_t version,
+                             const Console& console) {
   const std::string newest = as_argument(version_reference(model, version));
-  console.tell(model,
-               " has no champion, and stands for its newest version; ",
-               program_name(),
-               " model show ",
-               newest,
-               " says why, ",
-               program_name(),
-               " model promote ",
-               newest,
-               " makes it one");
+  console.notify(model,
+                 " has no champion, so its newest version is used; see why with: ",
+                 program_name(),
+                 " model show ",
+                 newest,
+                 "; promote it with: ",
+                 program_name(),
+                 " model promote ",
+                 newest);
 }
 
 }  // namespace
 
 std::string local_model_file(const std::string& name) {
-  for (const std::string& path :
-       {exchange::is_own_model(name) ? name : "", name + ".safetensors", name + ".npz", name}) {
+  for (const std::string& path : {exchange::is_gradmill_model(name) ? name : "",
+                                  name + ".safetensors",
+                                  name + ".npz",
+                                  name}) {
     if (is_file(path)) {
       return path;
     }
@@ -51,11 +54,12 @@ std::string local_model_file(const std::string& name) {
                   "; a registered model needs --coordinator HOST:PORT (or GRADMILL_COORDINATOR)");
 }
 
-std::optional<std::string> model_file_beside(CoordinatorClient& link, const std::string& name) {
-  if (is_file(name) && exchange::names_format(name)) {
+std::optional<std::string> resolve_model_file(CoordinatorClient& link, const std::string& name) {
+  if (is_file(name) && exchange::has_model_extension(name)) {
     return name;
   }
-  if (!exchange::is_own_model(name) && !is_file(name + ".safetensors") && !is_file(name + ".npz")) {
+  if (!exchange::is_gradmill_model(name) && !is_file(name + ".safetensors") &&
+      !is_file(name + ".npz")) {
     return std::nullopt;
   }
   try {
@@ -70,24 +74,24 @@ std::optional<std::string> model_file_beside(CoordinatorClient& link, const std:
   }
 }
 
-wire::ModelDetails use_model(CoordinatorClient& link,
-                             const std::string& reference,
-                             const Console& console) {
+wire::ModelDetails resolve_model(CoordinatorClient& link,
+                                 const std::string& reference,
+                                 const Console& console) {
   static_cast<void>(parse_model_reference(reference));
   wire::ModelDetails model = find_model(link, reference);
   if (reference == model.model &&
       std::count(model.aliases.begin(), model.aliases.end(), kChampion) == 0) {
-    tell_of_stand_in(model.model, model.version, console);
+    report_missing_champion(model.model, model.version, console);
   }
   return model;
 }
 
-ServedModel use_served_model(CoordinatorClient& link,
-                             const std::string& reference,
-                             const Console& console) {
+ServedModel resolve_served_model(CoordinatorClient& link,
+                                 const std::string& reference,
+                                 const Console& console) {
   ServedModel model = find_served_model(link, reference);
   if (model.is_stand_in) {
-    tell_of_stand_in(model.model, model.version, console);
+    report_missing_champion(model.model, model.version, console);
   }
   return model;
 }
@@ -116,22 +120,22 @@ table::Table read_rows_for(const engine::Signature& signature,
                            engine::Rows* incomplete) {
   std::vector<std::string> files;
   for (const std::string& path : tables) {
-    for (std::string& file : table::files_of(path)) {
+    for (std::string& file : table::list_table_files(path)) {
       files.push_back(std::move(file));
     }
   }
-  table::Table table = engine::read_as_in_training(signature.encoder, files);
-  signature.adopt(table, tables.front() == "-" ? "stdin" : tables.front(), incomplete);
+  table::Table table = engine::read_like_training_data(signature.encoder, files);
+  signature.prepare_table(table, tables.front() == "-" ? "stdin" : tables.front(), incomplete);
   return table;
 }
 
 std::string label_notice(const engine::Signature& signature, const table::Table& table) {
   const table::Header& header = signature.encoder.header();
-  if ((table.has_names && header.has_names) || table.columns.size() != header.names.size()) {
+  if ((table.has_header && header.has_header) || table.columns.size() != header.names.size()) {
     return "";
   }
   return "column " + quoted_name(header.targets.front()) +
-         " is taken for the label, and left out; --labelled compares the answers with it";
+         " is assumed to be the label and ignored; use --labelled to score against it";
 }
 
 }  // namespace gradmill::client

@@ -1,4 +1,4 @@
-// Where a model that the user names is: in a file, or with the coordinator.
+// Resolving a model argument to a local file or a registered version, and reading its input rows.
 #pragma once
 
 #include <optional>
@@ -11,39 +11,48 @@
 
 namespace gradmill::client {
 
-/// The file that `name` stands for without a coordinator: the model of this path, with or without
-/// its ending. Throws Error(kNotFound).
+/// Returns the path of the local model file `name`, whose .safetensors or .npz extension may be
+/// omitted. Throws Error(kNotFound) if there is no such file.
 [[nodiscard]] std::string local_model_file(const std::string& name);
 
-/// That with a coordinator; nothing if it is a registered model. A path is its file. A name without
-/// an ending is a file only if no model is registered by it, so that a file that lies about never
-/// answers for a champion.
-[[nodiscard]] std::optional<std::string> model_file_beside(CoordinatorClient& link,
-                                                           const std::string& name);
+/// Decides whether `name` is a local model file (returns its path) or should be looked up in the
+/// coordinator's registry (returns nullopt).
+///
+/// An existing file with a model extension always wins. Without an extension the registry wins, so
+/// that a stray file cannot shadow a registered model.
+[[nodiscard]] std::optional<std::string> resolve_model_file(CoordinatorClient& link,
+                                                            const std::string& name);
 
-/// As find_model() and find_served_model(); they tell the user if a name has no champion.
-[[nodiscard]] wire::ModelDetails use_model(CoordinatorClient& link,
-                                           const std::string& reference,
-                                           const Console& console);
-[[nodiscard]] ServedModel use_served_model(CoordinatorClient& link,
-                                           const std::string& reference,
-                                           const Console& console);
+/// Fetches the details of a registered version. Prints a notice if a bare model name falls back to
+/// the newest version because the model has no `champion` alias.
+[[nodiscard]] wire::ModelDetails resolve_model(CoordinatorClient& link,
+                                               const std::string& reference,
+                                               const Console& console);
+/// Like resolve_model(), but fetches only the metadata needed for prediction.
+[[nodiscard]] ServedModel resolve_served_model(CoordinatorClient& link,
+                                               const std::string& reference,
+                                               const Console& console);
 
+/// Returns the digest and size of a registered version's model file.
 [[nodiscard]] BlobRef file_of(const wire::ModelDetails& model);
+/// Downloads and decodes a model file.
 [[nodiscard]] formats::ModelFile fetch_model(CoordinatorClient& link, const BlobRef& file);
-/// Fetches the file only if that has an encoder.
+/// Returns a model's input and output signature. Downloads the model only if it has an encoder.
 [[nodiscard]] engine::Signature signature_of(CoordinatorClient& link, const ServedModel& model);
 
-/// NAME@VERSION, or the file of a model that has no version.
+/// Returns NAME@VERSION for a registered model, or the path of a local model file.
 [[nodiscard]] std::string reference_of(const ServedModel& model);
 
-/// The rows of these files or folders, adopted by the signature. Throws Error(kInvalidInput).
+/// Reads the files or directories in `tables` and matches their columns to the model's signature.
+///
+/// `incomplete`, if not null, receives the indices of rows that lack required numeric values.
+/// Throws Error(kInvalidInput) if the table does not fit the model.
 [[nodiscard]] table::Table read_rows_for(const engine::Signature& signature,
                                          const std::vector<std::string>& tables,
                                          engine::Rows* incomplete = nullptr);
 
-/// For rows that are not said to be labelled: a line if a column is taken for the label by its
-/// place alone; else empty.
+/// Returns a notice if a column of `table` is assumed to be the label because of its position
+/// alone, and otherwise an empty string. The notice applies when --labelled was not given.
 [[nodiscard]] std::string label_notice(const engine::Signature& signature,
                                        const table::Table& table);
 

@@ -9,39 +9,40 @@
 namespace gradmill::client {
 
 int run(const JoinNodeRequest& request, CoordinatorClient& link, const Console& console) {
-  const auto answer = link.call(&Service::addNode, [&](auto& ask) {
-    ask.host = request.node.host;
-    ask.port = request.node.port;
+  const auto response = link.call(&Service::addNode, [&](auto& rpc_request) {
+    rpc_request.host = request.node.host;
+    rpc_request.port = request.node.port;
   });
-  write_node(console.out, answer.node, request.format);
+  write_node(console.out, response.node, request.format);
   return program::kSucceeded;
 }
 
 int run(const LeaveNodeRequest& request, CoordinatorClient& link, const Console& console) {
   const std::string call = random_id(32);
-  bool told = false;
+  bool reported = false;
   for (;;) {
-    const auto answer = link.await(
+    const auto response = link.long_poll(
         &Service::removeNode,
-        [&](auto& ask) {
-          ask.host = request.node.host;
-          ask.port = request.node.port;
-          ask.call_id = call;
+        [&](auto& rpc_request) {
+          rpc_request.host = request.node.host;
+          rpc_request.port = request.node.port;
+          rpc_request.call_id = call;
         },
         [](const auto& now) { return now.node.running == 0; });
-    const wire::NodeStatus& node = answer.node;
+    const wire::NodeStatus& node = response.node;
     if (node.running == 0) {
       write_node(console.out, node, request.format);
       return program::kSucceeded;
     }
     if (console.interrupted) {
-      console.tell(
-          "left; node ", request.node.text(), " still finishes its tasks and gets no more");
+      console.notify(
+          "detached; node ", request.node.text(), " is still draining and gets no new tasks");
       return program::kDetached;
     }
-    if (!told) {
-      console.tell("node ", request.node.text(), " finishes ", node.running, " tasks");
-      told = true;
+    if (!reported) {
+      console.notify(
+          "node ", request.node.text(), " is draining; tasks still running: ", node.running);
+      reported = true;
     }
   }
 }

@@ -1,4 +1,4 @@
-// Commands that take nodes in and out.
+// The commands that add and remove compute nodes.
 #pragma once
 
 #include "client/link/coordinator_client.h"
@@ -7,12 +7,12 @@
 
 namespace gradmill::client {
 
-/// Each as run() in commands.h. Throws Error(kNotFound) for a node that the coordinator does not
-/// have.
+/// Adds a compute node to the cluster, prints its status and returns the exit code.
 [[nodiscard]] int run(const JoinNodeRequest& request,
                       CoordinatorClient& link,
                       const Console& console);
-/// Returns once the node has no tasks, however long that takes, or the user interrupts.
+/// Drains a node and removes it from the cluster. Waits without a timeout until its tasks finish or
+/// the user interrupts. Returns the exit code; throws Error(kNotFound) for an unknown node.
 [[nodiscard]] int run(const LeaveNodeRequest& request,
                       CoordinatorClient& link,
                       const Console& console);

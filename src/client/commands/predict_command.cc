@@ -17,7 +17,7 @@
 #include "base/processors.h"
 #include "client/commands/model_source.h"
 #include "client/commands/prediction_fetching.h"
-#include "client/report/figures.h"
+#include "client/report/formatting.h"
 #include "client/report/json_output.h"
 #include "client/report/metric_output.h"
 #include "client/report/output_file.h"
@@ -33,24 +33,24 @@
 namespace gradmill::client {
 namespace {
 
-/// Gets the answers of one model: from its nodes, or in this process.
-class Answers {
+/// Computes one model's predictions, either on the cluster or in this process.
+class ModelRunner {
  public:
-  Answers(const PredictRequest& request, CoordinatorClient& link, const Console& console)
+  ModelRunner(const PredictRequest& request, CoordinatorClient& link, const Console& console)
       : link_(link) {
     if (const std::optional<std::string> file = request.is_local
                                                     ? local_model_file(request.model)
-                                                    : model_file_beside(link, request.model)) {
-      check_is_another("--output", request.output, *file, "the model");
+                                                    : resolve_model_file(link, request.model)) {
+      check_distinct_file("--output", request.output, *file, "the model");
       model_.model = *file;
-      take(exchange::read_model_file(*file));
+      load(exchange::read_model_file(*file));
       return;
     }
-    // One version for all rows, whatever becomes of the alias meanwhile.
-    model_ = use_served_model(link, request.model, console);
+    // Pin one version for all rows, even if the alias moves in the meantime.
+    model_ = resolve_served_model(link, request.model, console);
     const bool needs_all = request.threshold || !request.output.empty();
     if (needs_all && model_.layout.output_bytes() == 0) {
-      take(fetch_model(link, model_.file));  // Its nodes tell one probability of a row.
+      load(fetch_model(link, model_.file));  // Nodes would return only the top probability.
     } else {
       signature_ = signature_of(link, model_);
     }
@@ -59,43 +59,44 @@ class Answers {
   [[nodiscard]] const ServedModel& model() const { return model_; }
   [[nodiscard]] const engine::Signature& signature() const { return signature_; }
 
-  [[nodiscard]] std::size_t rows_of_piece() const {
+  [[nodiscard]] std::size_t rows_per_chunk() const {
     return local_ ? rows_at_once(model_) : rows_of_part(model_);
   }
 
-  [[nodiscard]] Predictions of(const table::Table& table, const engine::Rows& rows) {
+  [[nodiscard]] Predictions predict(const table::Table& table, const engine::Rows& rows) {
     if (local_) {
       return local_->predict(table, rows, usable_processors());
     }
     const ml::Shard features = signature_.features(table, rows);
     const RawRows raw = engine::raw_rows(features);
-    ModelPredictions answer = wire::predictions_from(link_.call(&Service::predict, [&](auto& ask) {
-      ask.model = reference_of(model_);
-      wire::fill_rows(ask.rows, {&raw, 1});
-    }));
-    if (answer.file != model_.file.digest && answer.file != Digest{}) {
+    ModelPredictions response =
+        wire::predictions_from(link_.call(&Service::predict, [&](auto& rpc_request) {
+          rpc_request.model = reference_of(model_);
+          wire::fill_rows(rpc_request.rows, {&raw, 1});
+        }));
+    if (response.file != model_.file.digest && response.file != Digest{}) {
       throw Error(ErrorCode::kNotFound,
-                  reference_of(model_) +
-                      " is gone; another model has its name now, so that the rows from " +
-                      std::to_string(rows.front() + 1) + " on have no predictions");
+                  reference_of(model_) + " was deleted and its name was reused; rows from " +
+                      std::to_string(rows.front() + 1) + " onwards were not predicted");
     }
-    check_predictions(answer.rows.view(model_.layout), raw.rows, model_);
-    return std::move(answer.rows);
+    check_predictions(response.rows.view(model_.layout), raw.rows, model_);
+    return std::move(response.rows);
   }
 
-  /// Those of `told`, and those that need all probabilities where nodes tell one.
-  [[nodiscard]] Metrics completed(Metrics told,
-                                  const table::Table& table,
-                                  const engine::Rows& incomplete) {
+  /// Adds the metrics that need every class probability. They are computed locally if the nodes
+  /// return only the top probability.
+  [[nodiscard]] Metrics with_probability_metrics(Metrics metrics,
+                                                 const table::Table& table,
+                                                 const engine::Rows& incomplete) {
     if (model_.layout.output_bytes() == 0) {
-      told.merge(engine::LocalModel(fetch_model(link_, model_.file), reference_of(model_))
-                     .measure(table, usable_processors(), incomplete));
+      metrics.merge(engine::LocalModel(fetch_model(link_, model_.file), reference_of(model_))
+                        .measure(table, usable_processors(), incomplete));
     }
-    return told;
+    return metrics;
   }
 
  private:
-  void take(formats::ModelFile file) {
+  void load(formats::ModelFile file) {
     model_.has_encoder = file.metadata.contains("encoder");
     local_.emplace(std::move(file), reference_of(model_));
     signature_ = local_->signature();
@@ -109,42 +110,43 @@ class Answers {
   std::optional<engine::LocalModel> local_;
 };
 
-/// How good answers are, by what is true of their rows.
-class Comparison {
+/// Accumulates metrics by comparing predictions with the true labels.
+class LabelScorer {
  public:
-  Comparison(const Answers& answers, const table::Table& table, const Console& console)
-      : rows_(answers.signature().labelled_rows(table)),
-        truth_(answers.signature().truth(table, rows_)),
-        scores_(answers.model().labels, rows_.size()) {
+  LabelScorer(const ModelRunner& runner, const table::Table& table, const Console& console)
+      : rows_(runner.signature().labelled_rows(table)),
+        truth_(runner.signature().ground_truth(table, rows_)),
+        scores_(runner.model().labels, rows_.size()) {
     for (const std::string& line :
-         engine::truth_notices(reference_of(answers.model()), answers.signature(), table, rows_)) {
-      console.tell(line);
+         engine::label_warnings(reference_of(runner.model()), runner.signature(), table, rows_)) {
+      console.notify(line);
     }
   }
 
-  /// `said` is of these rows, which follow those before.
-  void add(const engine::Rows& rows, const PredictionsView& said) {
+  /// Scores the predictions for `rows`. Chunks must be added in row order.
+  void add(const engine::Rows& rows, const PredictionsView& predictions) {
     for (; next_ < rows_.size() && rows_[next_] <= rows.back(); ++next_) {
-      engine::add_score(scores_, truth_, next_, said.at(rows_[next_] - rows.front()));
+      engine::add_score(scores_, truth_, next_, predictions.at(rows_[next_] - rows.front()));
     }
   }
 
   [[nodiscard]] Metrics metrics() const { return scores_.metrics(); }
 
-  [[nodiscard]] std::string in_words(const Metrics& metrics) const {
+  [[nodiscard]] std::string summary(const Metrics& metrics) const {
     if (metrics.contains("accuracy")) {
       const double accuracy = metrics.at("accuracy");
-      return printed("%.0f of %zu rows were right: accuracy %g\n",
-                     accuracy * static_cast<double>(rows_.size()),
-                     rows_.size(),
-                     accuracy);
+      return string_printf("%.0f of %zu rows correct: accuracy %g\n",
+                           accuracy * static_cast<double>(rows_.size()),
+                           rows_.size(),
+                           accuracy);
     }
-    return metrics.contains("rmse") ? printed("root mean squared error %g\n", metrics.at("rmse"))
-                                    : "";
+    return metrics.contains("rmse")
+               ? string_printf("root mean squared error %g\n", metrics.at("rmse"))
+               : "";
   }
 
  private:
-  const engine::Rows rows_;  // that have a label
+  const engine::Rows rows_;  // The rows that have a label.
   const ml::Shard truth_;
   evaluation::Scores scores_;
   std::size_t next_ = 0;
@@ -155,10 +157,10 @@ table::Table rows_to_predict(const PredictRequest& request,
                              engine::Rows& incomplete,
                              const Console& console) {
   const table::Header& header = signature.encoder.header();
-  table::Table table = request.row ? table::table_of_text(*request.row, "--row", header.names)
+  table::Table table = request.row ? table::parse_table(*request.row, "--row", header.names)
                                    : read_rows_for(signature, request.tables, &incomplete);
   if (request.row) {
-    signature.adopt(table, "--row");
+    signature.prepare_table(table, "--row");
   }
   if (const std::string notice = label_notice(signature, table);
       !request.labelled && !notice.empty()) {
@@ -166,34 +168,34 @@ table::Table rows_to_predict(const PredictRequest& request,
       throw invalid_input("--row: has " + std::to_string(header.names.size()) +
                           " columns; the model takes " +
                           std::to_string(header.names.size() - header.targets.size()) +
-                          "; is one of them the label? --labelled says so");
+                          "; use --labelled if the row includes the label");
     }
-    console.tell(notice);
+    console.notify(notice);
   }
   for (const std::string& note : table.notes) {
-    console.tell(note);
+    console.notify(note);
   }
   return table;
 }
 
 std::size_t class_of(const Threshold& threshold, const std::vector<std::string>& labels) {
   if (labels.empty()) {
-    throw invalid_input("--threshold is for classes, and the model tells amounts");
+    throw invalid_input("--threshold requires a classifier, but this is a regression model");
   }
   if (threshold.label.empty() && labels.size() != 2) {
     throw invalid_input("--threshold: the model has " + std::to_string(labels.size()) +
-                        " classes; LABEL=P says which one is meant");
+                        " classes; select one with LABEL=P");
   }
   return threshold.label.empty() ? 1
-                                 : engine::place_of_label(labels, threshold.label, "--threshold");
+                                 : engine::find_class_index(labels, threshold.label, "--threshold");
 }
 
-void save_answers(const PredictRequest& request,
-                  const ServedModel& model,
-                  std::string_view csv,
-                  std::size_t rows,
-                  const Metrics& metrics,
-                  const Console& console) {
+void save_predictions(const PredictRequest& request,
+                      const ServedModel& model,
+                      std::string_view csv,
+                      std::size_t rows,
+                      const Metrics& metrics,
+                      const Console& console) {
   write_file_durably(request.output, {&csv, 1});
   if (request.format == Format::kJson) {
     wire::PredictionsWritten shown;
@@ -202,10 +204,10 @@ void save_answers(const PredictRequest& request,
     shown.output = request.output;
     shown.rows = static_cast<std::int64_t>(rows);
     nlohmann::ordered_json json = wire::to_json(shown);
-    json["metrics"] = metrics_in_json(metrics);
+    json["metrics"] = metrics_to_json(metrics);
     write_json(console.out, json);
   } else {
-    console.say(rows, " predictions by ", reference_of(model), " are in ", request.output);
+    console.print_line(rows, " predictions by ", reference_of(model), " saved to ", request.output);
   }
 }
 
@@ -214,52 +216,53 @@ void save_answers(const PredictRequest& request,
 int run(const PredictRequest& request, CoordinatorClient& link, const Console& console) {
   check_prediction_output(request.output);
   for (const std::string& path : request.tables) {
-    check_is_no_part_of("--output", request.output, path);
+    check_not_input_file("--output", request.output, path);
   }
-  Answers answers(request, link, console);
-  const ServedModel& model = answers.model();
-  const std::size_t favoured = request.threshold ? class_of(*request.threshold, model.labels) : 0;
+  ModelRunner runner(request, link, console);
+  const ServedModel& model = runner.model();
+  const std::size_t positive_class =
+      request.threshold ? class_of(*request.threshold, model.labels) : 0;
   engine::Rows incomplete;
-  const table::Table table = rows_to_predict(request, answers.signature(), incomplete, console);
-  std::optional<Comparison> comparison;
+  const table::Table table = rows_to_predict(request, runner.signature(), incomplete, console);
+  std::optional<LabelScorer> scorer;
   if (request.labelled) {
-    comparison.emplace(answers, table, console);
+    scorer.emplace(runner, table, console);
   }
 
-  std::ostringstream csv = text_of_file();
-  PredictionOutput output =
-      request.output.empty() ? PredictionOutput(console.out, model, request.format)
-                             : PredictionOutput(csv, model, answers.signature().encoder.header());
-  for (std::size_t first = 0; first < table.rows(); first += answers.rows_of_piece()) {
+  std::ostringstream csv = make_file_buffer();
+  PredictionOutput output = request.output.empty()
+                                ? PredictionOutput(console.out, model, request.format)
+                                : PredictionOutput(csv, model, runner.signature().encoder.header());
+  for (std::size_t first = 0; first < table.rows(); first += runner.rows_per_chunk()) {
     if (console.interrupted) {
       return program::kDetached;
     }
     const engine::Rows rows =
-        engine::rows_from(first, std::min(answers.rows_of_piece(), table.rows() - first));
-    Predictions said = answers.of(table, rows);
-    engine::withhold(said, model.layout, rows, incomplete);
+        engine::rows_from(first, std::min(runner.rows_per_chunk(), table.rows() - first));
+    Predictions predictions = runner.predict(table, rows);
+    engine::invalidate_incomplete_rows(predictions, model.layout, rows, incomplete);
     if (request.threshold) {
-      engine::apply_threshold(said, model.layout, favoured, request.threshold->least);
+      engine::apply_threshold(predictions, model.layout, positive_class, request.threshold->least);
     }
-    output.write(said.view(model.layout), static_cast<std::uint32_t>(rows.size()));
-    if (comparison) {
-      comparison->add(rows, said.view(model.layout));
+    output.write(predictions.view(model.layout), static_cast<std::uint32_t>(rows.size()));
+    if (scorer) {
+      scorer->add(rows, predictions.view(model.layout));
     }
   }
-  Metrics metrics = comparison ? comparison->metrics() : Metrics();
-  if (comparison && request.format == Format::kJson) {
-    metrics = answers.completed(std::move(metrics), table, incomplete);
+  Metrics metrics = scorer ? scorer->metrics() : Metrics();
+  if (scorer && request.format == Format::kJson) {
+    metrics = runner.with_probability_metrics(std::move(metrics), table, incomplete);
   }
   output.end(metrics);
   if (!request.output.empty()) {
-    save_answers(request, model, csv.view(), table.rows(), metrics, console);
+    save_predictions(request, model, csv.view(), table.rows(), metrics, console);
   }
   if (output.errors() > 0) {
-    console.tell(output.errors_notice());
+    console.notify(output.errors_notice());
   }
   if (!metrics.empty()) {
     console.err << (model.has_encoder ? metrics_text(metrics) + '\n' : "")
-                << comparison->in_words(metrics);
+                << scorer->summary(metrics);
   }
   console.err << std::flush;
   return program::kSucceeded;

@@ -1,4 +1,4 @@
-// client predict.
+// The `predict` command.
 #pragma once
 
 #include "client/link/coordinator_client.h"
@@ -7,7 +7,8 @@
 
 namespace gradmill::client {
 
-/// As run() in commands.h.
+/// Predicts rows with a local or registered model, and writes the predictions to stdout or a CSV
+/// file. With --labelled, also reports metrics. Returns the exit code; throws Error on bad input.
 [[nodiscard]] int run(const PredictRequest& request,
                       CoordinatorClient& link,
                       const Console& console);

@@ -17,7 +17,7 @@
 #include "client/commands/job_following.h"
 #include "client/commands/job_reference.h"
 #include "client/link/lookups.h"
-#include "client/report/figures.h"
+#include "client/report/formatting.h"
 #include "client/report/json_output.h"
 #include "client/report/output_file.h"
 #include "client/report/prediction_output.h"
@@ -34,18 +34,18 @@ using nlohmann::ordered_json;
 
 struct Fetched {
   std::uint64_t rows = 0;
-  std::optional<double> accuracy;  // Where rows have labels.
+  std::optional<double> accuracy;  // Set if the rows are labelled.
   std::uint64_t errors = 0;        // Rows without a prediction.
   std::string errors_notice;
 };
 
-/// Of rows with labels, once there are any.
-std::optional<double> accuracy_now(const std::string& job, CoordinatorClient& link) {
+/// Fetches the job's accuracy so far, or nullopt if no labelled row has been predicted.
+std::optional<double> fetch_accuracy(const std::string& job, CoordinatorClient& link) {
   const wire::PredictionStatus rows = find_job(link, job).status.prediction;
   return rows.__isset.accuracy ? std::optional(rows.accuracy) : std::nullopt;
 }
 
-/// What there is from `first_row` on, which may take a second.
+/// Fetches the predictions from `first_row` on, waiting up to a second for new ones.
 JobPredictions find_predictions(CoordinatorClient& link,
                                 const std::string& job,
                                 const ServedModel& model,
@@ -55,15 +55,15 @@ JobPredictions find_predictions(CoordinatorClient& link,
   request.first_row = static_cast<std::int64_t>(first_row);
   request.rows_max = kPredictionRowsMax;
   return wire::job_predictions_from(
-      link.await(
+      link.long_poll(
           &Service::jobPredictions,
-          [&](auto& ask) { ask = request; },
-          [](const auto& news) { return news.ended || news.rows > 0; }),
+          [&](auto& rpc_request) { rpc_request = request; },
+          [](const auto& update) { return update.ended || update.rows > 0; }),
       request,
       model);
 }
 
-/// Writes all predictions of the job; nothing once the user interrupts.
+/// Streams all of the job's predictions to `to`. Returns nullopt if the user interrupts.
 std::optional<Fetched> fetch(const wire::JobStatus& job,
                              const ServedModel& model,
                              Format format,
@@ -76,17 +76,17 @@ std::optional<Fetched> fetch(const wire::JobStatus& job,
     if (interrupted) {
       return std::nullopt;
     }
-    const JobPredictions news = find_predictions(link, job.job_id, model, row);
-    check_same_job(job.job_id, job.submitted, news.submitted_ms);
-    output.write(news.predictions.view(model.layout), news.rows);
+    const JobPredictions update = find_predictions(link, job.job_id, model, row);
+    check_same_job(job.job_id, job.submitted, update.submitted_ms);
+    output.write(update.predictions.view(model.layout), update.rows);
     if (!to) {
       throw Error(ErrorCode::kFailed,
-                  "the predictions cannot be written: nobody reads them, or the disk is full");
+                  "cannot write the predictions: the pipe is closed or the disk is full");
     }
-    row += news.rows;
-    ended = news.ended;
+    row += update.rows;
+    ended = update.ended;
   }
-  const std::optional<double> accuracy = accuracy_now(job.job_id, link);
+  const std::optional<double> accuracy = fetch_accuracy(job.job_id, link);
   output.end(accuracy ? Metrics{{"accuracy", *accuracy}} : Metrics());
   return Fetched{row, accuracy, output.errors(), output.errors_notice()};
 }
@@ -97,7 +97,7 @@ void show_saved(const JobOutputRequest& request,
                 const Fetched& fetched,
                 const Console& console) {
   const std::string accuracy =
-      fetched.accuracy ? printed(", accuracy %.6f", *fetched.accuracy) : "";
+      fetched.accuracy ? string_printf(", accuracy %.6f", *fetched.accuracy) : "";
   if (request.format == Format::kJson) {
     wire::JobPredictionsWritten shown;
     shown.job_id = job;
@@ -111,43 +111,45 @@ void show_saved(const JobOutputRequest& request,
     shown.version = model.version;
     write_json(console.out, wire::to_json(shown));
   } else {
-    console.out << fetched.rows << " predictions are in " << plain_line(request.output) << accuracy
-                << '\n'
+    console.out << fetched.rows << " predictions saved to " << plain_line(request.output)
+                << accuracy << '\n'
                 << std::flush;
   }
 }
 
-/// Of a job that ended without all of its predictions. Returns the exit code.
+/// Reports that the job ended before predicting every row. Returns the exit code.
 int show_incomplete(const std::string& id,
                     std::uint64_t rows,
                     const std::string& output,
                     CoordinatorClient& link,
                     const Console& console) {
   const wire::JobStatus status = find_job(link, id).status;
-  console.tell("job ",
-               id,
-               ' ',
-               wire::word_of(status.state),
-               " after ",
-               rows,
-               " of ",
-               status.prediction.rows,
-               " rows",
-               (output.empty() ? "" : "; " + output + " is not written"),
-               (status.message.empty() ? "" : ": " + plain_line(status.message)));
-  // A job that lacks rows is no success, whatever it says.
+  console.notify("job ",
+                 id,
+                 ' ',
+                 wire::word_of(status.state),
+                 " after ",
+                 rows,
+                 " of ",
+                 status.prediction.rows,
+                 " rows",
+                 (output.empty() ? "" : "; " + output + " was not written"),
+                 (status.message.empty() ? "" : ": " + plain_line(status.message)));
+  // Missing rows are a failure even if the job's state is `succeeded`.
   return status.state == wire::JobState::SUCCEEDED ? program::kJobFailed
                                                    : exit_code_of(status.state);
 }
 
-/// Only what is written counts as fetched. If this does not arrive, the job is merely kept for
-/// longer.
-void tell_of_receipt(CoordinatorClient& link, const std::string& job, std::uint64_t rows) try {
-  link.call(&Service::jobPredictions, [&](auto& ask) {
-    ask.job_id = job;
-    ask.first_row = static_cast<std::int64_t>(rows);
-    ask.rows_max = 1;
-    ask.has_all = true;
+/// Acknowledges that the predictions were written, so that the job can be garbage-collected early.
+/// Errors are ignored: the job is then simply retained for longer.
+void acknowledge_predictions(CoordinatorClient& link,
+                             const std::string& job,
+                             std::uint64_t rows) try {
+  link.call(&Service::jobPredictions, [&](auto& rpc_request) {
+    rpc_request.job_id = job;
+    rpc_request.first_row = static_cast<std::int64_t>(rows);
+    rpc_request.rows_max = 1;
+    rpc_request.has_all = true;
   });
 } catch (const Error&) {
   return;
@@ -157,9 +159,9 @@ void tell_of_receipt(CoordinatorClient& link, const std::string& job, std::uint6
 
 void check_prediction_output(const std::string& path) {
   check_writable("--output", path);
-  if (exchange::names_format(path) || exchange::is_own_model(path)) {
+  if (exchange::has_model_extension(path) || exchange::is_gradmill_model(path)) {
     throw invalid_input("--output: '" + path +
-                        "' is a model, or named as one; write predictions to another file");
+                        "' is a model or has a model extension; write predictions to another file");
   }
 }
 
@@ -170,7 +172,7 @@ int write_predictions(const JobOutputRequest& request,
   const std::string& id = job.status.job_id;
   const ServedModel model = wire::plan_from(job.specification.prediction).model;
   check_prediction_output(request.output);
-  std::ostringstream file = text_of_file();
+  std::ostringstream file = make_file_buffer();
   const std::optional<Fetched> fetched = fetch(job.status,
                                                model,
                                                request.format,
@@ -181,7 +183,7 @@ int write_predictions(const JobOutputRequest& request,
     return program::kDetached;
   }
   if (fetched->errors > 0) {
-    console.tell(fetched->errors_notice);
+    console.notify(fetched->errors_notice);
   }
   if (fetched->rows != static_cast<std::uint64_t>(job.status.prediction.rows)) {
     return show_incomplete(id, fetched->rows, request.output, link, console);
@@ -191,10 +193,10 @@ int write_predictions(const JobOutputRequest& request,
     write_file_durably(request.output, parts);
     show_saved(request, id, model, *fetched, console);
   } else if (fetched->accuracy) {
-    console.err << printed("accuracy %.6f\n", *fetched->accuracy) << std::flush;
+    console.err << string_printf("accuracy %.6f\n", *fetched->accuracy) << std::flush;
   }
   if (console.out.flush()) {
-    tell_of_receipt(link, id, fetched->rows);
+    acknowledge_predictions(link, id, fetched->rows);
   }
   return program::kSucceeded;
 }

@@ -1,4 +1,4 @@
-// The predictions of a prediction job, on their way to the user.
+// Downloading the results of a prediction job.
 #pragma once
 
 #include <string>
@@ -9,13 +9,15 @@
 
 namespace gradmill::client {
 
-/// Refuses a file that predictions could not be written to later, or that is named like a model's,
-/// before any work is done for it; an empty path is fine. Throws Error(kInvalidInput).
+/// Validates the --output path for predictions before any work starts. Throws Error(kInvalidInput)
+/// if it is not writable, is a model file or has a model extension. An empty path is accepted.
 void check_prediction_output(const std::string& path);
 
-/// Writes the predictions of a job, a prediction job, as they come, to stdout or, once all are
-/// there, to request.output. Of a job that ends without all of them it writes what there is, but no
-/// file, and says so on stderr. Returns the exit code.
+/// Downloads the results of a prediction job and returns the exit code.
+///
+/// Predictions are streamed to stdout, or written to `request.output` once all have arrived. If the
+/// job ends early, this is reported on stderr: stdout keeps the partial results, but no file is
+/// written.
 [[nodiscard]] int write_predictions(const JobOutputRequest& request,
                                     const wire::GetJobResponse& job,
                                     CoordinatorClient& link,

@@ -33,13 +33,14 @@ int save(const PredictFileRequest& request, CoordinatorClient& link, const Conso
   JobOutputRequest output;
   output.format = request.format;
   output.output = request.output;
-  // The summary of the job is what stdout has.
-  std::ostringstream nowhere;
-  const Console quiet{nowhere, console.err, console.columns, console.interrupted};
+  // Stdout is reserved for the job summary.
+  std::ostringstream discarded;
+  const Console quiet{discarded, console.err, console.columns, console.interrupted};
   return write_predictions(output, find_job(link, request.job), link, quiet);
 }
 
-/// The version of the job of this id, if that is there and was asked for by the same name.
+/// If a job with this id was already submitted with the same model reference, returns the version
+/// that it used. This keeps resubmission idempotent after an alias has moved.
 std::optional<std::string> earlier_version(const PredictFileRequest& request,
                                            CoordinatorClient& link) try {
   return wire::version_meant_by(request.model, find_job(link, request.job));
@@ -50,7 +51,7 @@ std::optional<std::string> earlier_version(const PredictFileRequest& request,
   return std::nullopt;
 }
 
-/// Throws Error(kInvalidInput) that names the job if its version is gone.
+/// Fetches the version that an existing job used. Throws Error(kInvalidInput) if it was deleted.
 ServedModel model_of_job(const std::string& job,
                          const std::string& version,
                          CoordinatorClient& link) try {
@@ -59,8 +60,8 @@ ServedModel model_of_job(const std::string& job,
   if (error.code() != ErrorCode::kNotFound) {
     throw;
   }
-  throw invalid_input("job " + job + " is there already, with " + version +
-                      ", which is deleted; see " + program_name() + " job output " + job +
+  throw invalid_input("job " + job + " already exists and used " + version +
+                      ", which was deleted; see " + program_name() + " job output " + job +
                       ", or use another --id");
 }
 
@@ -68,20 +69,23 @@ ServedModel model_of_job(const std::string& job,
 
 int run(const PredictFileRequest& request, CoordinatorClient& link, const Console& console) {
   check_prediction_output(request.output);
-  check_is_no_part_of("--output", request.output, request.file);
+  check_not_input_file("--output", request.output, request.file);
   check_job_id(request.job);
-  // One version for all rows, whatever becomes of the alias meanwhile.
+  // Pin one version for all rows, even if the alias moves in the meantime.
   const std::optional<std::string> earlier = earlier_version(request, link);
   const ServedModel model = earlier ? model_of_job(request.job, *earlier, link)
-                                    : use_served_model(link, request.model, console);
+                                    : resolve_served_model(link, request.model, console);
   const Submission submission = prepare(request, model, signature_of(link, model));
   if (!submission.notice.empty()) {
-    console.tell(submission.notice);
+    console.notify(submission.notice);
   }
   submit(link, request.job, submission);
   if (earlier && earlier != request.model) {
-    console.tell(
-        "job ", request.job, " was there already, with ", *earlier, "; another --id predicts anew");
+    console.notify("job ",
+                   request.job,
+                   " already exists and used ",
+                   *earlier,
+                   "; use another --id to predict again");
   }
   if (!request.wait) {
     show_submitted(request.job, request.format, console);
@@ -101,41 +105,41 @@ int run(const PredictFileRequest& request, CoordinatorClient& link, const Consol
   progress.finish();
   if (job->status.state == wire::JobState::SUCCEEDED && !request.output.empty()) {
     int code = program::kSucceeded;
-    const bool is_written = tell_of_failure([&] { code = save(request, link, console); },
-                                            "the predictions come also with: " + program_name() +
-                                                " job output " + request.job + " --output FILE",
-                                            console);
+    const bool is_written = try_write_output([&] { code = save(request, link, console); },
+                                             "fetch the predictions with: " + program_name() +
+                                                 " job output " + request.job + " --output FILE",
+                                             console);
     if (code != program::kSucceeded) {
       return code;
     }
     if (!is_written) {
-      static_cast<void>(show_end(*job, request.format, progress, console));
+      static_cast<void>(show_result(*job, request.format, progress, console));
       return program::kJobFailed;
     }
   }
-  const int code = show_end(*job, request.format, progress, console);
+  const int code = show_result(*job, request.format, progress, console);
   if (code != program::kSucceeded && !request.output.empty()) {
-    console.tell(request.output,
-                 " is not written; what there is comes with: ",
-                 program_name() + " job output ",
-                 request.job);
+    console.notify(request.output,
+                   " was not written; fetch the partial results with: ",
+                   program_name() + " job output ",
+                   request.job);
   }
   return code;
 }
 
 int run(const SetJobRequest& request, CoordinatorClient& link, const Console& console) {
-  const std::string id = job_called(request.job, link);
+  const std::string id = resolve_job_id(request.job, link);
   const wire::GetJobResponse job = find_job(link, id);
   if (!job.specification.__isset.prediction) {
     throw invalid_input("job " + id +
                         " trains a model; only the batch size of prediction jobs can be changed");
   }
   if (has_ended(job.status.state)) {
-    throw invalid_input("job " + id + " had already ended: " + wire::word_of(job.status.state));
+    throw invalid_input("job " + id + " has already ended: " + wire::word_of(job.status.state));
   }
-  link.call(&Service::setBatchRows, [&](auto& ask) {
-    ask.job_id = id;
-    ask.batch_rows = static_cast<std::int32_t>(request.batch_rows);
+  link.call(&Service::setBatchRows, [&](auto& rpc_request) {
+    rpc_request.job_id = id;
+    rpc_request.batch_rows = static_cast<std::int32_t>(request.batch_rows);
   });
   if (request.format == Format::kJson) {
     wire::BatchSizeSet shown;
@@ -143,7 +147,7 @@ int run(const SetJobRequest& request, CoordinatorClient& link, const Console& co
     shown.batch_size = request.batch_rows;
     write_json(console.out, wire::to_json(shown));
   } else {
-    console.out << "job " << id << ": batches of " << request.batch_rows << " rows from now on\n"
+    console.out << "job " << id << ": batch size set to " << request.batch_rows << " rows\n"
                 << std::flush;
   }
   return program::kSucceeded;

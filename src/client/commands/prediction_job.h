@@ -7,11 +7,13 @@
 
 namespace gradmill::client {
 
-/// Each as run() in commands.h.
+/// Submits a batch prediction job and, unless --no-wait was given, follows it and saves its
+/// predictions to the --output file, if any. Returns the exit code.
 [[nodiscard]] int run(const PredictFileRequest& request,
                       CoordinatorClient& link,
                       const Console& console);
-/// Throws Error(kInvalidInput) for a training job, or one that has ended.
+/// Changes the batch size of a prediction job and returns the exit code. Throws
+/// Error(kInvalidInput) if the job is a training job or has ended.
 [[nodiscard]] int run(const SetJobRequest& request,
                       CoordinatorClient& link,
                       const Console& console);

@@ -1,4 +1,4 @@
-// Everything of a prediction job that goes to the coordinator.
+// Building the submission of a prediction job.
 #pragma once
 
 #include "client/commands/submission.h"
@@ -8,8 +8,9 @@
 
 namespace gradmill::client {
 
-/// Reads the rows and cuts them into shards. Throws Error(kInvalidInput) for whatever the
-/// coordinator would refuse, naming the file and its row, or --batch-size.
+/// Reads the input rows of a prediction job and splits them into shards for upload. Throws
+/// Error(kInvalidInput), naming the file and row or --batch-size, for input that the coordinator
+/// would reject.
 [[nodiscard]] Submission prepare(const PredictFileRequest& request,
                                  const ServedModel& model,
                                  const engine::Signature& signature);

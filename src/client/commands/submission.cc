@@ -19,7 +19,7 @@ const Blob& blob_of(const std::vector<Blob>& blobs, const std::string& bytes) {
   const auto blob = std::find_if(
       blobs.begin(), blobs.end(), [&](const Blob& one) { return one.ref.digest == digest; });
   if (blob == blobs.end()) {
-    throw Error(ErrorCode::kUnreachable, "the coordinator asks for a blob that the job lacks");
+    throw Error(ErrorCode::kUnreachable, "the coordinator requested a blob that is not in the job");
   }
   return *blob;
 }
@@ -30,7 +30,7 @@ void submit(CoordinatorClient& link, const std::string& id, const Submission& su
   link.submit(
       wire::to_wire(id, submission.specification, submission.options),
       [&](const std::string& digest) -> const Blob& { return blob_of(submission.blobs, digest); },
-      "it may have taken the job: see " + program_name() + " job show " + id);
+      "the job may have been accepted: see " + program_name() + " job show " + id);
 }
 
 }  // namespace gradmill::client

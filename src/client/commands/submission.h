@@ -1,4 +1,4 @@
-// Everything of a job that goes to the coordinator.
+// Submitting a job and its data to the coordinator.
 #pragma once
 
 #include <string>
@@ -12,14 +12,16 @@
 
 namespace gradmill::client {
 
+/// A job that is ready to be submitted, together with its data.
 struct Submission {
   JobSpecification specification;
-  std::vector<Blob> blobs;  ///< Of the specification.
+  std::vector<Blob> blobs;  ///< The data that the specification refers to by digest.
   SubmitOptions options;
-  std::string notice{};  ///< What the user should know of the files, in a line; else empty.
+  std::string notice{};  ///< A one-line notice about the input files, or empty.
 };
 
-/// Submits the job as `id`, and puts whatever blobs the coordinator lacks. Throws Error.
+/// Submits the job under `id`, uploading any blobs that the coordinator does not have yet. Throws
+/// Error if the job is rejected or the coordinator is unreachable.
 void submit(CoordinatorClient& link, const std::string& id, const Submission& submission);
 
 }  // namespace gradmill::client

@@ -1,4 +1,4 @@
-// Training: the command that submits jobs.
+// The `train` command, which also implements `job submit train` and the positional form.
 #pragma once
 
 #include "client/link/coordinator_client.h"
@@ -7,8 +7,10 @@
 
 namespace gradmill::client {
 
-/// Reads the data, trains here or follows the job at a coordinator, and writes what was asked for.
-/// Returns the exit code; throws Error for what keeps the job from being submitted or followed.
+/// Reads the data, trains a model locally or on the cluster, and writes the requested outputs.
+///
+/// Returns the exit code. Throws Error if the input is invalid, local training fails, or the job
+/// cannot be submitted or followed.
 [[nodiscard]] int run(const TrainRequest& request, CoordinatorClient& link, const Console& console);
 
 }  // namespace gradmill::client

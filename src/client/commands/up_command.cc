@@ -15,46 +15,49 @@
 #include "client/request/program_name.h"
 #include "program/arguments.h"
 #include "program/child_process.h"
+#include "program/thread_options.h"
 #include "rpc/listener.h"
 
 namespace gradmill::client {
 namespace {
 
-std::string program_beside(const char* name) {
+std::string sibling_executable(const char* name) {
   return std::filesystem::read_symlink("/proc/self/exe").replace_filename(name);
 }
 
-/// The port that was asked for; else the usual one, or any if that is taken.
-std::string port_or(const std::optional<std::uint16_t>& asked, std::uint16_t usual) try {
-  return std::to_string(asked ? *asked : rpc::Listener({"127.0.0.1", usual}).port());
+/// Returns the requested port, or else the default port, or "0" (any) if the default is in use.
+std::string port_or(const std::optional<std::uint16_t>& requested, std::uint16_t default_port) try {
+  return std::to_string(requested ? *requested : rpc::Listener({"127.0.0.1", default_port}).port());
 } catch (const Error&) {
   return "0";
 }
 
-std::vector<std::string> coordinator_words(const UpRequest& request) {
-  // Nodes of an earlier start had other ports, and are soon forgotten.
-  std::vector<std::string> words = {program_beside("coordinator"),
+std::vector<std::string> coordinator_arguments(const UpRequest& request) {
+  // Nodes get new ports on each run, so have the coordinator forget the previous ones quickly.
+  std::vector<std::string> words = {sibling_executable("coordinator"),
                                     port_or(request.port, 9000),
                                     "load-balancing",
                                     "--http",
                                     port_or(request.http_port, 9080),
                                     "--forget-after",
                                     "20s"};
-  if (!request.state_folder.empty()) {
-    words.insert(words.end(), {"--state-dir", std::filesystem::absolute(request.state_folder)});
+  if (!request.state_directory.empty()) {
+    words.insert(words.end(), {"--state-dir", std::filesystem::absolute(request.state_directory)});
   }
   return words;
 }
 
-/// They share the processors. Their logs go nowhere: the coordinator tells what becomes of them.
-std::list<program::ChildProcess> start_nodes(int asked, const std::string& coordinator) {
-  const int processors = usable_processors();
-  const int count = asked > 0 ? asked : std::min(processors, 4);
-  const Descriptor nowhere(::open("/dev/null", O_WRONLY | O_CLOEXEC));
+/// Starts the compute nodes and divides the cores among them. Their logs are discarded, because the
+/// coordinator logs their state changes.
+std::list<program::ChildProcess> start_nodes(int requested, const std::string& coordinator) {
+  // The nodes inherit OMP_NUM_THREADS, so each slot occupies that many cores.
+  const int total_slots = std::max(1, usable_processors() / program::omp_num_threads().value_or(1));
+  const int count = requested > 0 ? requested : std::min(total_slots, 4);
+  const Descriptor discarded(::open("/dev/null", O_WRONLY | O_CLOEXEC));
   std::list<program::ChildProcess> nodes;
   for (int n = 0; n < count; ++n) {
-    const std::string slots = std::to_string(std::clamp((processors + n) / count, 1, 64));
-    nodes.emplace_back(std::vector<std::string>{program_beside("compute_node"),
+    const std::string slots = std::to_string(std::clamp((total_slots + n) / count, 1, 64));
+    nodes.emplace_back(std::vector<std::string>{sibling_executable("compute_node"),
                                                 "0",
                                                 "0",
                                                 "--slots",
@@ -62,12 +65,12 @@ std::list<program::ChildProcess> start_nodes(int asked, const std::string& coord
                                                 "--join",
                                                 coordinator,
                                                 "--enable-fault-injection"},
-                       nowhere);
+                       discarded);
   }
   return nodes;
 }
 
-/// Without its end; nothing once the writer has ended.
+/// Reads a line without its newline. Returns nullopt at end of file.
 std::optional<std::string> next_line(const Descriptor& pipe) {
   std::string line;
   for (char byte = 0; ::read(pipe.get(), &byte, 1) == 1; line += byte) {
@@ -83,21 +86,19 @@ std::optional<std::string> next_line(const Descriptor& pipe) {
 std::optional<Request> parse_up(const std::vector<std::string>& words) {
   program::CommandLine line(
       program_name() + " up",
-      "Runs a coordinator with its page, and nodes for this machine's processors, until Ctrl-C.");
-  line.option("--http", "PORT", std::nullopt, "of the page (default 9080, or any if that is taken)")
+      "Run a local cluster (a coordinator, compute nodes and the web UI) until Ctrl-C.");
+  line.option("--http", "PORT", std::nullopt, "web UI port (default: 9080, or a free port)")
       .option("--port",
               "PORT",
               std::nullopt,
-              "of the coordinator (default: as --coordinator; else 9000, or any)")
-      .option("--nodes",
-              "N",
-              std::nullopt,
-              "that share the processors (default: one for each, up to 4)")
+              "RPC port (default: from --coordinator, else 9000 or a free port)")
+      .option(
+          "--nodes", "N", std::nullopt, "number of compute nodes (default: one per core, up to 4)")
       .option("--state-dir",
               "DIR",
               "",
-              "where tables, jobs and models stay (default ~/.local/state/gradmill)")
-      .flag("--no-open", "do not show the page in a browser");
+              "directory for data, jobs and models (default: ~/.local/state/gradmill)")
+      .flag("--no-open", "do not open the web UI in a browser");
   UpRequest request;
   const std::optional<program::Arguments> given = parse_local_or_common(line, words, request);
   if (!given) {
@@ -110,14 +111,14 @@ std::optional<Request> parse_up(const std::vector<std::string>& words) {
   };
   if (request.tls || (!request.is_local && !is_loopback(request.coordinator.host))) {
     throw invalid_input(
-        "up serves this machine alone, without TLS; leave out --tls-* and --coordinator (or their "
-        "variables), or run: coordinator --http");
+        "up listens only on localhost, without TLS; remove --tls-* and --coordinator (or their "
+        "environment variables), or run: coordinator --http");
   }
   request.http_port = port("--http");
   request.port =
       request.is_local || given->given("--port") ? port("--port") : request.coordinator.port;
   request.nodes = given->given("--nodes") ? static_cast<int>(given->integer("--nodes", 1, 64)) : 0;
-  request.state_folder = given->text("--state-dir");
+  request.state_directory = given->text("--state-dir");
   request.opens_browser = !given->flag("--no-open");
   return request;
 }
@@ -125,32 +126,32 @@ std::optional<Request> parse_up(const std::vector<std::string>& words) {
 int run(const UpRequest& request, CoordinatorClient& /*link*/, const Console& console) {
   std::array<int, 2> ends{};
   if (::pipe2(ends.data(), O_CLOEXEC) != 0) {
-    throw OutOfResources("there are no file descriptors left");
+    throw OutOfResources("cannot create a pipe: too many open files");
   }
   const Descriptor log(ends[0]);
-  program::ChildProcess coordinator(coordinator_words(request), Descriptor(ends[1]));
+  program::ChildProcess coordinator(coordinator_arguments(request), Descriptor(ends[1]));
   std::list<program::ChildProcess> nodes;
   {
     const std::stop_callback on_stop(console.stop, [&] { coordinator.terminate(); });
-    std::string page;
+    std::string web_ui_url;
     while (const std::optional<std::string> line = next_line(log)) {
-      console.say(*line);
+      console.print_line(*line);
       const std::string last_word = line->substr(line->rfind(' ') + 1);
-      if (line->starts_with("coordinator: page on ")) {
-        page = last_word;
+      if (line->starts_with("coordinator: web UI at ")) {
+        web_ui_url = last_word;
       } else if (line->starts_with("coordinator: listening on ")) {
         nodes = start_nodes(request.nodes, last_word);
         if (request.format == Format::kJson) {
-          write_json(console.out, {{"page", page}, {"coordinator", last_word}});
+          write_json(console.out, {{"page", web_ui_url}, {"coordinator", last_word}});
         } else {
-          console.out << page << '\n' << std::flush;
+          console.out << web_ui_url << '\n' << std::flush;
         }
-        console.tell(
-            "open that in a browser; Ctrl-C ends it all; other terminals reach it by "
+        console.notify(
+            "open this URL in a browser; press Ctrl-C to stop; in other terminals, set "
             "GRADMILL_COORDINATOR=",
             last_word);
         if (request.opens_browser) {
-          program::open_in_browser(page);
+          program::open_in_browser(web_ui_url);
         }
       }
     }

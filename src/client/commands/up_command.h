@@ -1,4 +1,4 @@
-// A cluster on this machine, with its page, by one word.
+// The `up` command, which runs a single-machine cluster with the web UI.
 #pragma once
 
 #include "client/report/console.h"
@@ -6,9 +6,11 @@
 
 namespace gradmill::client {
 
-/// As Verb::Parse.
+/// Parses the arguments of `up`. Returns nullopt after printing help; throws Error(kInvalidInput)
+/// for invalid arguments.
 [[nodiscard]] std::optional<Request> parse_up(const std::vector<std::string>& words);
-/// Until Ctrl-C, or the end of its coordinator, whose exit code it returns.
+/// Runs a coordinator and compute nodes as child processes until Ctrl-C is pressed or the
+/// coordinator exits. Returns the coordinator's exit code.
 [[nodiscard]] int run(const UpRequest& request, CoordinatorClient& link, const Console& console);
 
 }  // namespace gradmill::client

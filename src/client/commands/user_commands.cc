@@ -5,7 +5,7 @@
 
 #include "client/link/coordinator_client.h"
 #include "client/report/console.h"
-#include "client/report/figures.h"
+#include "client/report/formatting.h"
 #include "client/report/json_output.h"
 #include "client/report/table.h"
 #include "client/request/common_options.h"
@@ -19,9 +19,9 @@ namespace {
 constexpr const char* kUser = "<user>";
 constexpr std::array<std::string_view, 3> kRoles = {"viewer", "operator", "admin"};
 constexpr const char* kRolesHelp =
-    "viewer (looks, predicts), operator (also trains) or admin (also users)";
+    "viewer (read, predict), operator (also train) or admin (also manage users)";
 constexpr const char* kPasswordHelp =
-    "The password is asked for at a terminal, and else is the first line of stdin.\n";
+    "Prompts for the password on a terminal; otherwise reads the first line of stdin.\n";
 
 wire::UserRole::type role_in(const program::Arguments& given, const char* name) {
   return given.given(name)
@@ -31,7 +31,7 @@ wire::UserRole::type role_in(const program::Arguments& given, const char* name) 
 
 program::CommandLine user_line(const std::string& verb, const char* purpose) {
   program::CommandLine line(program_name() + " user " + verb, purpose);
-  line.positional(kUser, "the name to sign in by");
+  line.positional(kUser, "user name");
   return line;
 }
 
@@ -39,17 +39,17 @@ using UserChange = wire::User (*)(const program::Arguments& given,
                                   CoordinatorClient& link,
                                   const Console& console);
 
-/// `done` says what has become of the user.
+/// Parses a command that modifies a user. `done` is printed on success, for example "added".
 std::optional<Request> parse_user_change(program::CommandLine line,
                                          const std::vector<std::string>& words,
                                          const char* done,
                                          UserChange change) {
-  AskRequest request;
+  QueryRequest request;
   const std::optional<program::Arguments> given = parse_common(line, words, request);
   if (!given) {
     return std::nullopt;
   }
-  request.ask = [=](CoordinatorClient& link, const Console& console, Format format) {
+  request.execute = [=](CoordinatorClient& link, const Console& console, Format format) {
     const wire::User user = change(*given, link, console);
     if (format == Format::kJson) {
       write_json(console.out, wire::to_json(user));
@@ -62,53 +62,54 @@ std::optional<Request> parse_user_change(program::CommandLine line,
 
 std::optional<Request> parse_user_add(const std::vector<std::string>& words) {
   program::CommandLine line =
-      user_line("add", "Adds a user. From the first on, the page and the HTTP API ask who calls.");
+      user_line("add", "Create a user. Once a user exists, authentication is required.");
   line.option("--role", "ROLE", std::nullopt, kRolesHelp)
       .values(kRoles)
       .epilogue(
           std::string("Without --role the first user is an admin, and others are viewers.\n") +
           kPasswordHelp);
   return parse_user_change(line, words, "added", [](auto& given, auto& link, auto& console) {
-    return link.call(&Service::addUser, [&](auto& ask) {
-      ask.name = given.text(kUser);
-      ask.role = role_in(given, "--role");
-      ask.password = program::read_new_password(console.err, console.interrupted);
+    return link.call(&Service::addUser, [&](auto& rpc_request) {
+      rpc_request.name = given.text(kUser);
+      rpc_request.role = role_in(given, "--role");
+      rpc_request.password = program::read_new_password(console.err, console.interrupted);
     });
   });
 }
 
 std::optional<Request> parse_user_role(const std::vector<std::string>& words) {
-  program::CommandLine line = user_line("role", "Gives a user another role, at once.");
+  program::CommandLine line = user_line("role", "Change a user's role immediately.");
   line.positional("<role>", kRolesHelp).values(kRoles);
   return parse_user_change(line, words, "changed", [](auto& given, auto& link, auto& /*console*/) {
-    return link.call(&Service::changeUser, [&](auto& ask) {
-      ask.name = given.text(kUser);
-      ask.role = role_in(given, "<role>");
+    return link.call(&Service::changeUser, [&](auto& rpc_request) {
+      rpc_request.name = given.text(kUser);
+      rpc_request.role = role_in(given, "<role>");
     });
   });
 }
 
 std::optional<Request> parse_user_password(const std::vector<std::string>& words) {
   return parse_user_change(
-      user_line("password", "Gives a user another password, and ends his sessions.")
+      user_line("password", "Change a user's password and end their sessions.")
           .epilogue(kPasswordHelp),
       words,
       "changed",
       [](auto& given, auto& link, auto& console) {
-        return link.call(&Service::changeUser, [&](auto& ask) {
-          ask.name = given.text(kUser);
-          ask.__set_password(program::read_new_password(console.err, console.interrupted));
+        return link.call(&Service::changeUser, [&](auto& rpc_request) {
+          rpc_request.name = given.text(kUser);
+          rpc_request.__set_password(program::read_new_password(console.err, console.interrupted));
         });
       });
 }
 
 std::optional<Request> parse_user_delete(const std::vector<std::string>& words) {
-  return parse_user_change(user_line("delete", "Deletes a user, with his sessions and tokens."),
+  return parse_user_change(user_line("delete", "Delete a user and their sessions and tokens."),
                            words,
                            "deleted",
                            [](auto& given, auto& link, auto& /*console*/) {
-                             return link.call(&Service::deleteUser,
-                                              [&](auto& ask) { ask.name = given.text(kUser); });
+                             return link.call(&Service::deleteUser, [&](auto& rpc_request) {
+                               rpc_request.name = given.text(kUser);
+                             });
                            });
 }
 
@@ -126,21 +127,21 @@ void list_users(CoordinatorClient& link, const Console& console, Format format) 
 
 std::optional<Request> parse_user_list(const std::vector<std::string>& words) {
   program::CommandLine line(program_name() + " user list",
-                            "Lists the users of the page and the HTTP API.");
-  AskRequest request;
-  request.ask = list_users;
+                            "List the users of the web UI and the HTTP API.");
+  QueryRequest request;
+  request.execute = list_users;
   return parse_common(line, words, request) ? std::optional<Request>(request) : std::nullopt;
 }
 
 }  // namespace
 
-std::span<const Verb> user_verbs() {
-  static const std::array<Verb, 5> verbs = {{
-      {"list", "ls", "list", "who may sign in at the page", parse_user_list},
-      {"add", "", "add NAME [--role ROLE]", "one more of them", parse_user_add},
-      {"role", "", "role NAME ROLE", "viewer, operator or admin", parse_user_role},
-      {"password", "", "password NAME", "a new one", parse_user_password},
-      {"delete", "rm", "delete NAME", "with his sessions and tokens", parse_user_delete},
+std::span<const Command> user_verbs() {
+  static const std::array<Command, 5> verbs = {{
+      {"list", "ls", "list", "List users", parse_user_list},
+      {"add", "", "add NAME [--role ROLE]", "Create a user", parse_user_add},
+      {"role", "", "role NAME ROLE", "Change a user's role", parse_user_role},
+      {"password", "", "password NAME", "Change a user's password", parse_user_password},
+      {"delete", "rm", "delete NAME", "Delete a user", parse_user_delete},
   }};
   return verbs;
 }

@@ -1,13 +1,13 @@
-// The users of the page and the HTTP API.
+// The commands that manage user accounts for the web UI and the HTTP API.
 #pragma once
 
 #include <span>
 
-#include "client/request/verb.h"
+#include "client/request/command.h"
 
 namespace gradmill::client {
 
-/// What can be done with the noun `user`.
-[[nodiscard]] std::span<const Verb> user_verbs();
+/// Returns the subcommands of `gradmill user`.
+[[nodiscard]] std::span<const Command> user_verbs();
 
 }  // namespace gradmill::client

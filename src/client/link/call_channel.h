@@ -1,4 +1,4 @@
-// What calls to the coordinator go through.
+// The transport interface for RPCs to the coordinator.
 #pragma once
 
 #include <chrono>
@@ -10,24 +10,26 @@ class CoordinatorServiceIf;
 
 namespace gradmill::client {
 
-/// One connection to one coordinator, made when it is needed, or what stands for it in a test. For
-/// one thread at a time, except interrupt().
+/// A lazily opened connection to one coordinator. Tests substitute a fake. Not thread-safe, except
+/// for interrupt().
 class CallChannel {
  public:
   using Call = std::function<void(wire::CoordinatorServiceIf&)>;
 
   virtual ~CallChannel() = default;
-  /// Whether a coordinator has ever answered at the address, if only to say who it is.
+  /// Returns whether a handshake with the coordinator has ever succeeded on this channel.
   [[nodiscard]] virtual bool reached() const = 0;
-  /// Runs `call`, which may make one call, and perhaps a second time. Throws Error: kUnreachable
-  /// when no answer comes until `deadline` from now, others as the coordinator says.
+  /// Invokes `call`, which makes at most one RPC and may be invoked again after a reconnect.
+  ///
+  /// Throws Error(kUnreachable) if no response arrives within `deadline`. Errors returned by the
+  /// coordinator are thrown with their own code.
   virtual void call(std::chrono::milliseconds deadline, const Call& call) = 0;
-  /// Whether a coordinator says until `deadline` from now, on a new connection, who it is: for when
-  /// a call had no answer.
+  /// Returns whether the coordinator responds to a new connection within `deadline`. After a
+  /// timeout, this distinguishes a slow coordinator from a dead one.
   [[nodiscard]] virtual bool is_alive(std::chrono::milliseconds deadline) = 0;
-  /// Closes the connection, after an answer that makes no sense.
+  /// Closes the connection, for example after an invalid response. The next call reconnects.
   virtual void drop() noexcept = 0;
-  /// Makes the call in progress and all later ones fail at once with kUnavailable. From any thread.
+  /// Makes the current call and all later calls fail immediately with kUnavailable. Thread-safe.
   virtual void interrupt() = 0;
 };
 

@@ -2,18 +2,18 @@
 
 #include "rpc/blob_transfer.h"
 #include "rpc/closed_by_server.h"
-#include "rpc/no_answer_in_time.h"
+#include "rpc/deadline_exceeded.h"
 #include "wire/wire_convert.h"
 
 namespace gradmill::client {
 namespace {
 
-constexpr std::chrono::milliseconds kPauseMin{100};
-constexpr std::chrono::milliseconds kPauseMax{1000};
-constexpr int kUntoldHangUps = 4;
-// For a coordinator to say who it is, which waits for nothing else that it does.
+constexpr std::chrono::milliseconds kInitialBackoff{100};
+constexpr std::chrono::milliseconds kMaxBackoff{1000};
+constexpr int kSilentReconnects = 4;
+// The handshake does not queue behind other work, so the liveness probe can be short.
 constexpr std::chrono::milliseconds kHelloDeadline{2000};
-// So many times as long as the last try has the next one, where the coordinator lives but is slow.
+// The factor by which the timeout grows on each retry while the coordinator is alive but slow.
 constexpr int kDeadlineGrowth = 4;
 constexpr std::uint64_t kBlobBytesMax = std::uint64_t{4} << 30U;
 
@@ -31,51 +31,51 @@ CoordinatorClient::CoordinatorClient(CallChannel& channel,
 
 void CoordinatorClient::submit(wire::SubmitJobRequest job,
                                const BlobSource& blob_of,
-                               std::string_view doubt) {
-  name_change(job);
-  std::set<std::string> put_before;
-  const auto attempt = [&](Outage& outage) {
-    for (bool has_put = false;; has_put = true) {
-      const std::vector<std::string> missing = once(&Service::submitJob, job).missing;
+                               std::string_view unknown_outcome_hint) {
+  ensure_call_id(job);
+  std::set<std::string> uploaded;
+  const auto attempt = [&](RetryState& retry) {
+    for (bool has_uploaded = false;; has_uploaded = true) {
+      const std::vector<std::string> missing = call_once(&Service::submitJob, job).missing;
       if (missing.empty()) {
         return true;
       }
-      if (has_put) {
+      if (has_uploaded) {
         throw Error(ErrorCode::kUnavailable,
-                    "the coordinator has no room for all data of the job at once");
+                    "the coordinator does not have the capacity for all of the job's data");
       }
       for (const std::string& digest : missing) {
-        put(blob_of(digest));
-        if (put_before.insert(digest).second) {
-          patient_until_ = outage.until = timer_.now() + options_.timeout;
+        upload(blob_of(digest));
+        if (uploaded.insert(digest).second) {
+          retry_until_ = retry.until = timer_.now() + options_.timeout;
         }
       }
     }
   };
-  static_cast<void>(retried(attempt, doubt));
+  static_cast<void>(with_retries(attempt, unknown_outcome_hint));
 }
 
-// As a whole: a new connection knows nothing of the pieces that went through the last one.
-void CoordinatorClient::put(const Blob& blob) {
-  rpc::send_pieces(blob, [&](std::uint64_t offset, std::string piece) {
+// Uploads always restart at offset 0, because partial uploads do not survive a reconnect.
+void CoordinatorClient::upload(const Blob& blob) {
+  rpc::send_chunks(blob, [&](std::uint64_t offset, std::string chunk) {
     wire::PutBlobRequest request;
     request.blob = wire::to_wire(blob.ref);
     request.offset = static_cast<std::int64_t>(offset);
-    request.data = std::move(piece);
-    return once(&Service::putBlob, request).received;
+    request.data = std::move(chunk);
+    return call_once(&Service::putBlob, request).received;
   });
 }
 
 Blob CoordinatorClient::get_blob(const BlobRef& blob) {
-  return retried(
-      [&](Outage&) {
-        return rpc::receive_pieces(
+  return with_retries(
+      [&](RetryState&) {
+        return rpc::receive_chunks(
             blob, kBlobBytesMax, [&](std::uint64_t offset, std::int32_t bytes_max) {
               wire::GetBlobRequest request;
               request.blob = wire::to_wire(blob);
               request.offset = static_cast<std::int64_t>(offset);
               request.bytes_max = bytes_max;
-              return once(&Service::getBlob, request).data;
+              return call_once(&Service::getBlob, request).data;
             });
       },
       "");
@@ -83,118 +83,120 @@ Blob CoordinatorClient::get_blob(const BlobRef& blob) {
 
 std::chrono::milliseconds CoordinatorClient::deadline_min() const {
   return std::min(deadline_min_,
-                  std::chrono::ceil<std::chrono::milliseconds>(patient_until_ - timer_.now()));
+                  std::chrono::ceil<std::chrono::milliseconds>(retry_until_ - timer_.now()));
 }
 
 void CoordinatorClient::check_echo(const std::string& got, const std::string& sent) {
   if (got != sent) {
     channel_.drop();
-    throw Error(ErrorCode::kUnreachable,
-                "the coordinator answered for something else than was asked");
+    throw Error(ErrorCode::kUnreachable, "the coordinator's response does not match the request");
   }
 }
 
-bool CoordinatorClient::wait_on(const NotDurableYet& answer, Outage& outage) {
-  answered(outage);
-  if (outage.told != answer.what()) {
-    options_.tell(std::string(answer.what()) + "; waiting");
+bool CoordinatorClient::wait_for_durability(const NotDurableYet& response, RetryState& retry) {
+  on_response(retry);
+  if (retry.last_message != response.what()) {
+    options_.notify(std::string(response.what()) + "; waiting");
   }
-  outage = {.until = {}, .pause = {}, .told = answer.what(), .is_open = true};
-  return !interrupted_ && timer_.pause(kPauseMin);
+  retry = {.until = {}, .pause = {}, .last_message = response.what(), .may_be_applied = true};
+  return !interrupted_ && timer_.pause(kInitialBackoff);
 }
 
-bool CoordinatorClient::again(const Error& error, Outage& outage) {
-  // A first call may fail after it was sent: whether it was done is known once it is made again.
-  Trouble trouble = trouble_of(error);
-  outage.is_open = outage.is_open || error.code() == ErrorCode::kUnreachable;
-  reached_ = reached_ || channel_.reached() || trouble == Trouble::kBusy;
+bool CoordinatorClient::prepare_retry(const Error& error, RetryState& retry) {
+  // Even the first call may have been applied before it failed. Only a retry can tell.
+  FailureKind failure = classify_failure(error);
+  retry.may_be_applied = retry.may_be_applied || error.code() == ErrorCode::kUnreachable;
+  reached_ = reached_ || channel_.reached() || failure == FailureKind::kBusy;
   if (!reached_ || interrupted_ || options_.timeout.count() == 0) {
     return false;
   }
-  if (trouble == Trouble::kNone) {
-    answered(outage);
+  if (failure == FailureKind::kNone) {
+    on_response(retry);
     return false;
   }
   if (is_slow(error)) {
-    trouble = Trouble::kSlow;
+    failure = FailureKind::kSlow;
   }
-  // One that is full ends connections that pause between two calls, and so does one that dies. The
-  // next connections tell which it is.
+  // A coordinator closes idle connections both when it is at capacity and when it exits. Retry
+  // silently a few times to find out which is the case.
   if (dynamic_cast<const rpc::ClosedByServer*>(&error) != nullptr) {
-    if (outage.worst == Trouble::kNone && ++outage.hang_ups <= kUntoldHangUps) {
-      return timer_.pause(kPauseMin);
+    if (retry.worst == FailureKind::kNone && ++retry.disconnects <= kSilentReconnects) {
+      return timer_.pause(kInitialBackoff);
     }
-    trouble = outage.worst == Trouble::kBusy ? Trouble::kBusy : trouble;
+    failure = retry.worst == FailureKind::kBusy ? FailureKind::kBusy : failure;
   }
   if (interrupted_) {
     return false;
   }
-  if (outage.worst == Trouble::kNone) {
-    outage.until = timer_.now() + options_.timeout;
-    outage.pause = kPauseMin;
+  if (retry.worst == FailureKind::kNone) {
+    retry.until = timer_.now() + options_.timeout;
+    retry.pause = kInitialBackoff;
   }
-  const auto left = std::chrono::ceil<std::chrono::milliseconds>(outage.until - timer_.now());
-  tell_of_failure(error, trouble, outage);
-  outage.worst = std::max(outage.worst, trouble);
+  const auto left = std::chrono::ceil<std::chrono::milliseconds>(retry.until - timer_.now());
+  report_failure(error, failure, retry);
+  retry.worst = std::max(retry.worst, failure);
   if (left.count() <= 0) {
     return false;
   }
-  // A slow coordinator still works on the try that was given up. Clients who all tried again at the
-  // same pace would keep it busy with answers that nobody waits for.
-  deadline_min_ =
-      trouble == Trouble::kSlow ? kDeadlineGrowth * last_deadline_ : std::chrono::milliseconds(0);
-  patient_until_ = outage.until;
-  const auto pause = std::min(outage.pause, left);
-  outage.pause = std::min(2 * outage.pause, kPauseMax);
+  // A slow coordinator is still processing the abandoned attempt. Retrying with the same timeout
+  // would keep it busy computing responses that no client waits for.
+  deadline_min_ = failure == FailureKind::kSlow ? kDeadlineGrowth * last_deadline_
+                                                : std::chrono::milliseconds(0);
+  retry_until_ = retry.until;
+  const auto pause = std::min(retry.pause, left);
+  retry.pause = std::min(2 * retry.pause, kMaxBackoff);
   return timer_.pause(pause);
 }
 
-CoordinatorClient::Trouble CoordinatorClient::trouble_of(const Error& error) {
+CoordinatorClient::FailureKind CoordinatorClient::classify_failure(const Error& error) {
   if (error.code() == ErrorCode::kUnavailable) {
-    return Trouble::kBusy;
+    return FailureKind::kBusy;
   }
   if (error.code() != ErrorCode::kUnreachable) {
-    return Trouble::kNone;
+    return FailureKind::kNone;
   }
-  return dynamic_cast<const ConnectionRefused*>(&error) == nullptr ? Trouble::kSilent
-                                                                   : Trouble::kGone;
+  return dynamic_cast<const ConnectionRefused*>(&error) == nullptr ? FailureKind::kNoResponse
+                                                                   : FailureKind::kRefused;
 }
 
 bool CoordinatorClient::is_slow(const Error& error) {
-  return dynamic_cast<const rpc::NoAnswerInTime*>(&error) != nullptr &&
+  return dynamic_cast<const rpc::DeadlineExceeded*>(&error) != nullptr &&
          channel_.is_alive(kHelloDeadline);
 }
 
-void CoordinatorClient::tell_of_failure(const Error& error, Trouble trouble, const Outage& outage) {
-  const bool was_there = outage.worst == Trouble::kBusy || outage.worst == Trouble::kSlow;
-  std::string what = "the coordinator does not answer";
-  if (trouble == Trouble::kBusy) {
+void CoordinatorClient::report_failure(const Error& error,
+                                       FailureKind failure,
+                                       const RetryState& retry) {
+  const bool was_reachable = retry.worst == FailureKind::kBusy || retry.worst == FailureKind::kSlow;
+  std::string what = "the coordinator is not responding";
+  if (failure == FailureKind::kBusy) {
     what = error.what();
-  } else if (trouble == Trouble::kSlow) {
-    what = "the coordinator is there, but takes long for this call";
+  } else if (failure == FailureKind::kSlow) {
+    what = "the coordinator is reachable but slow to respond";
   }
-  if (outage.worst == Trouble::kNone) {
-    options_.tell(what + "; trying for " + seconds_text(options_.timeout) + " more");
-  } else if (was_there && trouble > Trouble::kSlow) {
-    options_.tell(what + " any more");
-  } else if (outage.worst == Trouble::kBusy && trouble == Trouble::kSlow) {
-    options_.tell(what);
+  if (retry.worst == FailureKind::kNone) {
+    options_.notify(what + "; retrying for up to " + seconds_text(options_.timeout));
+  } else if (was_reachable && failure > FailureKind::kSlow) {
+    options_.notify("the coordinator has stopped responding");
+  } else if (retry.worst == FailureKind::kBusy && failure == FailureKind::kSlow) {
+    options_.notify(what);
   }
 }
 
 void CoordinatorClient::give_up(const Error& error,
-                                std::string_view doubt,
-                                const Outage& outage) const {
-  // What is invalid now was so at each try, since a change that is made counts as the same one.
-  const bool is_open = interrupted_ || (outage.is_open && error.code() != ErrorCode::kInvalidInput);
+                                std::string_view unknown_outcome_hint,
+                                const RetryState& retry) const {
+  // Retries are idempotent, so a request that is invalid now was never applied earlier.
+  const bool may_be_applied =
+      interrupted_ || (retry.may_be_applied && error.code() != ErrorCode::kInvalidInput);
   std::string more;
-  if (error.code() == ErrorCode::kUnreachable && outage.worst == Trouble::kSlow) {
-    more = ", though the coordinator is there";
+  if (error.code() == ErrorCode::kUnreachable && retry.worst == FailureKind::kSlow) {
+    more = ", although the coordinator is reachable";
   }
-  if (!doubt.empty() && is_open && reached_) {
+  if (!unknown_outcome_hint.empty() && may_be_applied && reached_) {
     const bool is_by_last_try = interrupted_ || error.code() == ErrorCode::kUnreachable;
-    more += is_by_last_try ? "; " : "; but after an earlier try ";
-    more += doubt;
+    more += is_by_last_try ? "; " : "; but on an earlier attempt ";
+    more += unknown_outcome_hint;
   }
   if (more.empty()) {
     throw;
@@ -202,20 +204,20 @@ void CoordinatorClient::give_up(const Error& error,
   throw Error(error.code(), error.what() + more);
 }
 
-void CoordinatorClient::answered(const Outage& outage) {
+void CoordinatorClient::on_response(const RetryState& retry) {
   reached_ = true;
-  if (outage.worst == Trouble::kGone) {
-    options_.tell("the coordinator is back");
-  } else if (outage.worst == Trouble::kSilent) {
-    options_.tell("the coordinator answers again");
+  if (retry.worst == FailureKind::kRefused) {
+    options_.notify("the coordinator is back");
+  } else if (retry.worst == FailureKind::kNoResponse) {
+    options_.notify("the coordinator is responding again");
   }
 }
 
-void CoordinatorClient::succeeded(const Outage& outage) {
-  was_repeated_ = outage.is_open;
-  answered(outage);
-  if (outage.worst == Trouble::kBusy || outage.worst == Trouble::kSlow) {
-    options_.tell("it has worked now");
+void CoordinatorClient::on_success(const RetryState& retry) {
+  was_retried_ = retry.may_be_applied;
+  on_response(retry);
+  if (retry.worst == FailureKind::kBusy || retry.worst == FailureKind::kSlow) {
+    options_.notify("the retry succeeded");
   }
 }
 

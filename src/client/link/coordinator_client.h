@@ -1,4 +1,4 @@
-// How the client calls the coordinator: one template for every call of the IDL.
+// A retrying RPC client for every method of the coordinator's Thrift service.
 #pragma once
 
 #include <algorithm>
@@ -26,15 +26,15 @@
 
 namespace gradmill::client {
 
-/// The calls, as in `link.call(&Service::getJob, …)`.
+/// The coordinator's Thrift interface, used to name methods: `link.call(&Service::getJob, …)`.
 using Service = wire::CoordinatorServiceIf;
 template <class Response, class Request>
 using Method = void (Service::*)(Response&, const Request&);
 
-/// How long an answer may take, besides the time that the request itself gives the coordinator.
+/// The RPC timeout for a request type. A long poll's `wait_ms` is added to it.
 template <class Request>
 inline constexpr std::chrono::milliseconds kDeadline{5000};
-// Reading a large data set takes the coordinator a while, as does removing many files.
+// These calls can be slow: they read a large data set or delete many files.
 template <>
 inline constexpr std::chrono::milliseconds kDeadline<wire::SubmitJobRequest>{30'000};
 template <>
@@ -43,7 +43,7 @@ template <>
 inline constexpr std::chrono::milliseconds kDeadline<wire::CollectGarbageRequest>{30'000};
 template <>
 inline constexpr std::chrono::milliseconds kDeadline<wire::SetSchedulingRequest>{30'000};
-// The coordinator asks all nodes, and some may not answer.
+// These calls fan out to all nodes, some of which may time out.
 template <>
 inline constexpr std::chrono::milliseconds kDeadline<wire::SetFaultsRequest>{30'000};
 template <>
@@ -55,80 +55,87 @@ inline constexpr std::chrono::milliseconds kDeadline<wire::PutBlobRequest>{10'00
 template <>
 inline constexpr std::chrono::milliseconds kDeadline<wire::GetBlobRequest>{10'000};
 
-/// How long a call may wait for news.
-inline constexpr std::chrono::milliseconds kNewsWait{1000};
+/// The longest time for which a long poll waits for an update.
+inline constexpr std::chrono::milliseconds kLongPollWait{1000};
 
-/// Whether the call changes something, so that one without an answer may have done so.
+/// Whether a request type modifies state, so that it may have taken effect even if its response was
+/// lost. Such requests carry an idempotency key, `call_id`.
 template <class Request>
-inline constexpr bool kChanges = requires(Request request) {
+inline constexpr bool kIsMutation = requires(Request request) {
   request.call_id;
 };
 
-/// How long to try, and whom to tell.
+/// Controls how long failed calls are retried and where retry messages go.
 struct ReconnectOptions {
-  std::chrono::milliseconds timeout{60'000};     ///< From the first failure on; 0: never try again.
-  std::function<void(const std::string&)> tell;  ///< One line for people, without its end.
+  std::chrono::milliseconds timeout{60'000};       ///< From the first failure; 0 disables retries.
+  std::function<void(const std::string&)> notify;  ///< Prints one status message.
 };
 
-/// Calls the coordinator, and makes a call again while that does not answer or is not ready, with
-/// pauses of 100 ms growing to 1 s, once it has been reached: before that the address may well be
-/// wrong, and the error comes at once. It says why it tries again, and what has become of that.
-/// What the coordinator has accepted it waits for without end, by making the call again. All calls
-/// throw Error: kUnreachable when the coordinator does not answer as it should, others as it says.
-/// For one thread at a time, except interrupt().
+/// Makes RPCs to the coordinator, retrying while it is unreachable or busy.
+///
+/// Retries back off exponentially from 100 ms to 1 s and are reported to the user. Nothing is
+/// retried until the coordinator has been reached once, so a wrong address fails immediately. A
+/// change that was accepted but is not yet durable is polled without a timeout.
+///
+/// Calls throw Error(kUnreachable) if there is no valid response, or the Error that the coordinator
+/// returned. Not thread-safe, except for interrupt().
 class CoordinatorClient {
  public:
-  /// `channel` and `timer` must outlive this.
+  /// Creates a client. `channel` and `timer` must outlive it.
   CoordinatorClient(CallChannel& channel, RetryTimer& timer, ReconnectOptions options);
 
-  /// Makes the call with what `fill` puts into its request. One that changes something names the
-  /// change, unless `fill` does: so a call that is made again is not a second change.
+  /// Calls `method` with a request populated by `fill(request)`. A mutating request gets a random
+  /// idempotency key unless `fill` sets one, so a retry cannot apply the change twice.
   template <class Response, class Request, class Fill>
   Response call(Method<Response, Request> method, const Fill& fill) {
-    const auto request = request_by<Request>(fill);
-    return retried([&](Outage&) { return once(method, request); }, kDoubt<Request>);
+    const auto request = make_request<Request>(fill);
+    return with_retries([&](RetryState&) { return call_once(method, request); },
+                        kUnknownOutcomeHint<Request>);
   }
   template <class Response, class Request>
   Response call(Method<Response, Request> method) {
     return call(method, [](const Request&) {});
   }
 
-  /// As call(), for a request that names `blob`. That is put at each try, since the coordinator may
-  /// have been started anew, or have needed its room.
+  /// Uploads `blob`, then calls `method` like call(). Each retry uploads the blob again, because
+  /// the coordinator may have restarted or evicted it.
   template <class Response, class Request, class Fill>
   Response call_with_blob(const Blob& blob, Method<Response, Request> method, const Fill& fill) {
-    const auto request = request_by<Request>(fill);
-    const auto attempt = [&](Outage&) {
-      put(blob);
-      return once(method, request);
+    const auto request = make_request<Request>(fill);
+    const auto attempt = [&](RetryState&) {
+      upload(blob);
+      return call_once(method, request);
     };
-    return retried(attempt, kDoubt<Request>);
+    return with_retries(attempt, kUnknownOutcomeHint<Request>);
   }
 
-  /// Makes a call that waits for news, for kNewsWait at most. A coordinator with many who wait
-  /// answers the others at once: an answer without news takes that long all the same, so that
-  /// whoever asks again and again keeps nobody busy.
-  template <class Response, class Request, class Fill, class HasNews>
-  Response await(Method<Response, Request> method, const Fill& fill, const HasNews& has_news) {
-    const auto end = timer_.now() + kNewsWait;
+  /// Makes one long-poll call, which waits up to kLongPollWait for an update.
+  ///
+  /// An overloaded coordinator responds immediately instead. If `has_update(response)` is false,
+  /// this function sleeps for the rest of the interval, so that callers can loop without spinning.
+  template <class Response, class Request, class Fill, class HasUpdate>
+  Response long_poll(Method<Response, Request> method,
+                     const Fill& fill,
+                     const HasUpdate& has_update) {
+    const auto end = timer_.now() + kLongPollWait;
     Response response = call(method, [&](Request& request) {
       fill(request);
-      request.wait_ms = static_cast<std::int32_t>(kNewsWait.count());
+      request.wait_ms = static_cast<std::int32_t>(kLongPollWait.count());
     });
     const auto left = std::chrono::ceil<std::chrono::milliseconds>(end - timer_.now());
-    if (left.count() > 0 && !has_news(response)) {
+    if (left.count() > 0 && !has_update(response)) {
       static_cast<void>(timer_.pause(left));
     }
     return response;
   }
 
-  /// A list that comes in parts: the answer has all of them in its member `list`. What is added
-  /// meanwhile moves the rest on, so that some comes twice: that has the same `name`.
+  /// Calls a paginated method and returns a response whose `list` member holds all pages.
+  /// Concurrent insertions can repeat an element, so elements are deduplicated by `name(element)`.
   template <class Response, class Request, class Element, class Fill, class Name>
-  Response call_for_all(Method<Response, Request> method,
-                        std::vector<Element> Response::*list,
-                        const Name& name,
-                        const Fill& fill) {
+  Response call_paginated(Method<Response, Request> method,
+                          std::vector<Element> Response::*list,
+                          const Name& name,
+                          const Fill& fill) {
     Response all;
     std::set<std::string> names;
     std::int32_t skip = 0;
@@ -147,54 +154,58 @@ class CoordinatorClient {
     return all;
   }
 
-  /// Finds what the coordinator lacks of a job.
+  /// Looks up, by digest, a blob of the job that the coordinator has asked to be uploaded.
   using BlobSource = std::function<const Blob&(const std::string& digest)>;
-  /// Submits a job and the blobs that it needs. They are put and asked for again together, since
-  /// some may make room for others until the job is there, for as long as that brings more of them.
-  /// `doubt` ends the message of an error after which the job may be there all the same.
-  void submit(wire::SubmitJobRequest job, const BlobSource& blob_of, std::string_view doubt);
-  /// The blob, checked against its name.
+  /// Submits a job and uploads the blobs that the coordinator is missing.
+  ///
+  /// Blobs can be evicted until the job is accepted, so upload and submission are retried together,
+  /// and each newly uploaded blob extends the retry timeout. `unknown_outcome_hint` is appended to
+  /// the message of any error after which the job may nevertheless have been accepted.
+  void submit(wire::SubmitJobRequest job,
+              const BlobSource& blob_of,
+              std::string_view unknown_outcome_hint);
+  /// Downloads a blob and verifies its SHA-256 digest.
   [[nodiscard]] Blob get_blob(const BlobRef& blob);
 
-  /// Whether the last call that succeeded had a try before that may have had its effect.
-  [[nodiscard]] bool was_repeated() const { return was_repeated_; }
+  /// Returns whether the last successful call had an earlier attempt that may have taken effect.
+  [[nodiscard]] bool was_retried() const { return was_retried_; }
 
-  /// Makes the call in progress and all later ones fail at once with kUnavailable. From any thread.
+  /// Makes the current call and all later calls fail immediately with kUnavailable. Thread-safe.
   void interrupt();
 
  private:
-  /// Why a call failed for now, from what says least of the coordinator to what says most.
-  enum class Trouble {
+  /// The kinds of transient failure, in order of increasing severity.
+  enum class FailureKind {
     kNone,
-    kBusy,    ///< It answered that it cannot do this now.
-    kSlow,    ///< It says who it is, and did not answer the call in time.
-    kSilent,  ///< No answer came: it may be slow, cut off or gone.
-    kGone     ///< Nobody listened at its address.
+    kBusy,        ///< The coordinator responded that it is temporarily unavailable.
+    kSlow,        ///< The call timed out, but the coordinator passes a liveness probe.
+    kNoResponse,  ///< No response arrived: the coordinator may be slow, partitioned or down.
+    kRefused      ///< The connection was refused.
   };
-  /// While one call fails.
-  struct Outage {
+  /// The state carried between the retries of one call.
+  struct RetryState {
     std::chrono::steady_clock::time_point until;
-    std::chrono::milliseconds pause{};  // the next one
-    Trouble worst = Trouble::kNone;     // so far; none: no failure yet
-    std::string told;                   // why it is not durable what the call asks for
-    int hang_ups = 0;                   // before any other failure
-    bool is_open = false;               // some try may have made the change
+    std::chrono::milliseconds pause{};       // The next backoff delay.
+    FailureKind worst = FailureKind::kNone;  // The most severe failure so far.
+    std::string last_message;                // The last "not durable yet" message printed.
+    int disconnects = 0;                     // Connections closed before any other failure.
+    bool may_be_applied = false;             // Whether an attempt may have taken effect.
   };
 
   template <class Request>
-  static constexpr std::string_view kDoubt =
-      kChanges<Request> ? "what was asked for may be done all the same" : "";
+  static constexpr std::string_view kUnknownOutcomeHint =
+      kIsMutation<Request> ? "the request may have been applied" : "";
 
   template <class Request, class Fill>
-  static Request request_by(const Fill& fill) {
+  static Request make_request(const Fill& fill) {
     Request request;
     fill(request);
-    name_change(request);
+    ensure_call_id(request);
     return request;
   }
 
   template <class Request>
-  static void name_change(Request& request) {
+  static void ensure_call_id(Request& request) {
     if constexpr (requires { request.call_id; }) {
       if (request.call_id.empty()) {
         request.call_id = random_id(32);
@@ -203,7 +214,7 @@ class CoordinatorClient {
   }
 
   template <class Response, class Request>
-  Response once(Method<Response, Request> method, const Request& request) {
+  Response call_once(Method<Response, Request> method, const Request& request) {
     std::chrono::milliseconds deadline = kDeadline<Request>;
     if constexpr (requires { request.wait_ms; }) {
       deadline += std::chrono::milliseconds(request.wait_ms);
@@ -219,56 +230,61 @@ class CoordinatorClient {
     return response;
   }
 
-  void put(const Blob& blob);
+  void upload(const Blob& blob);
 
-  /// `doubt` is for give_up(); empty if the call changes nothing.
+  /// Runs `call` in the retry loop. `unknown_outcome_hint` is appended to the final error if the
+  /// call may have taken effect; it is empty for read-only calls.
   template <class Call>
-  auto retried(const Call& call, std::string_view doubt) {
-    Outage outage;
+  auto with_retries(const Call& call, std::string_view unknown_outcome_hint) {
+    RetryState retry;
     deadline_min_ = {};
     for (;;) {
       try {
-        auto answer = call(outage);
-        succeeded(outage);
-        return answer;
-      } catch (const NotDurableYet& answer) {
-        if (!wait_on(answer, outage)) {
-          give_up(answer, doubt, outage);
+        auto response = call(retry);
+        on_success(retry);
+        return response;
+      } catch (const NotDurableYet& response) {
+        if (!wait_for_durability(response, retry)) {
+          give_up(response, unknown_outcome_hint, retry);
         }
       } catch (const Error& error) {
-        if (!again(error, outage)) {
-          give_up(error, doubt, outage);
+        if (!prepare_retry(error, retry)) {
+          give_up(error, unknown_outcome_hint, retry);
         }
       }
     }
   }
 
-  /// What a slow coordinator has for a call at least; it ends with the time for trying.
+  /// Returns the extended RPC timeout for a slow coordinator, capped by the remaining retry time.
   [[nodiscard]] std::chrono::milliseconds deadline_min() const;
+  /// Drops the connection and throws if a response has another job id or digest than the request.
   void check_echo(const std::string& got, const std::string& sent);
-  /// Waits on for what the coordinator has accepted; false when interrupted.
-  bool wait_on(const NotDurableYet& answer, Outage& outage);
-  /// Whether a call that failed so is to be made again, now.
-  bool again(const Error& error, Outage& outage);
-  /// Throws the error on its way out of a handler on, with what it does not say: `doubt`, if this
-  /// try or an earlier one may have made the change.
-  [[noreturn]] void give_up(const Error& error, std::string_view doubt, const Outage& outage) const;
-  [[nodiscard]] static Trouble trouble_of(const Error& error);
-  /// Whether the coordinator lives, and merely takes too long for the call that failed so.
+  /// Sleeps before polling an accepted change that is not yet durable. Returns false if
+  /// interrupted.
+  bool wait_for_durability(const NotDurableYet& response, RetryState& retry);
+  /// Decides whether to retry after `error`. If so, sleeps for the backoff delay and returns true.
+  bool prepare_retry(const Error& error, RetryState& retry);
+  /// Rethrows `error`, appending `unknown_outcome_hint` if any attempt may have taken effect. Must
+  /// be called from a catch block.
+  [[noreturn]] void give_up(const Error& error,
+                            std::string_view unknown_outcome_hint,
+                            const RetryState& retry) const;
+  [[nodiscard]] static FailureKind classify_failure(const Error& error);
+  /// Returns whether `error` is a timeout although the coordinator passes a liveness probe.
   [[nodiscard]] bool is_slow(const Error& error);
-  void tell_of_failure(const Error& error, Trouble trouble, const Outage& outage);
-  /// The coordinator has answered, with an error or as it should.
-  void answered(const Outage& outage);
-  void succeeded(const Outage& outage);
+  void report_failure(const Error& error, FailureKind failure, const RetryState& retry);
+  /// Records that the coordinator responded, even with an error, and reports the end of an outage.
+  void on_response(const RetryState& retry);
+  void on_success(const RetryState& retry);
 
   CallChannel& channel_;
   RetryTimer& timer_;
   const ReconnectOptions options_;
-  bool reached_ = false;  // some call was answered
-  bool was_repeated_ = false;
+  bool reached_ = false;  // Whether any call has had a response.
+  bool was_retried_ = false;
   std::chrono::milliseconds last_deadline_{};
-  std::chrono::milliseconds deadline_min_{};  // of the next try
-  std::chrono::steady_clock::time_point patient_until_{};
+  std::chrono::milliseconds deadline_min_{};  // The minimum timeout of the next attempt.
+  std::chrono::steady_clock::time_point retry_until_{};
   std::atomic<bool> interrupted_ = false;
 };
 

@@ -9,29 +9,29 @@ namespace gradmill::client {
 
 std::vector<wire::JobSummary> find_jobs(CoordinatorClient& link, std::uint32_t limit) {
   return link
-      .call_for_all(
+      .call_paginated(
           &Service::listJobs,
           &wire::ListJobsResponse::jobs,
           [](const auto& job) { return job.job_id; },
-          [&](auto& ask) { ask.limit = static_cast<std::int32_t>(limit); })
+          [&](auto& rpc_request) { rpc_request.limit = static_cast<std::int32_t>(limit); })
       .jobs;
 }
 
 wire::GetJobResponse find_job(CoordinatorClient& link, const std::string& id) {
-  return link.call(&Service::getJob, [&](auto& ask) { ask.job_id = id; });
+  return link.call(&Service::getJob, [&](auto& rpc_request) { rpc_request.job_id = id; });
 }
 
-Blob find_weights(CoordinatorClient& link, const wire::JobStatus& job) {
+Blob fetch_weights(CoordinatorClient& link, const wire::JobStatus& job) {
   return link.get_blob(
       {wire::digest_from(job.parameters_sha256, "the weights"),
        wire::unsigned_from<std::uint64_t>(job.parameters_bytes, "the size of the weights")});
 }
 
-void confirm_weights(CoordinatorClient& link, const BlobRef& weights) try {
-  link.call(&Service::getBlob, [&](auto& ask) {
-    ask.blob = wire::to_wire(weights);
-    ask.offset = ask.blob.bytes;
-    ask.bytes_max = 1;
+void acknowledge_weights(CoordinatorClient& link, const BlobRef& weights) try {
+  link.call(&Service::getBlob, [&](auto& rpc_request) {
+    rpc_request.blob = wire::to_wire(weights);
+    rpc_request.offset = rpc_request.blob.bytes;
+    rpc_request.bytes_max = 1;
   });
 } catch (const Error&) {
   return;
@@ -39,26 +39,28 @@ void confirm_weights(CoordinatorClient& link, const BlobRef& weights) try {
 
 std::vector<wire::ModelSummary> find_models(CoordinatorClient& link, const std::string& model) {
   return link
-      .call_for_all(
+      .call_paginated(
           &Service::listModels,
           &wire::ListModelsResponse::models,
           [](const auto& one) { return one.model + '@' + std::to_string(one.version); },
-          [&](auto& ask) { ask.model = model; })
+          [&](auto& rpc_request) { rpc_request.model = model; })
       .models;
 }
 
 wire::ModelDetails find_model(CoordinatorClient& link, const std::string& reference) {
-  return link.call(&Service::getModel, [&](auto& ask) { ask.reference = reference; }).model;
+  return link
+      .call(&Service::getModel, [&](auto& rpc_request) { rpc_request.reference = reference; })
+      .model;
 }
 
 ServedModel find_served_model(CoordinatorClient& link, const std::string& reference) {
   return wire::served_model_from(
-      link.call(&Service::servedModel, [&](auto& ask) { ask.model = reference; }));
+      link.call(&Service::servedModel, [&](auto& rpc_request) { rpc_request.model = reference; }));
 }
 
 std::vector<wire::NodeStatus> find_nodes(CoordinatorClient& link) {
   return link
-      .call_for_all(
+      .call_paginated(
           &Service::listNodes,
           &wire::ListNodesResponse::nodes,
           [](const auto& node) { return node.node; },

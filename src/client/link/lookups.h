@@ -1,4 +1,4 @@
-// What several commands ask of the coordinator.
+// Coordinator queries shared by several commands. They throw Error as CoordinatorClient does.
 #pragma once
 
 #include <cstdint>
@@ -10,22 +10,23 @@
 
 namespace gradmill::client {
 
-/// The newest jobs, newest first; all of them if `limit` is 0.
+/// Fetches up to `limit` jobs, newest first. A limit of 0 fetches all jobs.
 [[nodiscard]] std::vector<wire::JobSummary> find_jobs(CoordinatorClient& link, std::uint32_t limit);
+/// Fetches a job's status and specification. Throws Error(kNotFound) for an unknown id.
 [[nodiscard]] wire::GetJobResponse find_job(CoordinatorClient& link, const std::string& id);
-/// The weights of the job's result, which it must have.
-[[nodiscard]] Blob find_weights(CoordinatorClient& link, const wire::JobStatus& job);
-/// Says that they are written, so that their job may go before others. If this does not arrive, the
-/// job is merely kept for longer.
-void confirm_weights(CoordinatorClient& link, const BlobRef& weights);
-/// The champion of each model, or the versions of one, newest first, if it has a name.
+/// Downloads the trained weights of a job. `job.parameters_sha256` must be set.
+[[nodiscard]] Blob fetch_weights(CoordinatorClient& link, const wire::JobStatus& job);
+/// Acknowledges that the weights were saved, so that the coordinator can garbage-collect their job
+/// early. Errors are ignored: the job is then simply retained for longer.
+void acknowledge_weights(CoordinatorClient& link, const BlobRef& weights);
+/// Lists the versions of `model`, newest first, or each model's champion if `model` is empty.
 [[nodiscard]] std::vector<wire::ModelSummary> find_models(CoordinatorClient& link,
                                                           const std::string& model);
-/// NAME, NAME@VERSION or NAME@ALIAS.
+/// Fetches the details of the model version named by NAME, NAME@VERSION or NAME@ALIAS.
 [[nodiscard]] wire::ModelDetails find_model(CoordinatorClient& link, const std::string& reference);
-/// What such a reference stands for, to those who predict.
+/// Resolves NAME, NAME@VERSION or NAME@ALIAS to the model metadata needed for prediction.
 [[nodiscard]] ServedModel find_served_model(CoordinatorClient& link, const std::string& reference);
-/// In order of arrival.
+/// Fetches the status of all compute nodes, in the order in which they joined.
 [[nodiscard]] std::vector<wire::NodeStatus> find_nodes(CoordinatorClient& link);
 
 }  // namespace gradmill::client

@@ -1,4 +1,4 @@
-// Time as retries need it.
+// The clock used for retry backoff.
 #pragma once
 
 #include <chrono>
@@ -6,18 +6,18 @@
 
 namespace gradmill::client {
 
-/// A clock, and pauses that end when the user has had enough. For one thread, except interrupt().
+/// A monotonic clock with an interruptible sleep. Not thread-safe, except for interrupt().
 class RetryTimer {
  public:
   virtual ~RetryTimer() = default;
   [[nodiscard]] virtual std::chrono::steady_clock::time_point now() = 0;
-  /// Sleeps for `duration`. False, at once, when interrupted.
+  /// Sleeps for `duration` and returns true, or returns false as soon as it is interrupted.
   [[nodiscard]] virtual bool pause(std::chrono::milliseconds duration) = 0;
-  /// Ends this pause and all later ones. From any thread.
+  /// Wakes the current pause() and makes all later ones return immediately. Thread-safe.
   virtual void interrupt() = 0;
 };
 
-/// The system's steady clock.
+/// Creates a RetryTimer backed by std::chrono::steady_clock.
 [[nodiscard]] std::unique_ptr<RetryTimer> make_retry_timer();
 
 }  // namespace gradmill::client

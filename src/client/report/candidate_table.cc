@@ -6,13 +6,13 @@
 #include <string>
 #include <utility>
 
-#include "client/report/figures.h"
+#include "client/report/formatting.h"
 #include "client/report/table.h"
 #include "ml/search.h"
 
 namespace gradmill::client {
 
-nlohmann::ordered_json candidates_in_json(const ml::TrainingRule& rule,
+nlohmann::ordered_json candidates_to_json(const ml::TrainingRule& rule,
                                           const std::vector<wire::RoundReport>& rounds) {
   std::vector<double> scores;
   for (std::size_t n = 0;
@@ -20,7 +20,7 @@ nlohmann::ordered_json candidates_in_json(const ml::TrainingRule& rule,
        ++n) {
     scores.push_back(rounds[n].tasks.front().loss);
   }
-  // Rounds of a database that was made anew have no tasks, and so no scores to choose by.
+  // A rebuilt database has no task reports, so the scores and the chosen candidates are unknown.
   const bool are_scores_lost =
       scores.size() < std::min<std::size_t>(rounds.size(), ml::trial_count(rule));
   auto all = nlohmann::ordered_json::array();
@@ -31,7 +31,7 @@ nlohmann::ordered_json candidates_in_json(const ml::TrainingRule& rule,
     one["candidate"] = n + 1;
     one["hidden"] = std::vector(own.topology.units.begin() + 1, own.topology.units.end() - 1);
     one["bins"] = candidate.takes_bins;
-    one["eta"] = own.eta;
+    one["eta"] = own.learning_rate;
     one["dropout"] = own.dropout;
     one["weight_decay"] = own.weight_decay;
     one["label_smoothing"] = own.label_smoothing;
@@ -54,7 +54,7 @@ void write_candidates(std::ostream& to, const nlohmann::ordered_json& candidates
   Table table = {{"CANDIDATE", Table::Align::kRight},
                  {"HIDDEN"},
                  {"BINS"},
-                 {"ETA"},
+                 {"LEARNING RATE"},
                  {"DROPOUT"},
                  {"DECAY"},
                  {"SMOOTHING"},
@@ -66,10 +66,10 @@ void write_candidates(std::ostream& to, const nlohmann::ordered_json& candidates
     for (const nlohmann::ordered_json& field : candidate) {
       std::string& cell = cells.emplace_back();
       for (const nlohmann::ordered_json& value :
-           field) {  // One that is no list is its only element.
+           field) {  // A scalar iterates as a one-element array.
         cell += (cell.empty() ? "" : ", ") + (value.is_boolean()
                                                   ? value.get<bool>() ? "yes" : "no"
-                                                  : printed("%.4g", value.get<double>()));
+                                                  : string_printf("%.4g", value.get<double>()));
       }
     }
     table.add(std::move(cells));

@@ -1,4 +1,4 @@
-// The candidates of a search, and how far each came.
+// Formatting the candidates of a hyperparameter search.
 #pragma once
 
 #include <ostream>
@@ -9,11 +9,12 @@
 
 namespace gradmill::client {
 
-/// `rounds` are the finished ones from the first on, with their tasks; a list of objects.
-[[nodiscard]] nlohmann::ordered_json candidates_in_json(
+/// Returns a JSON array with each search candidate's hyperparameters, its scores and whether it was
+/// chosen. `rounds` holds all completed rounds in order, including their task reports.
+[[nodiscard]] nlohmann::ordered_json candidates_to_json(
     const ml::TrainingRule& rule, const std::vector<wire::RoundReport>& rounds);
 
-/// Such a list as a table.
+/// Prints the result of candidates_to_json() as a table.
 void write_candidates(std::ostream& to, const nlohmann::ordered_json& candidates);
 
 }  // namespace gradmill::client

@@ -1,4 +1,4 @@
-// Where output goes.
+// The terminal as seen by a command.
 #pragma once
 
 #include <atomic>
@@ -11,26 +11,27 @@
 
 namespace gradmill::client {
 
-/// Where output goes, and whether the user has had enough.
+/// The output streams of a command and its Ctrl-C state.
 struct Console {
-  std::ostream& out;                     ///< Results.
-  std::ostream& err;                     ///< Progress, hints.
-  unsigned columns = 0;                  ///< Width of the terminal behind `err`; 0: none.
-  const std::atomic<bool>& interrupted;  ///< Ctrl-C: leave the job and end.
-  std::stop_token stop{};                ///< The same, for work in this process.
+  std::ostream& out;                     ///< Receives results only (stdout).
+  std::ostream& err;                     ///< Receives progress, warnings and hints (stderr).
+  unsigned columns = 0;                  ///< The terminal width, or 0 if `err` is no terminal.
+  const std::atomic<bool>& interrupted;  ///< Set once the user presses Ctrl-C.
+  std::stop_token stop{};                ///< Also signalled by Ctrl-C; cancels local work.
 
-  /// Writes the parts to `err` as one line, whatever names of files or texts of others they hold.
+  /// Writes `parts` to `err` as one line. Control characters are escaped, so untrusted text is
+  /// safe.
   template <class... Parts>
-  void say(const Parts&... parts) const {
+  void print_line(const Parts&... parts) const {
     std::ostringstream line;
     (line << ... << parts);
     err << plain_line(line.str()) << '\n' << std::flush;
   }
 
-  /// As say(), after the name of the program.
+  /// Writes `parts` to `err` as one escaped line, prefixed with the program name.
   template <class... Parts>
-  void tell(const Parts&... parts) const {
-    say(program_name(), ": ", parts...);
+  void notify(const Parts&... parts) const {
+    print_line(program_name(), ": ", parts...);
   }
 };
 

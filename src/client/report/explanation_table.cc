@@ -6,7 +6,7 @@
 #include <nlohmann/json.hpp>
 
 #include "base/plain_text.h"
-#include "client/report/figures.h"
+#include "client/report/formatting.h"
 #include "client/report/json_output.h"
 #include "client/report/table.h"
 #include "wire/description.h"
@@ -15,12 +15,12 @@
 namespace gradmill::client {
 namespace {
 
-std::string waiting_in_words(const wire::ExplainJobResponse& job) {
+std::string queued_text(const wire::ExplainJobResponse& job) {
   const bool predicts = job.kind == "prediction";
   if (job.waiting == 1) {
-    return predicts ? "1 batch waits" : "1 task waits";
+    return predicts ? "1 batch queued" : "1 task queued";
   }
-  return std::to_string(job.waiting) + (predicts ? " batches wait" : " tasks wait");
+  return std::to_string(job.waiting) + (predicts ? " batches queued" : " tasks queued");
 }
 
 }  // namespace
@@ -31,19 +31,19 @@ void write_explanation(std::ostream& to, const wire::ExplainJobResponse& job, Fo
     return;
   }
   to << "job " << plain_line(job.job_id) << ": " << wire::word_of(job.state) << ", scheduling "
-     << wire::word_of(job.scheduling) << ", " << waiting_in_words(job) << '\n';
+     << wire::word_of(job.scheduling) << ", " << queued_text(job) << '\n';
   Table table = {{"NODE"},
-                 {"OFFERS", Table::Align::kRight},
+                 {"ATTEMPTS", Table::Align::kRight},
                  {"QUEUED", Table::Align::kRight},
                  {"DONE", Table::Align::kRight},
                  {"TIME", Table::Align::kRight},
-                 {"WHAT IT HAS, OR WHY NOTHING"}};
+                 {"STATUS"}};
   for (const wire::NodeExplanation& node : job.nodes) {
     table.add({node.node,
                std::to_string(node.offers),
                std::to_string(node.queued),
                std::to_string(node.tasks),
-               node.__isset.recent_share ? printed("%.0f %%", 100 * node.recent_share) : "",
+               node.__isset.recent_share ? string_printf("%.0f %%", 100 * node.recent_share) : "",
                node.reason.empty() ? node.message : node.reason + ": " + node.message});
   }
   table.write(to);

@@ -1,4 +1,4 @@
-// Where a job's tasks are, as users see it.
+// The output of `job show --explain`.
 #pragma once
 
 #include <iosfwd>
@@ -9,7 +9,7 @@
 
 namespace gradmill::client {
 
-/// A row a node, or one JSON object.
+/// Prints which nodes are running a job's tasks and why the others are not, as a table or JSON.
 void write_explanation(std::ostream& to, const wire::ExplainJobResponse& job, Format format);
 
 }  // namespace gradmill::client

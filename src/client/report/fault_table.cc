@@ -5,7 +5,7 @@
 
 #include <nlohmann/json.hpp>
 
-#include "client/report/figures.h"
+#include "client/report/formatting.h"
 #include "client/report/json_output.h"
 #include "client/report/table.h"
 #include "wire/json.h"
@@ -13,24 +13,24 @@
 namespace gradmill::client {
 namespace {
 
-/// What is set, and in brackets how often it struck; empty if neither.
-std::string cell(bool is_set, const std::string& value, std::int64_t struck) {
-  const std::string count = struck > 0 ? "(" + std::to_string(struck) + ")" : "";
-  return is_set ? value + (struck > 0 ? " " : "") + count : count;
+/// Formats a fault's setting, if any, followed by its non-zero injection count in parentheses.
+std::string cell(bool is_set, const std::string& value, std::int64_t injection_count) {
+  const std::string count = injection_count > 0 ? "(" + std::to_string(injection_count) + ")" : "";
+  return is_set ? value + (injection_count > 0 ? " " : "") + count : count;
 }
 
 std::vector<std::string> row(const wire::FaultReport& report) {
   const wire::FaultSettings& faults = report.faults;
   const wire::FaultCounts& injected = report.injected;
-  const auto share = [](double value, std::int64_t struck) {
-    return cell(value > 0, printed("%g", value), struck);
+  const auto share = [](double value, std::int64_t injection_count) {
+    return cell(value > 0, string_printf("%g", value), injection_count);
   };
   return {report.server,
           share(faults.drop_requests, injected.drop_requests),
           share(faults.drop_replies, injected.drop_replies),
           cell(faults.delay_ms > 0, std::to_string(faults.delay_ms) + " ms", injected.delay),
           share(faults.corrupt, injected.corrupt),
-          cell(faults.slow > 1, printed("%g x", faults.slow), injected.slow),
+          cell(faults.slow > 1, string_printf("%g x", faults.slow), injected.slow),
           cell(faults.crash_after > 0, std::to_string(faults.crash_after), 0),
           report.problem};
 }

@@ -1,4 +1,4 @@
-// Injected faults as users see them.
+// Formatting fault injection settings.
 #pragma once
 
 #include <iosfwd>
@@ -10,7 +10,7 @@
 
 namespace gradmill::client {
 
-/// What is set and how often it struck: a row a process in the order given, or a JSON array.
+/// Prints each server's fault injection settings and counts, as a table or a JSON array.
 void write_faults(std::ostream& to, const std::vector<wire::FaultReport>& reports, Format format);
 
 }  // namespace gradmill::client

@@ -11,7 +11,7 @@
 
 #include "base/plain_text.h"
 #include "client/report/candidate_table.h"
-#include "client/report/figures.h"
+#include "client/report/formatting.h"
 #include "client/report/json_output.h"
 #include "client/report/prediction_report.h"
 #include "client/report/table.h"
@@ -33,7 +33,7 @@ std::string done_of(std::int64_t done, std::int64_t all) {
   return std::to_string(done) + '/' + std::to_string(all);
 }
 
-/// The error of a list's row; empty if there is none yet.
+/// Formats the ERROR cell of the job list, which is empty until the job has an error metric.
 std::string error_of(const wire::JobSummary& job) {
   if (job.__isset.prediction) {
     return job.prediction.__isset.accuracy ? error_text(1 - job.prediction.accuracy) : "";
@@ -41,13 +41,13 @@ std::string error_of(const wire::JobSummary& job) {
   return job.__isset.validation_error ? error_text(job.validation_error) : "";
 }
 
-/// Empty for a time that is not yet.
+/// Formats a timestamp, or returns an empty string if it is unset (0).
 std::string time_or_empty(std::int64_t ms) { return ms == 0 ? "" : local_time_text(ms); }
 
-/// From submission to end; empty before the end.
+/// Formats the time from submission to completion, or returns an empty string for an active job.
 std::string time_taken_text(const wire::JobSummary& job) {
   return !job.__isset.seconds ? ""
-         : job.seconds < 60   ? printed("%.1f s", job.seconds)
+         : job.seconds < 60   ? string_printf("%.1f s", job.seconds)
                               : time_text(job.seconds);
 }
 
@@ -55,18 +55,18 @@ bool is_standardized(const ml::TrainingRule& rule) {
   return ml::changes_features(rule.standardization, rule.topology.features());
 }
 
-/// What is asked of a prediction job.
+/// Lists the settings of a prediction job.
 Properties properties_of(const PredictionPlan& plan, std::size_t shards) {
   return {{"model file", plan.model.file.digest.hex()},
           {"features", std::to_string(plan.model.features)},
           plan.model.layout.amounts > 0
-              ? std::pair("amounts", std::to_string(plan.model.layout.amounts))
+              ? std::pair("targets", std::to_string(plan.model.layout.amounts))
               : std::pair("classes", std::to_string(plan.model.labels.size())),
           {"labelled", yes_or_no(plan.labelled)},
-          {"shards of rows", std::to_string(shards)}};
+          {"input shards", std::to_string(shards)}};
 }
 
-/// What is asked of the job.
+/// Lists the settings of a job of any kind.
 Properties properties_of(const JobSpecification& job) {
   if (job.prediction()) {
     return properties_of(*job.prediction(), job.shards.size());
@@ -80,7 +80,7 @@ Properties properties_of(const JobSpecification& job) {
                     {"validation shards", std::to_string(job.training().validation.size())},
                     {"initial weights",
                      job.training().initial_weights ? job.training().initial_weights->digest.hex()
-                                                    : "of the seed"},
+                                                    : "random (from the seed)"},
                     {"validate-every", std::to_string(job.training().validate_every)}};
   for (auto& property : hyperparameters(job.training())) {
     all.push_back(std::move(property));
@@ -88,7 +88,7 @@ Properties properties_of(const JobSpecification& job) {
   return all;
 }
 
-/// How the job stands.
+/// Lists the state and progress of a job.
 Properties properties_of(const wire::JobStatus& job) {
   Properties all = {{"job", job.job_id}, {"kind", job.kind}, {"state", wire::word_of(job.state)}};
   const auto add = [&](const char* name, const std::string& value) {
@@ -97,9 +97,9 @@ Properties properties_of(const wire::JobStatus& job) {
     }
   };
   if (job.state == wire::JobState::PENDING) {
-    add("ahead", std::to_string(job.ahead));
+    add("jobs ahead", std::to_string(job.ahead));
   }
-  add("asked", job.asked);
+  add("requested", job.asked);
   add("reason", job.reason);
   add("message", job.message);
   add("notice", job.notice);
@@ -122,7 +122,7 @@ Properties properties_of(const wire::JobStatus& job) {
       add("weights", wire::digest_from(job.parameters_sha256, "the weights").hex());
     }
     add("registered as", job.registered);
-    add("doubt", job.doubt);
+    add("warning", job.doubt);
   }
   for (const wire::NodeReport& node : job.nodes) {
     add("node",
@@ -132,9 +132,9 @@ Properties properties_of(const wire::JobStatus& job) {
   return all;
 }
 
-ordered_json in_json(const JobSpecification& job) {
+ordered_json as_json(const JobSpecification& job) {
   if (job.prediction()) {
-    return plan_in_json(job);
+    return plan_to_json(job);
   }
   const auto digests = [](const std::vector<BlobRef>& blobs) {
     auto list = ordered_json::array();
@@ -152,7 +152,7 @@ ordered_json in_json(const JobSpecification& job) {
   json["validate_every"] = job.training().validate_every;
   for (auto [name, value] : hyperparameters(job.training())) {
     std::replace(name.begin(), name.end(), '-', '_');
-    // Numbers and names alike: what is no JSON of its own is a text.
+    // Hyperparameter values are strings; emit the numeric ones as JSON numbers.
     const ordered_json number = ordered_json::parse(value, nullptr, false);
     json[name] = number.is_number() ? number : ordered_json(value);
   }
@@ -164,7 +164,7 @@ ordered_json in_json(const JobSpecification& job) {
   return json;
 }
 
-/// What holds jobs up: each line once.
+/// Collects the distinct messages that explain why active jobs are blocked.
 std::set<std::string> notices_of(const std::vector<wire::JobSummary>& jobs) {
   std::set<std::string> notices;
   for (const wire::JobSummary& job : jobs) {
@@ -181,7 +181,7 @@ void write_jobs(std::ostream& to, const std::vector<wire::JobSummary>& jobs, For
   if (format == Format::kJson) {
     auto list = ordered_json::array();
     for (const wire::JobSummary& job : jobs) {
-      list.push_back(job_in_json(wire::to_json(job)));
+      list.push_back(job_to_json(wire::to_json(job)));
     }
     write_json(to, list);
     return;
@@ -236,15 +236,15 @@ void write_details(std::ostream& to,
   const JobSpecification specification = wire::specification_from(job.specification);
   const ordered_json candidates = specification.prediction()
                                       ? ordered_json()
-                                      : candidates_in_json(specification.training().rule, trials);
+                                      : candidates_to_json(specification.training().rule, trials);
   if (format == Format::kJson) {
-    ordered_json json = job_in_json(wire::to_json(job.status));
+    ordered_json json = job_to_json(wire::to_json(job.status));
     if (!specification.prediction()) {
       json["model"] = job.model;
     }
     json["priority"] = job.priority;
     json["weight"] = job.weight;
-    json["specification"] = in_json(specification);
+    json["specification"] = as_json(specification);
     if (!candidates.empty()) {
       json["candidates"] = candidates;
     }

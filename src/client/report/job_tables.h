@@ -1,4 +1,4 @@
-// Jobs as users see them.
+// The output of `job list` and `job show`.
 #pragma once
 
 #include <iosfwd>
@@ -10,10 +10,11 @@
 
 namespace gradmill::client {
 
-/// A row a job in the order given, or a JSON array.
+/// Prints jobs in the given order, as a table or a JSON array.
 void write_jobs(std::ostream& to, const std::vector<wire::JobSummary>& jobs, Format format);
 
-/// A line a property, or one JSON object.
+/// Prints a job's status and specification, as `name: value` lines or a JSON object. For a
+/// hyperparameter search, `trials` supplies the round reports that hold the candidates' scores.
 void write_details(std::ostream& to,
                    const wire::GetJobResponse& job,
                    Format format,

@@ -1,4 +1,4 @@
-// JSON on stdout.
+// Printing JSON that is safe to display on a terminal.
 #pragma once
 
 #include <iosfwd>
@@ -8,14 +8,14 @@
 
 namespace gradmill::client {
 
-/// `json`, indented by `indent` or on one line if that is -1. What is not plain in its strings is
-/// escaped, and bytes that are no UTF-8 are replaced.
+/// Serialises `json` with `indent` spaces per level, or on one line if `indent` is -1. Control
+/// characters in strings are escaped and invalid UTF-8 is replaced.
 [[nodiscard]] std::string json_text(const nlohmann::ordered_json& json, int indent);
-/// Writes it indented, and a line's end.
+/// Pretty-prints `json` followed by a newline, and flushes the stream.
 void write_json(std::ostream& to, const nlohmann::ordered_json& json);
-/// `object` with those of its members that apply.
+/// Returns a copy of a JSON object without its top-level null members.
 [[nodiscard]] nlohmann::ordered_json without_nulls(const nlohmann::ordered_json& object);
-/// As write_json(), on one line.
+/// Prints `json` as a single line (JSON Lines), and flushes the stream.
 void write_json_line(std::ostream& to, const nlohmann::ordered_json& json);
 
 }  // namespace gradmill::client

@@ -3,7 +3,7 @@
 #include <cmath>
 #include <optional>
 
-#include "client/report/figures.h"
+#include "client/report/formatting.h"
 
 namespace gradmill::client {
 
@@ -12,13 +12,13 @@ std::string metrics_text(const Metrics& metrics) {
   for (const Metric& metric : kMetrics) {
     if (const std::optional<double> value = value_of(metric, metrics)) {
       text += (text.empty() ? "" : ", ") + std::string(metric.name) +
-              printed(std::abs(*value) < 1000 ? " %.4g" : " %.7g", *value);
+              string_printf(std::abs(*value) < 1000 ? " %.4g" : " %.7g", *value);
     }
   }
   return text;
 }
 
-nlohmann::ordered_json metrics_in_json(const Metrics& metrics) {
+nlohmann::ordered_json metrics_to_json(const Metrics& metrics) {
   auto json = nlohmann::ordered_json::object();
   for (const auto& [name, value] : metrics) {
     (name.starts_with(kF1Of) ? json["f1_by_class"][name.substr(kF1Of.size())] : json[name]) = value;

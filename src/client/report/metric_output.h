@@ -1,4 +1,4 @@
-// Metrics for people and scripts.
+// Formatting evaluation metrics as text and JSON.
 #pragma once
 
 #include <string>
@@ -9,10 +9,10 @@
 
 namespace gradmill::client {
 
-/// On one line, without those of single classes: accuracy 0.93, auc 0.971.
+/// Formats metrics on one line, such as "accuracy 0.93, auc 0.971". Per-class metrics are omitted.
 [[nodiscard]] std::string metrics_text(const Metrics& metrics);
 
-/// An object; `f1_by_class` in it has the F1 scores by label.
-[[nodiscard]] nlohmann::ordered_json metrics_in_json(const Metrics& metrics);
+/// Converts metrics to a JSON object, grouping the per-class F1 scores under `f1_by_class`.
+[[nodiscard]] nlohmann::ordered_json metrics_to_json(const Metrics& metrics);
 
 }  // namespace gradmill::client

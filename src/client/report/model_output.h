@@ -1,4 +1,4 @@
-// Models into files.
+// Saving trained models without overwriting other files by accident.
 #pragma once
 
 #include <filesystem>
@@ -13,40 +13,45 @@
 
 namespace gradmill::client {
 
-/// Refuses a path for a model that could not be written later, or whose ending names no format,
-/// before any work is done for it; an empty one is fine. Throws Error(kInvalidInput) naming
-/// --output and the path.
+/// Validates the --output path for a model before any work starts. An empty path is accepted.
+///
+/// Throws Error(kInvalidInput) if the path is not writable, has no supported model extension, or is
+/// an existing .npz file that is not a gradmill model.
 void check_model_output(const std::string& path);
 
-/// As check_model_output() for a path of any ending, which may not be a file of somebody else.
+/// Validates a model output path with any extension. Throws Error(kInvalidInput) if it is not
+/// writable, or is a non-empty file that is not a gradmill model.
 void check_guarded_output(const std::string& path);
 
-/// As long as the result lives, no other training chooses a name or writes a model in the folder of
-/// `output`. Where the folder cannot be locked within seconds it holds nothing.
-[[nodiscard]] Descriptor lock_folder_of(const std::filesystem::path& output);
+/// Takes an advisory lock on the directory of `output`, so that concurrent training runs do not
+/// choose the same file name. Closing the descriptor releases the lock. Returns without the lock if
+/// it cannot be taken within 10 seconds.
+[[nodiscard]] Descriptor lock_parent_directory(const std::filesystem::path& output);
 
-/// Half a model replaces nothing: `output` if nothing is in it, else a free name beside it.
-[[nodiscard]] std::filesystem::path place_of_partial(const std::filesystem::path& output);
+/// Chooses a path for a partially trained model that overwrites nothing: `output` if that is absent
+/// or empty, otherwise an unused sibling such as NAME.partial.safetensors.
+[[nodiscard]] std::filesystem::path partial_model_path(const std::filesystem::path& output);
 
-/// When the file was last written; the same for all that are not there.
-[[nodiscard]] std::filesystem::file_time_type written_at(const std::filesystem::path& file);
+/// Returns a file's modification time, or file_time_type::min() if it does not exist.
+[[nodiscard]] std::filesystem::file_time_type modification_time(const std::filesystem::path& file);
 
-/// A whole model replaces none that has come since `output` was written_at() `before`: it then gets
-/// a free name beside it.
-[[nodiscard]] std::filesystem::path place_of_whole(const std::filesystem::path& output,
-                                                   std::filesystem::file_time_type before);
+/// Chooses the path for a fully trained model. Returns `output`, unless another model was saved
+/// there since its modification time was `before`; then returns an unused sibling such as
+/// NAME.2.safetensors.
+[[nodiscard]] std::filesystem::path final_model_path(const std::filesystem::path& output,
+                                                     std::filesystem::file_time_type before);
 
-/// Writes the trained model, with the weights of the result's round, in the format that the ending
-/// of `path` names. Throws Error(kInvalidInput) naming the file.
+/// Saves a job's model, with the weights `parameters`, in the format given by the extension of
+/// `path`. The job must have completed a round. Throws Error if the weights have the wrong size or
+/// the file cannot be written.
 void write_model(const std::string& path,
                  const JobSpecification& specification,
                  const FollowedJob& job,
                  const Blob& parameters);
 
-/// As write_model(), but into a new folder among the temporary files, which is this user's alone.
-/// Returns the file; nothing if that cannot be written.
-[[nodiscard]] std::optional<std::filesystem::path> keep_model(const JobSpecification& specification,
-                                                              const FollowedJob& job,
-                                                              const Blob& parameters);
+/// Saves a job's model in a new private temporary directory, as a fallback when write_model() has
+/// failed. Returns the file's path, or nullopt if this fails too.
+[[nodiscard]] std::optional<std::filesystem::path> write_model_to_temp(
+    const JobSpecification& specification, const FollowedJob& job, const Blob& parameters);
 
 }  // namespace gradmill::client

@@ -10,7 +10,7 @@
 #include <nlohmann/json.hpp>
 
 #include "base/plain_text.h"
-#include "client/report/figures.h"
+#include "client/report/formatting.h"
 #include "client/report/json_output.h"
 #include "client/report/metric_output.h"
 #include "client/report/table.h"
@@ -27,8 +27,8 @@ using nlohmann::ordered_json;
 constexpr std::size_t kErrorsShown = 10;
 constexpr std::size_t kConfusionsShown = 10;
 
-/// The whole matrix: a row a class, a column a prediction.
-ordered_json in_json(const wire::Confusion& confusion) {
+/// Converts a confusion matrix to JSON: dense [actual, predicted], or sparse for many classes.
+ordered_json as_json(const wire::Confusion& confusion) {
   constexpr std::int32_t kDenseMax = 1024;
   ordered_json json = {{"classes", confusion.classes}};
   if (confusion.classes > kDenseMax) {
@@ -47,16 +47,16 @@ ordered_json in_json(const wire::Confusion& confusion) {
   return json;
 }
 
-ordered_json in_json(const wire::ModelDetails& model) {
+ordered_json as_json(const wire::ModelDetails& model) {
   ordered_json json = wire::to_json(model);
   json["seed"] = static_cast<std::uint64_t>(model.seed);
-  json["metrics"] = metrics_in_json(model.metrics);
+  json["metrics"] = metrics_to_json(model.metrics);
   json["rule"] = ordered_json::object();
   for (const wire::NamedValue& one : model.rule) {
     json["rule"][one.name] = one.value;
   }
   if (model.__isset.confusion) {
-    json["confusion"] = in_json(model.confusion);
+    json["confusion"] = as_json(model.confusion);
   }
   return json;
 }
@@ -99,7 +99,7 @@ Properties properties_of(const wire::ModelDetails& model) {
       "file",
       hex(model.file_sha256) + ", " + bytes_text(static_cast<std::uint64_t>(model.file_bytes)));
   if (!model.doubt.empty()) {
-    all.emplace_back("doubt", model.doubt);
+    all.emplace_back("warning", model.doubt);
   }
   if (model.version == 0) {
     std::erase_if(all, [](const auto& one) {
@@ -110,24 +110,26 @@ Properties properties_of(const wire::ModelDetails& model) {
   return all;
 }
 
-/// The first few, and how many more there are.
-std::string some_of(std::vector<std::string> values) {
+/// Joins the first few values and appends the number omitted.
+std::string truncated_list(std::vector<std::string> values) {
   constexpr std::size_t kShown = 8;
   const std::size_t all = values.size();
   values.resize(std::min(all, kShown));
   return joined(values) + (all > kShown ? ", and " + std::to_string(all - kShown) + " more" : "");
 }
 
-std::string input_text(const table::NumberInput& input) {
-  std::string text = !input.date_format.empty() ? "as " + input.date_format
-                     : input.is_bent
-                         ? printed("mean %.6g, deviation %.6g", input.mean, input.deviation)
-                     : input.mean != 0 ? printed("less %.15g", input.mean)
-                                       : "as it is";
-  text += input.edges.empty() ? "" : printed(", %zu bins", input.edges.size() - 1);
-  text += input.periods.empty() ? "" : printed(", %zu cycles", input.periods.size());
-  return text +
-         (input.has_gaps ? printed(", gaps are %.6g and a flag", input.middle.value_or(0)) : "");
+std::string input_text(const table::NumericInput& input) {
+  std::string text = !input.date_format.empty() ? "format " + input.date_format
+                     : input.is_clipped
+                         ? string_printf("mean %.6g, std %.6g", input.mean, input.deviation)
+                     : input.mean != 0 ? string_printf("minus %.15g", input.mean)
+                                       : "unscaled";
+  text += input.edges.empty() ? "" : string_printf(", %zu bins", input.edges.size() - 1);
+  text += input.periods.empty() ? "" : string_printf(", %zu cycles", input.periods.size());
+  return text + (input.has_missing_indicator
+                     ? string_printf("; missing values: imputed with %.6g, plus an indicator",
+                                     input.median.value_or(0))
+                     : "");
 }
 
 void write_encoder(std::ostream& to,
@@ -136,21 +138,22 @@ void write_encoder(std::ostream& to,
   Table table = {{"COLUMN"}, {"TYPE"}, {"FEATURES", Table::Align::kRight}, {"ENCODER"}};
   for (const table::EncodedColumn& column : encoder.columns()) {
     const std::string features = std::to_string(column.features());
-    if (const auto* const number = std::get_if<table::NumberInput>(&column.input)) {
+    if (const auto* const number = std::get_if<table::NumericInput>(&column.input)) {
       table.add({column.name,
                  number->date_format.empty() ? "number" : "date",
                  features,
                  input_text(*number)});
     } else {
-      const auto& words = std::get<table::CategoryInput>(column.input);
+      const auto& categories = std::get<table::CategoricalInput>(column.input);
       table.add({column.name,
                  "category",
                  features,
-                 some_of(words.values) + (words.has_others ? "; others together" : "")});
+                 truncated_list(categories.values) +
+                     (categories.has_others ? "; other categories grouped" : "")});
     }
   }
   for (const std::string& target : encoder.header().targets) {
-    table.add({target, labels.empty() ? "target" : "label", "", some_of(labels)});
+    table.add({target, labels.empty() ? "target" : "label", "", truncated_list(labels)});
   }
   to << '\n';
   table.write(to);
@@ -187,20 +190,22 @@ void write_confusion(std::ostream& to, const wire::ModelDetails& model) {
   }
   std::stable_sort(
       wrong.begin(), wrong.end(), [](const auto& a, const auto& b) { return a.rows > b.rows; });
-  to << "\nConfusions: " << wrong_rows << " of " << all << " validation rows are wrong"
-     << (wrong.size() > kConfusionsShown ? "; the worst:\n" : "\n");
+  to << "\nMisclassified: " << wrong_rows << " of " << all << " validation rows"
+     << (wrong.size() > kConfusionsShown ? "; most frequent errors:\n" : "\n");
   if (wrong.empty()) {
     return;
   }
-  Table table = {
-      {"LABEL"}, {"PREDICTED"}, {"ROWS", Table::Align::kRight}, {"OF LABEL", Table::Align::kRight}};
+  Table table = {{"ACTUAL"},
+                 {"PREDICTED"},
+                 {"ROWS", Table::Align::kRight},
+                 {"OF CLASS", Table::Align::kRight}};
   for (std::size_t n = 0; n < std::min(wrong.size(), kConfusionsShown); ++n) {
     const wire::ConfusionCount& count = wrong[n];
     const double share = static_cast<double>(count.rows) / static_cast<double>(rows[count.label]);
     table.add({plain_value(model.labels.at(static_cast<std::size_t>(count.label))),
                plain_value(model.labels.at(static_cast<std::size_t>(count.predicted))),
                std::to_string(count.rows),
-               printed("%.1f %%", 100 * share)});
+               string_printf("%.1f %%", 100 * share)});
   }
   table.write(to);
 }
@@ -244,7 +249,7 @@ void write_model_details(std::ostream& to,
                          Format format,
                          const table::Encoder& encoder) {
   if (format == Format::kJson) {
-    ordered_json json = in_json(model);
+    ordered_json json = as_json(model);
     json["encoder"] = model.has_encoder ? ordered_json::parse(encoder.text()) : ordered_json();
     write_json(to, json);
     return;
@@ -258,10 +263,10 @@ void write_model_details(std::ostream& to,
   to << std::flush;
 }
 
-void write_move(std::ostream& to,
-                const std::string& model,
-                const wire::AliasMove& move,
-                Format format) {
+void write_alias_move(std::ostream& to,
+                      const std::string& model,
+                      const wire::AliasMove& move,
+                      Format format) {
   const bool is_changed = move.from_version != move.to;
   if (format == Format::kJson) {
     const ordered_json json = wire::to_json(move);
@@ -275,9 +280,9 @@ void write_move(std::ostream& to,
   }
   to << plain_line(model + '@' + move.alias_name) << ": version " << move.to;
   if (!is_changed) {
-    to << ", as before";
+    to << " (unchanged)";
   } else if (move.__isset.from_version) {
-    to << " instead of " << move.from_version;
+    to << " (was " << move.from_version << ')';
   }
   to << '\n' << std::flush;
 }

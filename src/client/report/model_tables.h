@@ -1,4 +1,4 @@
-// Models for people and scripts.
+// The output of the `model` commands.
 #pragma once
 
 #include <iosfwd>
@@ -12,20 +12,22 @@
 
 namespace gradmill::client {
 
-/// As a table or a JSON list, in the order given.
+/// Prints model versions in the given order, as a table or a JSON array.
 void write_models(std::ostream& to, const std::vector<wire::ModelSummary>& models, Format format);
 
-/// Text has the last errors and the worst confusions; JSON all of them. A model without a version
-/// is a file; `encoder` counts if the model has one.
+/// Prints a model's metadata, metrics and input columns.
+///
+/// Text shows only the latest validation errors and the most frequent misclassifications; JSON has
+/// all of them. Version 0 denotes a local file. `encoder` is used only if `model.has_encoder`.
 void write_model_details(std::ostream& to,
                          const wire::ModelDetails& model,
                          Format format,
                          const table::Encoder& encoder = {});
 
-/// Where an alias of the model stands now, and stood before.
-void write_move(std::ostream& to,
-                const std::string& model,
-                const wire::AliasMove& move,
-                Format format);
+/// Prints the new and previous version of an alias after a promotion or rollback.
+void write_alias_move(std::ostream& to,
+                      const std::string& model,
+                      const wire::AliasMove& move,
+                      Format format);
 
 }  // namespace gradmill::client

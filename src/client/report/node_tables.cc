@@ -7,7 +7,7 @@
 
 #include <nlohmann/json.hpp>
 
-#include "client/report/figures.h"
+#include "client/report/formatting.h"
 #include "client/report/json_output.h"
 #include "client/report/table.h"
 #include "wire/json.h"
@@ -20,10 +20,10 @@ std::string ago_text(bool is_known, double seconds) {
   if (!is_known) {
     return "never";
   }
-  return (seconds < kMinute ? printed("%.1f s", seconds) : time_text(seconds)) + " ago";
+  return (seconds < kMinute ? string_printf("%.1f s", seconds) : time_text(seconds)) + " ago";
 }
 
-/// A prediction job has no rounds to speak of.
+/// Describes a task by its batch (prediction) or by its round and shard (training).
 std::string task_text(const wire::NodeTask& task) {
   const std::string number = std::to_string(task.shard);
   return task.kind == "prediction" ? "batch " + number
@@ -50,8 +50,8 @@ void write_nodes(std::ostream& to, const std::vector<wire::NodeStatus>& nodes, F
                  {"SOURCE"},
                  {"SLOTS", Table::Align::kRight},
                  {"RUNNING", Table::Align::kRight},
-                 {"HEARD", Table::Align::kRight},
-                 {"TROUBLE"}};
+                 {"LAST SEEN", Table::Align::kRight},
+                 {"PROBLEM"}};
   for (const wire::NodeStatus& node : nodes) {
     table.add({node.node,
                wire::word_of(node.state),
@@ -66,7 +66,7 @@ void write_nodes(std::ostream& to, const std::vector<wire::NodeStatus>& nodes, F
 
 void write_tasks(std::ostream& to, const std::vector<wire::NodeStatus>& nodes, Format format) {
   if (format == Format::kJson) {
-    // Elsewhere `tasks` is a number; who asks for them wants to know which.
+    // `tasks` is normally a count, but with --tasks it is the list of running tasks.
     auto list = nlohmann::ordered_json::array();
     for (const wire::NodeStatus& node : nodes) {
       list.push_back(wire::to_json(node));
@@ -82,7 +82,7 @@ void write_tasks(std::ostream& to, const std::vector<wire::NodeStatus>& nodes, F
                  {"LAST QUERY", Table::Align::kRight},
                  {"JOB"},
                  {"TASK"},
-                 {"FOR", Table::Align::kRight}};
+                 {"ELAPSED", Table::Align::kRight}};
   for (const wire::NodeStatus& node : nodes) {
     std::vector<std::string> cells = {
         node.node,
@@ -114,9 +114,9 @@ void write_stats(std::ostream& to, const std::vector<wire::NodeStatus>& nodes, F
                  {"TASKS", Align::kRight},
                  {"REFUSED", Align::kRight},
                  {"FAILED", Align::kRight},
-                 {"COPIES", Align::kRight},
-                 {"MISSED", Align::kRight},
-                 {"FALSE", Align::kRight},
+                 {"SPECULATIVE", Align::kRight},
+                 {"MISSED HEARTBEATS", Align::kRight},
+                 {"FALSE ALARMS", Align::kRight},
                  {"SENT", Align::kRight},
                  {"RECEIVED", Align::kRight},
                  {"UPTIME", Align::kRight}};

@@ -1,4 +1,4 @@
-// Nodes as users see them.
+// The output of the `node` commands.
 #pragma once
 
 #include <iosfwd>
@@ -10,19 +10,19 @@
 
 namespace gradmill::client {
 
-/// How nodes stand: a row a node in the order given, or a JSON array.
+/// Prints the state and slot usage of each node, as a table or a JSON array.
 void write_nodes(std::ostream& to, const std::vector<wire::NodeStatus>& nodes, Format format);
 
-/// What nodes work on: a row a task, or a JSON array of nodes.
+/// Prints the nodes' running tasks, as a table with one row per task or a JSON array of nodes.
 void write_tasks(std::ostream& to, const std::vector<wire::NodeStatus>& nodes, Format format);
 
-/// What nodes did: a row a node in the order given, or a JSON array.
+/// Prints the task, heartbeat and traffic counters of each node, as a table or a JSON array.
 void write_stats(std::ostream& to, const std::vector<wire::NodeStatus>& nodes, Format format);
 
-/// How one node stands: one row, or a JSON object.
+/// Prints the state and slot usage of one node, as a one-row table or a JSON object.
 void write_node(std::ostream& to, const wire::NodeStatus& node, Format format);
 
-/// What one node did: one row, or a JSON object.
+/// Prints the task, heartbeat and traffic counters of one node, as a table or a JSON object.
 void write_stats(std::ostream& to, const wire::NodeStatus& node, Format format);
 
 }  // namespace gradmill::client

@@ -13,28 +13,28 @@
 namespace gradmill::client {
 namespace {
 
-/// Why no file can be put there; empty: it can.
-std::string fault_of(const std::string& path) {
+/// Returns the reason why `path` cannot be written, or an empty string if it can.
+std::string unwritable_reason(const std::string& path) {
   std::error_code none;
   const std::filesystem::file_status there = std::filesystem::status(path, none);
   if (std::filesystem::is_directory(there)) {
-    return "it is a folder";
+    return "it is a directory";
   }
   if (std::filesystem::exists(there) &&
       !std::filesystem::is_regular_file(
           std::filesystem::symlink_status(without_links(path), none))) {
-    return fault_of_writing(path);  // Which tells a link of another user from what is no file.
+    return fault_of_writing(path);  // Either another user's symlink or a special file.
   }
   if (std::filesystem::exists(there) && ::access(path.c_str(), W_OK) != 0) {
     return "it is write-protected";
   }
-  // Of a link, the folder of what it stands for.
-  const std::filesystem::path folder = std::filesystem::path(without_links(path)).parent_path();
-  const std::string where = folder.empty() ? "." : folder.string();
+  // For a symlink, it is the target's directory that must be writable.
+  const std::filesystem::path directory = std::filesystem::path(without_links(path)).parent_path();
+  const std::string where = directory.empty() ? "." : directory.string();
   if (::access(where.c_str(), W_OK) == 0) {
     return fault_of_writing(path);
   }
-  return std::filesystem::is_directory(where, none) ? "no permission" : "there is no such folder";
+  return std::filesystem::is_directory(where, none) ? "permission denied" : "no such directory";
 }
 
 }  // namespace
@@ -43,13 +43,13 @@ void check_writable(const std::string& option, const std::string& path) {
   if (path.empty()) {
     return;
   }
-  const std::string fault = fault_of(path);
+  const std::string fault = unwritable_reason(path);
   if (!fault.empty()) {
     throw invalid_input(option + ": '" + path + "' cannot be written: " + fault);
   }
 }
 
-std::ostringstream text_of_file() {
+std::ostringstream make_file_buffer() {
   std::ostringstream text;
   text.exceptions(std::ios::badbit);
   return text;
@@ -60,8 +60,8 @@ bool is_same_file(const std::string& one, const std::string& other) {
     return false;
   }
   std::error_code none;
-  // Neither need be there yet, also where a link leads to it. A plain name that is not there is
-  // canonical as it is, so that it needs its folder first.
+  // The files, or symlink targets, may not exist yet. weakly_canonical() leaves a nonexistent
+  // relative path unchanged, so make the path absolute first.
   const auto place_of = [&](const std::string& path) {
     return std::filesystem::weakly_canonical(std::filesystem::absolute(without_links(path), none),
                                              none);
@@ -69,23 +69,23 @@ bool is_same_file(const std::string& one, const std::string& other) {
   return std::filesystem::equivalent(one, other, none) || place_of(one) == place_of(other);
 }
 
-void check_is_another(const std::string& option,
-                      const std::string& path,
-                      const std::string& other,
-                      const std::string& what) {
+void check_distinct_file(const std::string& option,
+                         const std::string& path,
+                         const std::string& other,
+                         const std::string& what) {
   if (is_same_file(path, other)) {
     throw invalid_input(option + ": '" + path + "' is " + what + "; write to another file");
   }
 }
 
-void check_is_no_part_of(const std::string& option,
-                         const std::string& path,
-                         const std::string& table) {
-  for (const std::string& file : table::files_of(table)) {
-    check_is_another(option, path, file == "-" ? "/dev/stdin" : file, "a file of the data");
-    check_is_another(option, path, table::labels_file_of(file).value_or(""), "a file of the data");
+void check_not_input_file(const std::string& option,
+                          const std::string& path,
+                          const std::string& table) {
+  for (const std::string& file : table::list_table_files(table)) {
+    check_distinct_file(option, path, file == "-" ? "/dev/stdin" : file, "an input file");
+    check_distinct_file(option, path, table::find_label_file(file).value_or(""), "an input file");
     if (std::error_code none; std::filesystem::exists(file + ".gz", none)) {
-      check_is_another(option, path, file + ".gz", "a packed copy of the data");
+      check_distinct_file(option, path, file + ".gz", "a compressed copy of an input file");
     }
   }
 }

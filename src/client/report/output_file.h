@@ -1,4 +1,4 @@
-// Files that the user asked for.
+// Validating and buffering output files.
 #pragma once
 
 #include <sstream>
@@ -6,28 +6,29 @@
 
 namespace gradmill::client {
 
-/// Refuses a file that could not be written later, before any work is done for it; an empty path is
-/// fine. Throws Error(kInvalidInput) naming option and path.
+/// Checks that `path` is writable, so that a command can fail before doing any work. An empty path
+/// is accepted. Throws Error(kInvalidInput) naming `option` and the path.
 void check_writable(const std::string& option, const std::string& path);
 
-/// A stream that gathers the text of a file. It throws std::bad_alloc when memory runs out, where a
-/// plain one would drop the rest of the text without a word.
-[[nodiscard]] std::ostringstream text_of_file();
+/// Creates a stream that buffers a file's contents. It throws std::bad_alloc when memory runs out,
+/// whereas a default std::ostringstream would silently truncate the output.
+[[nodiscard]] std::ostringstream make_file_buffer();
 
-/// Whether both paths lead to one file, by whatever name. Empty paths lead nowhere.
+/// Returns whether two paths refer to the same file, following links. False if either is empty.
 [[nodiscard]] bool is_same_file(const std::string& one, const std::string& other);
 
-/// Refuses an output that is one of the files that the same command reads or writes, by whatever
-/// name; `what` says which one. Empty paths are fine. Throws as check_writable().
-void check_is_another(const std::string& option,
-                      const std::string& path,
-                      const std::string& other,
-                      const std::string& what);
-
-/// As check_is_another() for all that is read of a table: its file or standard input, the files of
-/// its folder, those of labels beside arrays, and the packed copies that are passed over.
-void check_is_no_part_of(const std::string& option,
+/// Throws Error(kInvalidInput) if the output `path`, given by `option`, is the same file as
+/// `other`. `what` describes `other` in the message. Empty paths are accepted.
+void check_distinct_file(const std::string& option,
                          const std::string& path,
-                         const std::string& table);
+                         const std::string& other,
+                         const std::string& what);
+
+/// Throws Error(kInvalidInput) if the output `path` would overwrite part of the input `table`: the
+/// file itself, redirected stdin, a data file in the directory, an array's label file or a .gz
+/// copy.
+void check_not_input_file(const std::string& option,
+                          const std::string& path,
+                          const std::string& table);
 
 }  // namespace gradmill::client

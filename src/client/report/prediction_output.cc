@@ -7,7 +7,7 @@
 
 #include "base/number_text.h"
 #include "base/plain_text.h"
-#include "client/report/figures.h"
+#include "client/report/formatting.h"
 #include "client/report/json_output.h"
 #include "client/report/metric_output.h"
 #include "engine/prediction_json.h"
@@ -18,19 +18,34 @@ namespace {
 
 using nlohmann::ordered_json;
 
-std::string in_json(const std::string& text) { return json_text(ordered_json(text), -1); }
+std::string as_json(const std::string& text) { return json_text(ordered_json(text), -1); }
 
-std::string in_csv(const std::string& text) { return csv_field(table::for_spreadsheets(text)); }
+/// Returns the header line of the text format. It uses fixed names rather than those of the
+/// training table, so that `predict` and `job output` print the same text.
+std::string text_header(std::size_t regression_targets) {
+  if (regression_targets <= 1) {
+    return regression_targets == 0 ? "class label probability" : "value";
+  }
+  std::string header = "value_1";
+  for (std::size_t k = 2; k <= regression_targets; ++k) {
+    header += " value_" + std::to_string(k);
+  }
+  return header;
+}
+
+std::string as_csv(const std::string& text) {
+  return csv_field(table::escape_for_spreadsheet(text));
+}
 
 }  // namespace
 
 PredictionOutput::PredictionOutput(std::ostream& to, const ServedModel& model, Format format)
     : to_(to), model_(model), format_(format) {
   for (const std::string& label : model.labels) {
-    labels_.push_back(format == Format::kJson ? in_json(label) : plain_value(label));
+    labels_.push_back(format == Format::kJson ? as_json(label) : plain_value(label));
   }
   if (format_ == Format::kJson) {
-    to_ << "{\n  \"model\": " << in_json(model_.model) << ",\n  \"version\": " << model_.version
+    to_ << "{\n  \"model\": " << as_json(model_.model) << ",\n  \"version\": " << model_.version
         << ",\n  \"predictions\": [";
   }
 }
@@ -42,11 +57,11 @@ PredictionOutput::PredictionOutput(std::ostream& to,
   const std::vector<std::string> names =
       header.target_names(model.labels.empty() ? "value" : "label");
   for (std::size_t k = 0; k < names.size(); ++k) {
-    to_ << (k == 0 ? "" : ",") << in_csv(names[k]);
+    to_ << (k == 0 ? "" : ",") << as_csv(names[k]);
   }
   for (const std::string& label : model.labels) {
-    labels_.push_back(in_csv(label));
-    to_ << ',' << in_csv("probability of " + label);
+    labels_.push_back(as_csv(label));
+    to_ << ',' << as_csv("probability of " + label);
   }
   to_ << '\n';
 }
@@ -68,6 +83,10 @@ void PredictionOutput::write_csv_row(const std::optional<RowPrediction>& predict
 }
 
 void PredictionOutput::write(const PredictionsView& predictions, std::uint32_t rows) {
+  // The header waits for the first row, so that a command that fails earlier leaves stdout empty.
+  if (format_ == Format::kText && rows_ == 0 && rows > 0) {
+    to_ << text_header(model_.layout.amounts) << '\n';
+  }
   for (std::size_t row = 0; row < rows; ++row) {
     const std::optional<RowPrediction> prediction = predictions.at(row);
     if (format_ == Format::kJson) {
@@ -79,7 +98,7 @@ void PredictionOutput::write(const PredictionsView& predictions, std::uint32_t r
     } else if (prediction) {
       write_row(*prediction);
     } else {
-      to_ << "error: " << engine::why_none(predictions, row) << '\n';
+      to_ << "error: " << engine::prediction_error_message(predictions, row) << '\n';
     }
     incomplete_ += !prediction && predictions.is_incomplete(row) ? 1U : 0U;
     ++rows_;
@@ -106,9 +125,9 @@ std::string PredictionOutput::errors_notice() const {
     return "";
   }
   return "rows without a prediction: " + std::to_string(errors_) + " of " + std::to_string(rows_) +
-         ", the first of them row " + std::to_string(first_error_) +
+         ", first at row " + std::to_string(first_error_) +
          (incomplete_ == 0 ? "; their values are too large for the model"
-                           : "; they lack numbers that the model can take");
+                           : "; they have missing or invalid numeric values");
 }
 
 void PredictionOutput::end(const Metrics& metrics) {
@@ -117,7 +136,7 @@ void PredictionOutput::end(const Metrics& metrics) {
     if (const auto first = metrics.find(model_.layout.amounts > 0 ? "rmse" : "accuracy");
         first != metrics.end()) {
       to_ << ",\n  \"" << first->first << "\": " << ordered_json(first->second).dump()
-          << ",\n  \"metrics\": " << json_text(metrics_in_json(metrics), -1);
+          << ",\n  \"metrics\": " << json_text(metrics_to_json(metrics), -1);
     }
     to_ << "\n}\n" << std::flush;
   }

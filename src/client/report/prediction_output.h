@@ -1,4 +1,4 @@
-// Predictions as users see them.
+// Formatting predictions as text, JSON or CSV.
 #pragma once
 
 #include <cstdint>
@@ -14,23 +14,26 @@
 
 namespace gradmill::client {
 
-/// Writes predictions as they come: a line a row, one JSON object, or CSV. A row without a
-/// prediction has an error in its place.
+/// Streams predictions as text, JSON or CSV. Not thread-safe.
+///
+/// Text has a header line followed by one line per row. The header is `class label probability` for
+/// a classifier and `value` (or `value_1 value_2 ...`) for regression. In text and JSON, a row that
+/// could not be predicted is replaced by an error message.
 class PredictionOutput {
  public:
-  /// Begins; `to` and `model` must outlive it.
+  /// Starts text or JSON output. `to` and `model` must outlive this object.
   PredictionOutput(std::ostream& to, const ServedModel& model, Format format);
-  /// As CSV with names: the label and the probability of each class, or the amounts. A row without
-  /// a prediction has gaps.
+  /// Starts CSV output and writes its header. The columns are the predicted label and each class
+  /// probability, or the regression targets. A row that could not be predicted has missing values.
   PredictionOutput(std::ostream& to, const ServedModel& model, const table::Header& header);
-  /// `predictions` are those of the next `rows` rows.
+  /// Writes the predictions for the next `rows` rows and flushes the stream.
   void write(const PredictionsView& predictions, std::uint32_t rows);
-  /// Nothing follows but, in JSON, how good they are, if that is known.
+  /// Finishes the output. JSON output includes `metrics`, if any; the other formats ignore them.
   void end(const Metrics& metrics);
 
-  /// Rows so far that have no prediction.
+  /// Returns how many of the rows written so far could not be predicted.
   [[nodiscard]] std::uint64_t errors() const { return errors_; }
-  /// A line for people about them; empty if there are none.
+  /// Returns a one-line summary of the rows that could not be predicted, or "" if there are none.
   [[nodiscard]] std::string errors_notice() const;
 
  private:
@@ -39,12 +42,12 @@ class PredictionOutput {
 
   std::ostream& to_;
   const ServedModel& model_;
-  const std::optional<Format> format_;  // none: CSV
-  std::vector<std::string> labels_;     // as the format spells them
+  const std::optional<Format> format_;  // Unset for CSV.
+  std::vector<std::string> labels_;     // Class labels, escaped for the output format.
   std::uint64_t rows_ = 0;
   std::uint64_t errors_ = 0;
-  std::uint64_t incomplete_ = 0;   // of those
-  std::uint64_t first_error_ = 0;  // its row, from 1
+  std::uint64_t incomplete_ = 0;   // The errors caused by missing or invalid numbers.
+  std::uint64_t first_error_ = 0;  // The 1-based row number of the first error.
 };
 
 }  // namespace gradmill::client

@@ -2,7 +2,7 @@
 
 #include <nlohmann/json.hpp>
 
-#include "client/report/figures.h"
+#include "client/report/formatting.h"
 #include "client/report/metric_output.h"
 
 namespace gradmill::client {
@@ -13,36 +13,36 @@ std::string model_text(const wire::PredictionStatus& job) {
   return job.model.empty() ? "" : job.model + '@' + std::to_string(job.version);
 }
 
-ordered_json job_in_json(ordered_json job) {
+ordered_json job_to_json(ordered_json job) {
   const ordered_json prediction = job.at("prediction");
   job.erase("prediction");
-  job.erase("finished");  // Reports of rounds, of which each command makes its own.
-  job.erase("revision");  // Counts from the coordinator's start, for those who follow the job.
+  job.erase("finished");  // Each command formats the round reports itself.
+  job.erase("revision");  // An internal cursor for long polling.
   if (job.contains("metrics")) {
-    job["metrics"] = metrics_in_json(job["metrics"].get<Metrics>());
+    job["metrics"] = metrics_to_json(job["metrics"].get<Metrics>());
   }
   if (!prediction.is_null()) {
-    for (const char* const of_training : {"round",
-                                          "rounds",
-                                          "shards",
-                                          "shards_done",
-                                          "best_round",
-                                          "validation_error",
-                                          "exact",
-                                          "parameters_sha256",
-                                          "parameters_bytes",
-                                          "registered",
-                                          "champion",
-                                          "metrics",
-                                          "doubt"}) {
-      job.erase(of_training);
+    for (const char* const training_field : {"round",
+                                             "rounds",
+                                             "shards",
+                                             "shards_done",
+                                             "best_round",
+                                             "validation_error",
+                                             "exact",
+                                             "parameters_sha256",
+                                             "parameters_bytes",
+                                             "registered",
+                                             "champion",
+                                             "metrics",
+                                             "doubt"}) {
+      job.erase(training_field);
     }
     job.update(prediction);
   }
   return job;
 }
 
-ordered_json plan_in_json(const JobSpecification& job) {
+ordered_json plan_to_json(const JobSpecification& job) {
   const PredictionPlan& plan = *job.prediction();
   ordered_json json;
   json["model"] = plan.model.model;
@@ -61,9 +61,10 @@ ordered_json plan_in_json(const JobSpecification& job) {
 
 std::string prediction_summary(const wire::JobStatus& job) {
   return std::to_string(job.prediction.rows_done) + " rows predicted in " +
-         printed("%.2f s", job.seconds) +
-         (job.prediction.__isset.accuracy ? printed(", accuracy %.6f", job.prediction.accuracy)
-                                          : "");
+         string_printf("%.2f s", job.seconds) +
+         (job.prediction.__isset.accuracy
+              ? string_printf(", accuracy %.6f", job.prediction.accuracy)
+              : "");
 }
 
 }  // namespace gradmill::client

@@ -1,4 +1,4 @@
-// How prediction jobs stand, as users see it.
+// Formatting the status of prediction jobs.
 #pragma once
 
 #include <string>
@@ -10,17 +10,17 @@
 
 namespace gradmill::client {
 
-/// NAME@VERSION; empty if it is not known.
+/// Returns the model of a prediction job as NAME@VERSION, or an empty string if it is unknown.
 [[nodiscard]] std::string model_text(const wire::PredictionStatus& job);
 
-/// What the JSON of a JobStatus or JobSummary becomes for users: that of a prediction job has rows
-/// and so on in the place of rounds.
-[[nodiscard]] nlohmann::ordered_json job_in_json(nlohmann::ordered_json job);
+/// Converts the JSON of a JobStatus or JobSummary to its user-facing form. Internal fields are
+/// removed, and for a prediction job the prediction fields replace the training fields.
+[[nodiscard]] nlohmann::ordered_json job_to_json(nlohmann::ordered_json job);
 
-/// What is asked of a prediction job.
-[[nodiscard]] nlohmann::ordered_json plan_in_json(const JobSpecification& job);
+/// Returns the specification of a prediction job as JSON.
+[[nodiscard]] nlohmann::ordered_json plan_to_json(const JobSpecification& job);
 
-/// One line about a job that has succeeded: rows, seconds, accuracy.
+/// Summarises a successful prediction job in one line: row count, duration and accuracy, if known.
 [[nodiscard]] std::string prediction_summary(const wire::JobStatus& job);
 
 }  // namespace gradmill::client

@@ -3,16 +3,16 @@
 #include <algorithm>
 #include <map>
 
-#include "client/report/figures.h"
+#include "client/report/formatting.h"
 #include "client/request/program_name.h"
 
 namespace gradmill::client {
 namespace {
 
-// A round that a node computes for less is mostly the way there and back.
+// With fewer seconds of computation per round than this, round-trip latency dominates.
 constexpr double kShortRound = 0.002;
-// Less than this of the nodes' time is not worth a change.
-constexpr double kLittle = 0.1;
+// Overhead below this fraction of the nodes' time is not worth tuning.
+constexpr double kNegligibleOverhead = 0.1;
 
 std::uint64_t rows_of(const wire::GetJobResponse& job,
                       const ml::TrainingRule& rule,
@@ -41,7 +41,7 @@ RoundProfile round_profile(const wire::GetJobResponse& job,
   RoundProfile round{report.round, report.seconds, report.aggregate, report.validate, {}};
   for (auto& [name, node] : nodes) {
     node.node = name;
-    // Tasks of several slots overlap, so that nothing may be left.
+    // Tasks in different slots overlap, so their total time can exceed that of the round.
     node.wait = std::max(0.0, report.seconds - report.aggregate - node.compute - node.transfer);
     round.nodes.push_back(node);
   }
@@ -82,10 +82,10 @@ void set_shares(JobProfile& profile) {
   }
 }
 
-std::string percent(double share) { return printed("%.0f %%", share * 100); }
+std::string percent(double share) { return string_printf("%.0f %%", share * 100); }
 
-/// Seconds that a row takes the slowest node, over those of the fastest.
-double unevenness(const JobProfile& profile) {
+/// Returns the ratio of the slowest node's time per row to the fastest node's.
+double speed_imbalance(const JobProfile& profile) {
   double slowest = 0;
   double fastest = 0;
   for (const NodeProfile& node : profile.nodes) {
@@ -98,8 +98,8 @@ double unevenness(const JobProfile& profile) {
   return fastest > 0 ? slowest / fastest : 1;
 }
 
-/// What kept nodes that had shards to do from doing them, and the way out of it.
-std::string why_nodes_idled(const wire::GetJobResponse& job) {
+/// Explains why nodes were idle although there were enough shards, and suggests a remedy.
+std::string explain_idle_nodes(const wire::GetJobResponse& job) {
   const std::vector<wire::NodeReport>& nodes = job.status.nodes;
   const auto most = [&](std::int64_t wire::NodeReport::*count) {
     return *std::max_element(nodes.begin(), nodes.end(), [&](const auto& one, const auto& other) {
@@ -114,19 +114,18 @@ std::string why_nodes_idled(const wire::GetJobResponse& job) {
   }
   if (refused > 0 && refused >= failed) {
     const wire::NodeReport node = most(&wire::NodeReport::refused);
-    return ": simulated load refused " + std::to_string(refused) + " offers, " +
+    return ": simulated load refused " + std::to_string(refused) + " task attempts, " +
            std::to_string(node.refused) + " of them at " + node.node +
-           "; a lower load there, or leaving it out, would raise it.";
+           "; lower that node's load probability or remove the node.";
   }
   if (failed > 0) {
     const wire::NodeReport node = most(&wire::NodeReport::failed);
     return ": " + std::to_string(failed) + " tasks failed or were lost, " +
            std::to_string(node.failed) + " of them at " + node.node +
-           "; leaving it out would raise it (why: " + program_name() + " job logs).";
+           "; consider removing that node (for details: " + program_name() + " job logs).";
   }
-  return ": no task was refused or lost, so other jobs had the slots, or the tasks of a round did"
-         " not end together; a higher --weight would raise it in the first case, more and smaller"
-         " shards in the second.";
+  return ": no task was refused or lost, so either other jobs occupied the slots (raise --weight)"
+         " or the tasks of a round finished at different times (use more, smaller shards).";
 }
 
 std::string advice_on_waits(const JobProfile& profile, const wire::GetJobResponse& job) {
@@ -136,27 +135,27 @@ std::string advice_on_waits(const JobProfile& profile, const wire::GetJobRespons
   if (shards < nodes) {
     return lost + ": " + std::to_string(shards) + (shards == 1 ? " shard keeps" : " shards keep") +
            " no more than " + std::to_string(shards) + " of " + std::to_string(nodes) +
-           " nodes busy; cut the data into more files.";
+           " nodes busy; split the data into more files.";
   }
   if (shards % nodes != 0 && shards < 4 * nodes) {
-    return lost + ": " + std::to_string(shards) + " shards do not share out evenly over " +
-           std::to_string(nodes) + " nodes; a number of files that " + std::to_string(nodes) +
-           " divides, or many more of them, would.";
+    return lost + ": " + std::to_string(shards) + " shards do not divide evenly among " +
+           std::to_string(nodes) + " nodes; use a multiple of " + std::to_string(nodes) +
+           " files, or many more files.";
   }
-  if (unevenness(profile) > 1.5) {
+  if (speed_imbalance(profile) > 1.5) {
     return lost +
-           printed(": the slowest node takes %.1f times as long for a row as the fastest",
-                   unevenness(profile)) +
-           "; leave it out, or give it smaller shards.";
+           string_printf(": the slowest node takes %.1f times as long per row as the fastest",
+                         speed_imbalance(profile)) +
+           "; remove it or give it smaller shards.";
   }
-  return lost + why_nodes_idled(job);
+  return lost + explain_idle_nodes(job);
 }
 
 }  // namespace
 
-JobProfile profile_of(const wire::GetJobResponse& job,
-                      const ml::TrainingRule& rule,
-                      const std::vector<wire::RoundReport>& rounds) {
+JobProfile compute_profile(const wire::GetJobResponse& job,
+                           const ml::TrainingRule& rule,
+                           const std::vector<wire::RoundReport>& rounds) {
   std::map<std::string, NodeProfile> names;
   for (const wire::RoundReport& report : rounds) {
     for (const wire::TaskReport& task : report.tasks) {
@@ -183,29 +182,29 @@ JobProfile profile_of(const wire::GetJobResponse& job,
   return profile;
 }
 
-std::string advice_on(const JobProfile& profile, const wire::GetJobResponse& job) {
+std::string tuning_advice(const JobProfile& profile, const wire::GetJobResponse& job) {
   if (profile.rounds.empty() || profile.nodes.empty()) {
-    return "No round is finished yet.";
+    return "No round has completed yet.";
   }
   const std::size_t nodes = profile.nodes.size();
   if (job.status.kind == "ensemble" || job.status.kind == "search") {
-    return "Each round here is the fit of one network. These run side by side, so that more slots "
-           "help until each fit has one.";
+    return "Each round of this job trains one network. The networks train in parallel, so more "
+           "slots help, up to one slot per network.";
   }
   if (nodes == 1) {
-    return "One node did all of it; a second one could take half of the " +
-           percent(profile.compute_share) + " that is computing.";
+    return "One node did all the work; a second node could halve the " +
+           percent(profile.compute_share) + " of the time spent computing.";
   }
   const double each =
       profile.compute_share * profile.seconds / static_cast<double>(profile.rounds.size());
   if (each < kShortRound && profile.compute_share < 0.5) {
-    return printed("A node computes only %.2f ms a round", each * 1000) +
-           "; longer rounds (more --epochs or --steps-per-round, fewer <rounds>) would pay for the"
-           " way there and back.";
+    return string_printf("A node computes only %.2f ms per round", each * 1000) +
+           "; longer rounds (more --epochs or --steps-per-round, fewer <rounds>) would amortise"
+           " the round-trip latency.";
   }
-  if (1 - profile.compute_share < kLittle) {
-    return "Little is lost; more nodes would raise it, up to the " +
-           std::to_string(job.shard_rows.size()) + " shards that a round has.";
+  if (1 - profile.compute_share < kNegligibleOverhead) {
+    return "Overhead is low; more nodes would help, up to one for each of the " +
+           std::to_string(job.shard_rows.size()) + " shards.";
   }
   const double most =
       std::max({profile.wait_share, profile.transfer_share, profile.aggregate_share});
@@ -215,10 +214,10 @@ std::string advice_on(const JobProfile& profile, const wire::GetJobResponse& job
   if (most == profile.transfer_share) {
     return "Transfer took " + percent(profile.transfer_share) +
            " of the time: longer rounds (more --epochs or --steps-per-round, fewer <rounds>) or a"
-           " faster network would raise it.";
+           " faster network would help.";
   }
   return "The coordinator's averaging took " + percent(profile.aggregate_share) +
-         " of the time: longer rounds, or fewer and larger shards, would raise it.";
+         " of the time: longer rounds, or fewer and larger shards, would help.";
 }
 
 }  // namespace gradmill::client

@@ -1,4 +1,4 @@
-// Where the time of a training job went, and whether sharing it out was worth it.
+// The timing breakdown and parallel speed-up of a training job.
 #pragma once
 
 #include <cstdint>
@@ -11,51 +11,52 @@
 
 namespace gradmill::client {
 
-/// What one node did in one round. Seconds.
+/// The work of one node in a round, or summed over all rounds. Times are in seconds.
 struct NodeProfile {
   std::string node;  ///< host:port
   std::uint32_t tasks = 0;
-  std::uint64_t rows = 0;  ///< Trained on, each as often as it was.
+  std::uint64_t rows = 0;  ///< Training rows processed, counting each row once per epoch.
   double compute = 0;
   double transfer = 0;
-  double wait = 0;  ///< The rest of the round: no task to do, or simulated load.
+  double wait = 0;  ///< Time spent idle or delayed by simulated load.
 };
 
-/// A round with each node that works for the job. Seconds.
+/// The timing of one round, with an entry for every node of the job. Times are in seconds.
 struct RoundProfile {
   std::int32_t round = 0;
   double seconds = 0;
-  double aggregate = 0;  ///< Part of seconds.
-  double validate = 0;   ///< Beside later rounds, so no part of seconds.
+  double aggregate = 0;  ///< Time spent averaging weights; included in `seconds`.
+  double validate = 0;   ///< Validation time; overlaps later rounds, so not in `seconds`.
   std::vector<NodeProfile> nodes;
 };
 
-/// All finished rounds. Shares are of the time that all nodes together had, and add up to 1.
+/// The timing of all completed rounds of a job. Times are in seconds. The `*_share` fields are
+/// fractions of the total node time and sum to 1.
 struct JobProfile {
   std::vector<RoundProfile> rounds;
-  std::vector<NodeProfile> nodes;  ///< Over all rounds, by name.
-  double seconds = 0;              ///< Of all rounds, one after the other.
+  std::vector<NodeProfile> nodes;  ///< Per-node totals over all rounds, sorted by address.
+  double seconds = 0;              ///< The sum of the rounds' durations.
   double aggregate = 0;
   double validate = 0;
   std::uint64_t rows = 0;
-  double baseline_rate = 0;  ///< Rows a second of one node while it computes, as measured here.
-  double rate = 0;           ///< Rows a second that the job reached.
+  double baseline_rate = 0;  ///< Measured rows per second of one node, excluding overhead.
+  double rate = 0;           ///< Rows per second achieved by the whole job.
   double compute_share = 0;
   double transfer_share = 0;
   double aggregate_share = 0;
   double wait_share = 0;
 
-  /// The rate reached, in nodes that compute all of the time.
+  /// Returns the job's throughput relative to a single node without overhead, or 0 if unknown.
   [[nodiscard]] double speedup() const { return baseline_rate > 0 ? rate / baseline_rate : 0; }
 };
 
-/// The profile of `rounds`, which come with their tasks, of a job that trains by `rule`. No rounds
-/// give an empty one.
-[[nodiscard]] JobProfile profile_of(const wire::GetJobResponse& job,
-                                    const ml::TrainingRule& rule,
-                                    const std::vector<wire::RoundReport>& rounds);
+/// Computes a training job's profile from its round reports, which must include task reports.
+/// Returns an empty profile if `rounds` is empty.
+[[nodiscard]] JobProfile compute_profile(const wire::GetJobResponse& job,
+                                         const ml::TrainingRule& rule,
+                                         const std::vector<wire::RoundReport>& rounds);
 
-/// What would make the job faster, in a sentence: about whatever costs most.
-[[nodiscard]] std::string advice_on(const JobProfile& profile, const wire::GetJobResponse& job);
+/// Returns a short tuning suggestion that addresses the job's largest source of overhead.
+[[nodiscard]] std::string tuning_advice(const JobProfile& profile, const wire::GetJobResponse& job);
 
 }  // namespace gradmill::client

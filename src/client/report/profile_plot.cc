@@ -13,29 +13,29 @@
 
 #include "base/error.h"
 #include "base/plain_text.h"
-#include "client/report/figures.h"
+#include "client/report/formatting.h"
 
 namespace gradmill::client {
 namespace {
 
 constexpr std::size_t kBarsMax = 100;
-constexpr std::size_t kNodesMax = 8;  // Of more, one panel has the mean.
+constexpr std::size_t kNodesMax = 8;  // With more nodes, one panel shows their mean.
 constexpr std::size_t kPanelHeight = 170;
-constexpr int kNoSuchCommand = 127;  // What a shell says.
+constexpr int kNoSuchCommand = 127;  // The shell's exit status for "command not found".
 
-/// Rounds that go into one bar.
+/// The half-open range of rounds that one bar averages.
 struct Bar {
   std::size_t first;
   std::size_t end;
 };
 
-std::size_t rounds_a_bar(const JobProfile& profile) {
+std::size_t rounds_per_bar(const JobProfile& profile) {
   return std::max<std::size_t>(1, (profile.rounds.size() + kBarsMax - 1) / kBarsMax);
 }
 
 std::vector<Bar> bars_of(const JobProfile& profile) {
   const std::size_t rounds = profile.rounds.size();
-  const std::size_t each = rounds_a_bar(profile);
+  const std::size_t each = rounds_per_bar(profile);
   std::vector<Bar> bars;
   for (std::size_t n = 0; n < rounds; n += each) {
     bars.push_back({n, std::min(n + each, rounds)});
@@ -43,8 +43,8 @@ std::vector<Bar> bars_of(const JobProfile& profile) {
   return bars;
 }
 
-/// Lines of data, one a bar: its first round, and milliseconds of each of the parts that
-/// `add(round, sums)` adds up, as the mean of its rounds.
+/// Formats one gnuplot data line per bar: its first round, then the mean milliseconds per round of
+/// each component that `add(round, sums)` accumulates.
 template <std::size_t Parts, class Add>
 std::string lines(const JobProfile& profile, const Add& add) {
   std::string text;
@@ -55,14 +55,14 @@ std::string lines(const JobProfile& profile, const Add& add) {
     }
     text += std::to_string(profile.rounds[bar.first].round);
     for (const double sum : sums) {
-      text += printed(" %.6f", 1000 * sum / static_cast<double>(bar.end - bar.first));
+      text += string_printf(" %.6f", 1000 * sum / static_cast<double>(bar.end - bar.first));
     }
     text += '\n';
   }
   return text;
 }
 
-/// The nodes from `first` to `end`, on average.
+/// Formats the data lines for the mean of the nodes [first, end).
 std::string lines_of_nodes(const JobProfile& profile, std::size_t first, std::size_t end) {
   return lines<3>(profile, [&](const RoundProfile& round, std::array<double, 3>& sums) {
     for (std::size_t n = first; n < end; ++n) {
@@ -77,7 +77,7 @@ std::string lines_of_nodes(const JobProfile& profile, std::size_t first, std::si
 struct Panel {
   std::string title;
   std::string lines;
-  std::vector<std::string> parts;  ///< What the columns are called, with their colours.
+  std::vector<std::string> parts;  ///< The gnuplot title and colour of each data column.
 };
 
 const std::vector<std::string>& node_parts() {
@@ -99,7 +99,7 @@ std::vector<Panel> panels_of(const JobProfile& profile) {
           {"node " + profile.nodes[n].node, lines_of_nodes(profile, n, n + 1), node_parts()});
     }
   }
-  panels.push_back({"coordinator (validates beside later rounds)",
+  panels.push_back({"coordinator (validation overlaps later rounds)",
                     lines<2>(profile,
                              [](const RoundProfile& round, std::array<double, 2>& sums) {
                                sums[0] += round.aggregate;
@@ -109,7 +109,7 @@ std::vector<Panel> panels_of(const JobProfile& profile) {
   return panels;
 }
 
-/// In gnuplot's single quotes, where only these and the end of the line have a meaning.
+/// Quotes `text` for gnuplot. Inside single quotes, only quotes and newlines are special.
 std::string gnuplot_string(const std::string& text) {
   std::string all = "'";
   for (const char c : plain_line(text)) {
@@ -123,13 +123,13 @@ class ScriptFile {
   explicit ScriptFile(const std::string& script) : fd_(::memfd_create("plot", 0)) {
     if (fd_ < 0 ||
         ::write(fd_, script.data(), script.size()) != static_cast<ssize_t>(script.size())) {
-      throw Error(ErrorCode::kFailed, "gnuplot cannot be given its script");
+      throw Error(ErrorCode::kFailed, "cannot pass the script to gnuplot");
     }
   }
   ScriptFile(const ScriptFile&) = delete;
   ScriptFile& operator=(const ScriptFile&) = delete;
   ~ScriptFile() { ::close(fd_); }
-  /// For a process that inherits it.
+  /// Returns a path through which a child process can read the script.
   [[nodiscard]] std::string path() const { return "/dev/fd/" + std::to_string(fd_); }
 
  private:
@@ -141,7 +141,7 @@ class ScriptFile {
 std::string plot_script(const JobProfile& profile, const std::string& title) {
   const std::vector<Panel> panels = panels_of(profile);
   const std::size_t bars = bars_of(profile).size();
-  const std::size_t each = rounds_a_bar(profile);
+  const std::size_t each = rounds_per_bar(profile);
   std::string script = "set terminal svg size 960," +
                        std::to_string(90 + kPanelHeight * panels.size()) +
                        " dynamic background 'white'\n";
@@ -154,7 +154,7 @@ std::string plot_script(const JobProfile& profile, const std::string& title) {
       "set style fill solid 0.9 noborder\n"
       "set boxwidth 0.9\n"
       "set yrange [0:*]\n"
-      "set ylabel 'ms a round'\n"
+      "set ylabel 'ms per round'\n"
       "set lmargin 11\n"
       "set rmargin 18\n"
       "set xtics nomirror scale 0\n"
@@ -185,20 +185,20 @@ std::string plot_script(const JobProfile& profile, const std::string& title) {
 std::string run_gnuplot(const std::string& script) {
   const ScriptFile file(script);
   const std::string command = "exec gnuplot " + file.path() + " 2>/dev/null";
-  // Nothing of the user's is in the command.  NOLINTNEXTLINE(cert-env33-c)
+  // The command contains no user input.  NOLINTNEXTLINE(cert-env33-c)
   std::FILE* const output = ::popen(command.c_str(), "r");
   if (output == nullptr) {
-    throw Error(ErrorCode::kFailed, "gnuplot cannot be started");
+    throw Error(ErrorCode::kFailed, "cannot start gnuplot");
   }
   std::string text;
-  std::array<char, 4096> piece{};
-  for (std::size_t length = 0; (length = std::fread(piece.data(), 1, piece.size(), output)) > 0;) {
-    text.append(piece.data(), length);
+  std::array<char, 4096> chunk{};
+  for (std::size_t length = 0; (length = std::fread(chunk.data(), 1, chunk.size(), output)) > 0;) {
+    text.append(chunk.data(), length);
   }
   const int status = ::pclose(output);
   if (WIFEXITED(status) && WEXITSTATUS(status) == kNoSuchCommand) {
     throw Error(ErrorCode::kFailed,
-                "gnuplot is not installed; plots are drawn by it (Debian: gnuplot-nox)");
+                "gnuplot is not installed; --plot requires it (Debian package: gnuplot-nox)");
   }
   if (status != 0 || text.empty()) {
     throw Error(ErrorCode::kFailed, "gnuplot could not draw the plot");

@@ -1,4 +1,4 @@
-// The profile of a job as a plot.
+// Plotting a job's timing profile with gnuplot.
 #pragma once
 
 #include <string>
@@ -7,12 +7,12 @@
 
 namespace gradmill::client {
 
-/// Commands for gnuplot that draw, as SVG on its output, what a round took on average of all nodes:
-/// computing, transfer, waiting, averaging. Neighbouring rounds share a bar where there are many.
+/// Returns a gnuplot script that draws the time per round as stacked bars in SVG, with panels for
+/// the nodes and the coordinator. Consecutive rounds are averaged to give at most 100 bars.
 [[nodiscard]] std::string plot_script(const JobProfile& profile, const std::string& title);
 
-/// What gnuplot writes when it is given `script`. Throws Error(kFailed) if it is not installed, or
-/// does not do it.
+/// Runs gnuplot on `script` and returns its standard output. Throws Error(kFailed) if gnuplot is
+/// not installed or fails.
 [[nodiscard]] std::string run_gnuplot(const std::string& script);
 
 }  // namespace gradmill::client

@@ -4,7 +4,7 @@
 
 #include <nlohmann/json.hpp>
 
-#include "client/report/figures.h"
+#include "client/report/formatting.h"
 #include "client/report/json_output.h"
 #include "client/report/table.h"
 
@@ -13,10 +13,10 @@ namespace {
 
 using nlohmann::ordered_json;
 
-// Of more rounds than this, people see the first and the last ones, and the sums.
+// With more rounds than this, the table omits the middle ones.
 constexpr std::size_t kRoundsShown = 10;
 
-ordered_json in_json(const std::vector<NodeProfile>& nodes) {
+ordered_json as_json(const std::vector<NodeProfile>& nodes) {
   auto list = ordered_json::array();
   for (const NodeProfile& node : nodes) {
     list.push_back({{"node", node.node},
@@ -44,20 +44,20 @@ void write_json_profile(std::ostream& to,
                        {"transfer_share", profile.transfer_share},
                        {"aggregate_share", profile.aggregate_share},
                        {"wait_share", profile.wait_share},
-                       {"advice", advice_on(profile, job)},
-                       {"nodes", in_json(profile.nodes)}};
+                       {"advice", tuning_advice(profile, job)},
+                       {"nodes", as_json(profile.nodes)}};
   json["rounds"] = ordered_json::array();
   for (const RoundProfile& round : profile.rounds) {
     json["rounds"].push_back({{"round", round.round},
                               {"seconds", round.seconds},
                               {"aggregate", round.aggregate},
                               {"validate", round.validate},
-                              {"nodes", in_json(round.nodes)}});
+                              {"nodes", as_json(round.nodes)}});
   }
   write_json(to, json);
 }
 
-std::string seconds_text(double seconds) { return printed("%.6f", seconds); }
+std::string seconds_text(double seconds) { return string_printf("%.6f", seconds); }
 
 void add_rows(Table& table, const std::string& round, const std::vector<NodeProfile>& nodes) {
   for (const NodeProfile& node : nodes) {
@@ -108,19 +108,19 @@ void write_profile(std::ostream& to,
   add_rows(table, "all", profile.nodes);
   add_coordinator(table, "all", profile.aggregate, profile.validate);
   table.write(to);
-  to << printed("%zu rounds in %.3f s: ", rounds, profile.seconds)
-     << printed("%.0f rows/s; one node alone computes %.0f rows/s\n",
-                profile.rate,
-                profile.baseline_rate)
-     << printed("speed-up %.2f with %zu nodes: computing %.0f %%, ",
-                profile.speedup(),
-                profile.nodes.size(),
-                profile.compute_share * 100)
-     << printed("transfer %.0f %%, averaging %.0f %%, waiting %.0f %% of their time\n",
-                profile.transfer_share * 100,
-                profile.aggregate_share * 100,
-                profile.wait_share * 100)
-     << advice_on(profile, job) << '\n'
+  to << string_printf("%zu rounds in %.3f s: ", rounds, profile.seconds)
+     << string_printf("%.0f rows/s; one node alone computes %.0f rows/s\n",
+                      profile.rate,
+                      profile.baseline_rate)
+     << string_printf("speed-up %.2f with %zu nodes: computing %.0f %%, ",
+                      profile.speedup(),
+                      profile.nodes.size(),
+                      profile.compute_share * 100)
+     << string_printf("transfer %.0f %%, averaging %.0f %%, waiting %.0f %% of their time\n",
+                      profile.transfer_share * 100,
+                      profile.aggregate_share * 100,
+                      profile.wait_share * 100)
+     << tuning_advice(profile, job) << '\n'
      << std::flush;
 }
 

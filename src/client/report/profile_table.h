@@ -1,4 +1,4 @@
-// The profile of a job as users see it.
+// The output of `job show --profile`.
 #pragma once
 
 #include <iosfwd>
@@ -8,8 +8,8 @@
 
 namespace gradmill::client {
 
-/// A row a node, rounds where there are few, and what it comes to; or one JSON object with a list
-/// of all rounds.
+/// Prints a job's timing profile with totals, speed-up and tuning advice. Text shows the first and
+/// last five rounds; JSON has every round.
 void write_profile(std::ostream& to,
                    const wire::GetJobResponse& job,
                    const JobProfile& profile,

@@ -8,7 +8,7 @@
 #include <utility>
 
 #include "base/plain_text.h"
-#include "client/report/figures.h"
+#include "client/report/formatting.h"
 #include "client/request/program_name.h"
 #include "program/plain_output.h"
 #include "wire/status_convert.h"
@@ -31,16 +31,16 @@ std::string bar_of(double share) {
   return '[' + std::string(full, '#') + std::string(kBar - full, '.') + ']';
 }
 
-/// What holds a job that does not run; empty for others.
+/// Describes a pending, paused or recovering job. Returns an empty string for other states.
 std::string state_text(const wire::JobStatus& status) {
   const std::string job = "job " + status.job_id + ": ";
   switch (status.state) {
     case wire::JobState::PENDING:
       return job + "pending, " + std::to_string(status.ahead) + " ahead";
     case wire::JobState::PAUSED:
-      return job + "paused; go on with: " + program_name() + " job resume " + status.job_id;
+      return job + "paused; resume it with: " + program_name() + " job resume " + status.job_id;
     case wire::JobState::RECOVERING:
-      return job + "recovering: the coordinator takes it up again";
+      return job + "recovering after a coordinator restart";
     default:
       return "";
   }
@@ -53,19 +53,19 @@ Progress::Progress(std::ostream& to, unsigned columns) : to_(to), columns_(colum
 void Progress::show(const FollowedJob& job) {
   const wire::JobStatus& status = job.status;
   if (status.state != wire::JobState::RUNNING) {
-    started_ = {};  // What is left is guessed from the pace since the job runs.
+    started_ = {};  // Estimate the remaining time only from the current run.
   } else if (started_ == Clock::time_point{}) {
     started_ = Clock::now();
-    share_at_start_ = share_done(job);
+    fraction_at_start_ = fraction_done(job);
   }
   if (columns_ > 0) {
     draw(job);
     return;
   }
-  tell(job);
+  log_lines(job);
 }
 
-double Progress::share_done(const FollowedJob& job) const {
+double Progress::fraction_done(const FollowedJob& job) const {
   const wire::JobStatus& status = job.status;
   if (status.__isset.prediction) {
     return share_of(status.prediction);
@@ -87,53 +87,53 @@ double Progress::seconds_running() const {
 }
 
 std::string Progress::new_rounds(const FollowedJob& job) {
-  // One write for all the news: rounds may be far shorter than a write to a slow terminal.
-  std::string news;
+  // Batch the lines into one write: a round can be much faster than a write to a slow terminal.
+  std::string update;
   for (; rounds_shown_ < job.rounds.size(); ++rounds_shown_) {
     const wire::RoundReport& round = job.rounds[rounds_shown_];
     if (round.__isset.validation_error) {
-      news += printed("%s %d/%d: validation error %s (%.2f s)\n",
-                      job.step(),
-                      round.round,
-                      job.status.rounds,
-                      error_text(round.validation_error).c_str(),
-                      round.seconds);
+      update += string_printf("%s %d/%d: validation error %s (%.2f s)\n",
+                              job.step(),
+                              round.round,
+                              job.status.rounds,
+                              error_text(round.validation_error).c_str(),
+                              round.seconds);
     }
   }
-  return news;
+  return update;
 }
 
 std::string Progress::new_rows(const wire::PredictionStatus& rows) {
-  // Batches may take a millisecond: a line for each tenth of the job is enough.
+  // Batches can take a millisecond, so print only one line per 10 % of the rows.
   const double tenths = std::floor(10 * share_of(rows));
   if (tenths <= tenths_shown_) {
     return "";
   }
   tenths_shown_ = tenths;
-  return "row " + std::to_string(rows.rows_done) + '/' + std::to_string(rows.rows) + pace_of(rows) +
-         '\n';
+  return "row " + std::to_string(rows.rows_done) + '/' + std::to_string(rows.rows) +
+         throughput_text(rows) + '\n';
 }
 
-std::string Progress::pace_of(const wire::PredictionStatus& rows) const {
+std::string Progress::throughput_text(const wire::PredictionStatus& rows) const {
   const double done =
-      static_cast<double>(rows.rows_done) - share_at_start_ * static_cast<double>(rows.rows);
+      static_cast<double>(rows.rows_done) - fraction_at_start_ * static_cast<double>(rows.rows);
   const double passed = started_ == Clock::time_point{} ? 0 : seconds_running();
-  return done >= 1 && passed > 0 ? printed(", %.0f rows/s", done / passed) : "";
+  return done >= 1 && passed > 0 ? string_printf(", %.0f rows/s", done / passed) : "";
 }
 
-void Progress::tell(const FollowedJob& job) {
+void Progress::log_lines(const FollowedJob& job) {
   const wire::JobStatus& status = job.status;
-  std::string news = status.__isset.prediction ? new_rows(status.prediction) : new_rounds(job);
+  std::string update = status.__isset.prediction ? new_rows(status.prediction) : new_rounds(job);
   if (std::string line = state_text(status); line != last_state_) {
-    news += line.empty() ? "" : line + '\n';
+    update += line.empty() ? "" : line + '\n';
     last_state_ = std::move(line);
   }
   if (!status.notice.empty() && status.notice != last_notice_) {
-    news += plain_line(status.notice) + '\n';
+    update += plain_line(status.notice) + '\n';
     last_notice_ = status.notice;
   }
-  if (!news.empty()) {
-    to_ << news << std::flush;
+  if (!update.empty()) {
+    to_ << update << std::flush;
   }
 }
 
@@ -143,23 +143,23 @@ std::string Progress::round_line(const FollowedJob& job) const {
   const std::int32_t shards_done = has_ended(status.state) ? status.shards : status.shards_done;
   std::string line = std::string(job.step()) + ' ' +
                      std::to_string(std::max<std::int64_t>(status.round, finished)) + '/' +
-                     std::to_string(status.rounds) + ' ' + bar_of(share_done(job)) +
+                     std::to_string(status.rounds) + ' ' + bar_of(fraction_done(job)) +
                      (job.is_ensemble() || status.shards == 0
                           ? ""
-                          : printed(" %d/%d shards", shards_done, status.shards));
+                          : string_printf(" %d/%d shards", shards_done, status.shards));
   const auto validated = std::find_if(job.rounds.rbegin(), job.rounds.rend(), [](const auto& one) {
     return one.__isset.validation_error;
   });
   if (validated != job.rounds.rend()) {
-    line += printed(", error %.4f", validated->validation_error);
+    line += string_printf(", error %.4f", validated->validation_error);
   }
   return line;
 }
 
 std::string Progress::row_line(const wire::PredictionStatus& rows) const {
   return "row " + std::to_string(rows.rows_done) + '/' + std::to_string(rows.rows) + ' ' +
-         bar_of(share_of(rows)) + pace_of(rows) +
-         (rows.__isset.accuracy ? printed(", accuracy %.4f", rows.accuracy) : "");
+         bar_of(share_of(rows)) + throughput_text(rows) +
+         (rows.__isset.accuracy ? string_printf(", accuracy %.4f", rows.accuracy) : "");
 }
 
 void Progress::draw(const FollowedJob& job) {
@@ -167,8 +167,8 @@ void Progress::draw(const FollowedJob& job) {
   std::string line = state_text(status);
   if (line.empty()) {
     line = status.__isset.prediction ? row_line(status.prediction) : round_line(job);
-    const double share = share_done(job);
-    const double progress = share - share_at_start_;
+    const double share = fraction_done(job);
+    const double progress = share - fraction_at_start_;
     if (!has_ended(status.state) && progress > 0) {
       line += ", " + time_text(std::max(1.0, seconds_running() * (1 - share) / progress)) + " left";
     }

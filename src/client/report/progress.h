@@ -1,4 +1,4 @@
-// How a job goes on, for people.
+// The progress display of a job.
 #pragma once
 
 #include <chrono>
@@ -12,43 +12,45 @@
 
 namespace gradmill::client {
 
-/// Shows how a job goes on: one redrawn line on a terminal, else a line a round. Not thread-safe.
+/// Displays a job's progress: a progress bar on a terminal, otherwise log lines. Not thread-safe.
 class Progress {
  public:
-  /// `columns` is the terminal's width; 0: no terminal.
+  /// Creates a display on `to`. `columns` is the terminal width, or 0 if `to` is not a terminal.
   Progress(std::ostream& to, unsigned columns);
-  /// What each round takes, in no unit, for the time that is left; else all count alike.
-  void weigh_rounds(std::vector<double> costs) { costs_ = std::move(costs); }
-  /// Call it with every new status.
+  /// Sets each round's relative cost for estimating the remaining time. The default is equal costs.
+  void set_round_costs(std::vector<double> costs) { costs_ = std::move(costs); }
+  /// Updates the display. Call this whenever the job's status changes.
   void show(const FollowedJob& job);
-  /// Ends the redrawn line, if there is one.
+  /// Ends the progress bar's line, if one was drawn, so that other output can follow.
   void finish();
 
  private:
-  void tell(const FollowedJob& job);
+  void log_lines(const FollowedJob& job);
   void draw(const FollowedJob& job);
-  /// What happened since the last line, of a training or a prediction job; may be empty.
+  /// Returns log lines for the validated rounds that have not been printed yet.
   [[nodiscard]] std::string new_rounds(const FollowedJob& job);
+  /// Returns a log line if a prediction job has completed another 10 % of its rows, otherwise "".
   [[nodiscard]] std::string new_rows(const wire::PredictionStatus& rows);
-  /// How far a job that runs is, in one line.
+  /// Formats the progress bar of a training job.
   [[nodiscard]] std::string round_line(const FollowedJob& job) const;
+  /// Formats the progress bar of a prediction job.
   [[nodiscard]] std::string row_line(const wire::PredictionStatus& rows) const;
-  /// Rows a second since the job runs; empty before there is a pace.
-  [[nodiscard]] std::string pace_of(const wire::PredictionStatus& rows) const;
+  /// Formats the throughput in rows per second, or returns "" if it cannot be measured yet.
+  [[nodiscard]] std::string throughput_text(const wire::PredictionStatus& rows) const;
   [[nodiscard]] double seconds_running() const;
-  /// Of the whole job.
-  [[nodiscard]] double share_done(const FollowedJob& job) const;
+  /// Returns the completed fraction of the job, from 0 to 1.
+  [[nodiscard]] double fraction_done(const FollowedJob& job) const;
 
   std::ostream& to_;
   unsigned columns_;
   std::vector<double> costs_;
   bool drawn_ = false;
   std::size_t rounds_shown_ = 0;
-  double tenths_shown_ = 0;  // of the rows of a prediction job
-  std::string last_state_;   // as told, of a job that does not run
+  double tenths_shown_ = 0;  // The last logged progress of a prediction job, in tenths.
+  std::string last_state_;   // The last logged pending, paused or recovering message.
   std::string last_notice_;
   std::chrono::steady_clock::time_point started_{};
-  double share_at_start_ = 0;
+  double fraction_at_start_ = 0;
 };
 
 }  // namespace gradmill::client

@@ -7,7 +7,7 @@
 #include <wire/client_types.h>
 
 #include "base/plain_text.h"
-#include "client/report/figures.h"
+#include "client/report/formatting.h"
 #include "client/report/json_output.h"
 #include "client/report/prediction_report.h"
 #include "client/report/schema_table.h"
@@ -27,13 +27,13 @@ const wire::RoundReport* result_round(const FollowedJob& job) {
   return job.rounds.empty() ? nullptr : &job.rounds.back();
 }
 
-ordered_json error_in_json(const wire::RoundReport& round) {
+ordered_json error_to_json(const wire::RoundReport& round) {
   return round.__isset.validation_error ? ordered_json(round.validation_error) : ordered_json();
 }
 
 namespace {
 
-/// One line for people about what the rounds of a job that is not exact went without.
+/// Summarises in one line which rounds were aggregated without all of their shards.
 std::string inexact_text(const FollowedJob& job) {
   std::string first;
   std::size_t count = 0;
@@ -42,14 +42,14 @@ std::string inexact_text(const FollowedJob& job) {
       continue;
     }
     if (++count == 1) {
-      first = ", the first of them round " + std::to_string(round.round) + " without ";
+      first = ", starting with round " + std::to_string(round.round) + ", which skipped ";
       for (std::size_t n = 0; n < round.missing_shards.size(); ++n) {
         first += (n == 0 ? "" : ", ") + std::to_string(round.missing_shards[n]);
       }
     }
   }
   return "not exact: " + std::to_string(count) + " of " + std::to_string(job.rounds.size()) +
-         " rounds went without some shards" + first;
+         " rounds skipped shards" + first;
 }
 
 void add_round(ordered_json& to, const wire::RoundReport& round) {
@@ -67,10 +67,10 @@ void add_round(ordered_json& to, const wire::RoundReport& round) {
   }
 }
 
-/// Adds what the job's rounds came to.
+/// Adds the final validation error and the per-round or per-member results.
 void add_rounds(ordered_json& to, const FollowedJob& job) {
   const wire::RoundReport* const result = result_round(job);
-  to["validation_error"] = result == nullptr ? ordered_json() : error_in_json(*result);
+  to["validation_error"] = result == nullptr ? ordered_json() : error_to_json(*result);
   if (!job.status.__isset.best_round) {
     to.erase("best_round");
   }
@@ -78,7 +78,7 @@ void add_rounds(ordered_json& to, const FollowedJob& job) {
   for (const wire::RoundReport& round : job.rounds) {
     if (!job.is_ensemble()) {
       add_round(to, round);
-    } else if (round.__isset.validation_error) {  // Else it is a trial.
+    } else if (round.__isset.validation_error) {  // Search trials have no validation error.
       wire::MemberShown member;
       member.member = static_cast<std::int32_t>(to["members"].size() + 1);
       member.validation_error = round.validation_error;
@@ -86,6 +86,14 @@ void add_rounds(ordered_json& to, const FollowedJob& job) {
       to["members"].push_back(wire::to_json(member));
     }
   }
+}
+
+/// Returns the suffix that says how the final validation error was measured.
+const char* error_qualifier(const FollowedJob& job) {
+  if (job.status.metrics.contains("rmse")) {
+    return job.is_cross_validated ? " (cross-validated RMSE)" : " (RMSE)";
+  }
+  return job.is_cross_validated ? " (cross-validated)" : "";
 }
 
 void write_text_result(std::ostream& to, const FollowedJob& job) {
@@ -103,9 +111,8 @@ void write_text_result(std::ostream& to, const FollowedJob& job) {
   if (job.status.__isset.best_round) {
     to << "best round: " << job.status.best_round << '\n';
   }
-  to << "final validation error: " << (job.is_cross_validated ? "about " : "")
-     << error_text(round->validation_error)
-     << (job.status.metrics.contains("rmse") ? " (RMSE of a regression)\n" : "\n");
+  to << "final validation error: " << error_text(round->validation_error) << error_qualifier(job)
+     << '\n';
   if (!job.status.exact) {
     to << inexact_text(job) << '\n';
   }
@@ -119,7 +126,7 @@ void write_result(std::ostream& to, const FollowedJob& job, Format format) {
     write_text_result(to, job);
     return;
   }
-  ordered_json result = job_in_json(wire::to_json(job.status));
+  ordered_json result = job_to_json(wire::to_json(job.status));
   if (!job.status.__isset.prediction) {
     add_rounds(result, job);
   }
@@ -130,7 +137,7 @@ void write_result(std::ostream& to, const FollowedJob& job, Format format) {
     result["candidates"] = job.candidates;
   }
   if (job.table) {
-    result["table"] = schema_in_json(*job.table);
+    result["table"] = schema_to_json(*job.table);
   }
   write_json(to, result);
 }
@@ -154,24 +161,25 @@ std::string timing_csv(const std::vector<wire::RoundReport>& rounds) {
       sum.compute += task.compute;
       sum.wait += task.wait;
     }
-    csv += printed("round,%d,,,%.6f,%.6f,%.6f,%.6f,%.6f,%.6f,,,\n",
-                   round.round,
-                   round.seconds,
-                   sum.transfer,
-                   sum.compute,
-                   sum.wait,
-                   round.aggregate,
-                   round.validate);
+    csv += string_printf("round,%d,,,%.6f,%.6f,%.6f,%.6f,%.6f,%.6f,,,\n",
+                         round.round,
+                         round.seconds,
+                         sum.transfer,
+                         sum.compute,
+                         sum.wait,
+                         round.aggregate,
+                         round.validate);
     for (const wire::TaskReport& task : round.tasks) {
-      csv += printed("task,%d,%d,", round.round, task.shard) + csv_field(plain_value(task.node)) +
-             printed(",%.6f,%.6f,%.6f,%.6f,,,%d,%.6f,%d\n",
-                     task.wait + task.transfer + task.compute,
-                     task.transfer,
-                     task.compute,
-                     task.wait,
-                     task.epochs,
-                     task.loss,
-                     task.offers);
+      csv += string_printf("task,%d,%d,", round.round, task.shard) +
+             csv_field(plain_value(task.node)) +
+             string_printf(",%.6f,%.6f,%.6f,%.6f,,,%d,%.6f,%d\n",
+                           task.wait + task.transfer + task.compute,
+                           task.transfer,
+                           task.compute,
+                           task.wait,
+                           task.epochs,
+                           task.loss,
+                           task.offers);
     }
   }
   return csv;

@@ -1,4 +1,4 @@
-// What the user sees at the end of a job: the result on stdout, its timing on request.
+// The final result and timing report of a job.
 #pragma once
 
 #include <iosfwd>
@@ -15,40 +15,42 @@
 
 namespace gradmill::client {
 
-/// A job as followed so far: the newest status, with the reports of all its rounds.
+/// The client's view of a job: its latest status and the round reports received so far.
 struct FollowedJob {
   wire::JobStatus status;
   std::vector<wire::RoundReport> rounds;
-  bool is_cross_validated = false;  ///< Its error is that of each member on its fold.
-  // What only its submitter knows.
+  bool is_cross_validated = false;  ///< Whether the validation error is out-of-fold.
+  // The remaining fields are set only by the process that submitted the job.
   std::optional<table::Schema> table{};
-  std::string output{};                              ///< The file that has its model.
-  std::vector<nlohmann::ordered_json> candidates{};  ///< Of a search: see candidate_table.h.
+  std::string output{};                              ///< The path of the saved model, or empty.
+  std::vector<nlohmann::ordered_json> candidates{};  ///< Hyperparameter search candidates.
 
   [[nodiscard]] bool is_ensemble() const {
     return status.kind == "ensemble" || status.kind == "search";
   }
-  /// What its rounds are to people.
+  /// Returns the word for one unit of progress in messages: "fit", "member" or "round".
   [[nodiscard]] const char* step() const {
     return status.kind == "search" ? "fit" : is_ensemble() ? "member" : "round";
   }
 };
 
-/// The round whose weights and error are the job's result: the best one if the job keeps that,
-/// else the last one. Null before the first round has finished.
+/// Returns the round that produced the job's final model: the best round if the job tracks it,
+/// otherwise the last round. Returns null if no round has completed.
 [[nodiscard]] const wire::RoundReport* result_round(const FollowedJob& job);
 
-/// Null for a round that was not validated.
-[[nodiscard]] nlohmann::ordered_json error_in_json(const wire::RoundReport& round);
+/// Returns a round's validation error as JSON, or JSON null if the round was not validated.
+[[nodiscard]] nlohmann::ordered_json error_to_json(const wire::RoundReport& round);
 
-/// Writes the result of a job that has ended: the final error (and the best round, if the job keeps
-/// that, and what rounds went without, if they did) as text, or one JSON object.
+/// Prints the result of a finished job as text or as a JSON object. Text is printed only on
+/// success: the final validation error (with the best round and any skipped shards), or the summary
+/// of a prediction job.
 void write_result(std::ostream& to, const FollowedJob& job, Format format);
 
-/// Writes a line for each node: tasks done, refused, failed.
+/// Prints one line per node with the number of the job's tasks that it completed, refused or
+/// failed.
 void write_nodes(std::ostream& to, const FollowedJob& job);
 
-/// The timing of all rounds and tasks, and how often each was offered, as CSV.
+/// Returns the CSV for --timing: one row per round and per task, with times and attempt counts.
 [[nodiscard]] std::string timing_csv(const std::vector<wire::RoundReport>& rounds);
 
 }  // namespace gradmill::client

@@ -20,14 +20,14 @@ namespace {
 
 using nlohmann::ordered_json;
 
-constexpr std::size_t kShown = 5;  // Of a list of values or names.
+constexpr std::size_t kShown = 5;  // Longer lists of values or names are truncated.
 
 std::string type_name(table::ColumnType type) {
   return std::string(table::kColumnTypeNames[static_cast<std::size_t>(type)]);
 }
 
-/// elm: 17, ash: 12, oak, and 3 more
-std::string values_text(const std::vector<table::ValueRows>& values, std::uint64_t all) {
+/// Formats value counts, for example "elm: 17, ash: 12, oak, and 3 more".
+std::string values_text(const std::vector<table::ValueFrequency>& values, std::uint64_t all) {
   constexpr std::size_t kWidth = 20;
   std::string text;
   const std::size_t shown = std::min(values.size(), kShown);
@@ -49,15 +49,15 @@ std::string label_text(const table::Schema& schema) {
   names += targets > kShown ? ", and " + std::to_string(targets - kShown) + " more" : "";
   if (schema.task == table::Task::kRegression) {
     const table::ColumnSummary& first = schema.columns[schema.targets.front()];
-    return names + ": regression of " +
-           (targets == 1 ? "an amount," : std::to_string(targets) + " amounts, the first") +
-           " from " + first.least + " to " + first.largest;
+    return names + ": regression, " +
+           (targets == 1 ? "values" : std::to_string(targets) + " targets, the first") + " from " +
+           first.minimum + " to " + first.maximum;
   }
   return names + ": " + std::to_string(schema.classes.size()) +
          " classes: " + values_text(schema.classes, schema.classes.size());
 }
 
-void write_remarks(std::ostream& to, const table::Schema& schema) {
+void write_diagnostics(std::ostream& to, const table::Schema& schema) {
   for (const std::string& note : schema.notes) {
     to << plain_line(note) << '\n';
   }
@@ -71,7 +71,7 @@ void write_remarks(std::ostream& to, const table::Schema& schema) {
 
 void write_schema(std::ostream& to, const table::Schema& schema, Format format) {
   if (format == Format::kJson) {
-    write_json(to, schema_in_json(schema));
+    write_json(to, schema_to_json(schema));
     return;
   }
   write_properties(to, {{"rows", std::to_string(schema.rows)}, {"label", label_text(schema)}});
@@ -79,21 +79,21 @@ void write_schema(std::ostream& to, const table::Schema& schema, Format format) 
   Table columns = {{"COLUMN"},
                    {"TYPE"},
                    {"USED"},
-                   {"GAPS", Table::Align::kRight},
-                   {"VALUES", Table::Align::kRight},
-                   {"FROM .. TO, OR COMMONEST"}};
+                   {"MISSING", Table::Align::kRight},
+                   {"DISTINCT", Table::Align::kRight},
+                   {"RANGE OR MOST FREQUENT"}};
   for (const table::ColumnSummary& column : schema.columns) {
     columns.add({column.name,
                  type_name(column.type),
                  column.is_used ? "yes" : "no",
-                 std::to_string(column.gaps),
+                 std::to_string(column.missing),
                  std::to_string(column.values),
-                 column.least.empty() ? values_text(column.commonest, column.values)
-                                      : column.least + " .. " + column.largest});
+                 column.minimum.empty() ? values_text(column.most_frequent, column.values)
+                                        : column.minimum + " .. " + column.maximum});
   }
   columns.write(to);
   to << (schema.notes.empty() && schema.warnings.empty() ? "" : "\n");
-  write_remarks(to, schema);
+  write_diagnostics(to, schema);
 }
 
 void write_summary(std::ostream& to, const table::Schema& schema) {
@@ -103,18 +103,18 @@ void write_summary(std::ostream& to, const table::Schema& schema) {
       ++types[schema.columns[n].type];
     }
   }
-  to << schema.rows << " rows; columns to learn from";
+  to << schema.rows << " rows; feature columns";
   for (const auto& [type, columns] : types) {
     to << (type == types.begin()->first ? ": " : ", ") << columns << ' '
-       << (columns == 1                           ? type_name(type)
-           : type == table::ColumnType::kCategory ? "categories"
-                                                  : type_name(type) + 's');
+       << (type == table::ColumnType::kNumber     ? "numeric"
+           : type == table::ColumnType::kCategory ? "categorical"
+                                                  : type_name(type));
   }
-  to << "\nlearning column " << label_text(schema) << '\n';
-  write_remarks(to, schema);
+  to << "\nlabel column " << label_text(schema) << '\n';
+  write_diagnostics(to, schema);
 }
 
-ordered_json schema_in_json(const table::Schema& schema) {
+ordered_json schema_to_json(const table::Schema& schema) {
   return wire::to_json(wire::to_wire(schema));
 }
 

@@ -1,4 +1,4 @@
-// What a table holds.
+// Formatting the inferred schema of a table.
 #pragma once
 
 #include <iosfwd>
@@ -10,11 +10,13 @@
 
 namespace gradmill::client {
 
-/// What a training is about to do with the table, in a few lines, and all that looks wrong.
+/// Prints the short summary shown before training: row count, feature types, label and warnings.
 void write_summary(std::ostream& to, const table::Schema& schema);
 
+/// Prints the output of `describe`: each column's type and statistics, then notes and warnings.
 void write_schema(std::ostream& to, const table::Schema& schema, Format format);
 
-[[nodiscard]] nlohmann::ordered_json schema_in_json(const table::Schema& schema);
+/// Converts a table's schema to the JSON object that `describe --format json` prints.
+[[nodiscard]] nlohmann::ordered_json schema_to_json(const table::Schema& schema);
 
 }  // namespace gradmill::client

@@ -9,7 +9,7 @@
 #include <nlohmann/json.hpp>
 
 #include "base/plain_text.h"
-#include "client/report/figures.h"
+#include "client/report/formatting.h"
 #include "client/report/json_output.h"
 #include "client/report/table.h"
 #include "wire/description.h"
@@ -18,7 +18,7 @@
 namespace gradmill::client {
 namespace {
 
-/// A part of a query's time.
+/// One component of a query's latency.
 struct Part {
   std::string_view name;
   wire::DurationStatistics wire::QueryStatistics::*durations;
@@ -27,14 +27,14 @@ constexpr std::array<Part, 3> kParts = {{{"queue", &wire::QueryStatistics::queue
                                          {"compute", &wire::QueryStatistics::compute_seconds},
                                          {"total", &wire::QueryStatistics::total_seconds}}};
 
-constexpr std::array kFigures = {&wire::DurationStatistics::mean,
-                                 &wire::DurationStatistics::sd,
-                                 &wire::DurationStatistics::p50,
-                                 &wire::DurationStatistics::p90,
-                                 &wire::DurationStatistics::p95,
-                                 &wire::DurationStatistics::p99};
+constexpr std::array kStatistics = {&wire::DurationStatistics::mean,
+                                    &wire::DurationStatistics::sd,
+                                    &wire::DurationStatistics::p50,
+                                    &wire::DurationStatistics::p90,
+                                    &wire::DurationStatistics::p95,
+                                    &wire::DurationStatistics::p99};
 
-bool may_go_on(wire::JobState::type state) {
+bool is_active_state(wire::JobState::type state) {
   return state != wire::JobState::SUCCEEDED && state != wire::JobState::FAILED &&
          state != wire::JobState::CANCELLED;
 }
@@ -43,7 +43,7 @@ std::string count_text(std::int64_t count, const std::string& one, const std::st
   return std::to_string(count) + ' ' + (count == 1 ? one : many);
 }
 
-/// What the queries of something are called.
+/// The singular and plural name of what is counted, such as "task" and "tasks".
 struct Unit {
   std::string one;
   std::string many;
@@ -52,20 +52,20 @@ struct Unit {
 void write_text(std::ostream& to,
                 const wire::QueryStatistics& queries,
                 const Unit& unit,
-                bool goes_on) {
+                bool is_active) {
   const double all =
       queries.seconds > 0 ? static_cast<double>(queries.queries) / queries.seconds : 0;
   if (queries.queries == 0) {
-    to << (goes_on ? "none so far\n" : "none\n");
+    to << (is_active ? "none so far\n" : "none\n");
     return;
   }
   to << count_text(queries.queries, unit.one, unit.many) << ", "
      << count_text(queries.rows, "row", "rows") << " in " << duration_text(queries.seconds)
-     << printed("; %.1f %s a second over all", all, unit.many.c_str());
-  if (goes_on) {
-    to << printed(", %.1f over the last 10 s (%.1f rows)",
-                  queries.queries_per_second,
-                  queries.rows_per_second);
+     << string_printf("; %.1f %s per second overall", all, unit.many.c_str());
+  if (is_active) {
+    to << string_printf(", %.1f over the last 10 s (%.1f rows/s)",
+                        queries.queries_per_second,
+                        queries.rows_per_second);
   }
   to << '\n';
   Table table = {{"TIME"},
@@ -77,8 +77,8 @@ void write_text(std::ostream& to,
                  {"P99", Table::Align::kRight}};
   for (const Part& part : kParts) {
     std::vector<std::string> cells = {std::string(part.name)};
-    for (const auto figure : kFigures) {
-      cells.push_back(duration_text(queries.*part.durations.*figure));
+    for (const auto statistic : kStatistics) {
+      cells.push_back(duration_text(queries.*part.durations.*statistic));
     }
     table.add(std::move(cells));
   }
@@ -94,11 +94,11 @@ void write_statistics(std::ostream& to, const wire::JobStatisticsResponse& job, 
   }
   to << "job " << plain_line(job.job_id) << ", " << wire::word_of(job.state) << ": ";
   if (!job.__isset.tasks) {
-    to << "- (no statistics were kept of it)\n" << std::flush;
+    to << "- (no statistics were recorded)\n" << std::flush;
     return;
   }
   const Unit unit = job.kind == "prediction" ? Unit{"batch", "batches"} : Unit{"task", "tasks"};
-  write_text(to, job.tasks, unit, may_go_on(job.state));
+  write_text(to, job.tasks, unit, is_active_state(job.state));
   to << std::flush;
 }
 
@@ -108,7 +108,7 @@ void write_statistics(std::ostream& to, const wire::ModelStatisticsResponse& mod
     return;
   }
   const std::string name = model.model + '@' + std::to_string(model.version);
-  to << "model " << plain_line(name) << ", predictions at once: ";
+  to << "model " << plain_line(name) << ", online predictions: ";
   write_text(to, model.requests, {"request", "requests"}, true);
   to << "model " << plain_line(name) << ", prediction jobs: ";
   write_text(to, model.batches, {"batch", "batches"}, true);

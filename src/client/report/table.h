@@ -1,4 +1,4 @@
-// Aligned columns for people.
+// Plain-text tables and property lists.
 #pragma once
 
 #include <cstddef>
@@ -10,7 +10,7 @@
 
 namespace gradmill::client {
 
-/// A table with a header. Not thread-safe.
+/// A text table with a header row and aligned columns. Not thread-safe.
 class Table {
  public:
   enum class Align { kLeft, kRight };
@@ -21,9 +21,10 @@ class Table {
 
   Table(std::initializer_list<Column> columns) : columns_(columns) {}
 
-  /// One cell a column, as plain_line() has it; an empty one is shown as a dash.
+  /// Appends a row, which must have one cell per column. Control characters are escaped, and an
+  /// empty cell is shown as a dash.
   void add(std::vector<std::string> cells);
-  /// Two blanks between columns, none at the ends of lines.
+  /// Prints the table with two spaces between columns and no trailing whitespace.
   void write(std::ostream& to) const;
 
  private:
@@ -34,10 +35,11 @@ class Table {
   std::vector<std::vector<std::string>> rows_;
 };
 
-/// Names, each with its value.
+/// An ordered list of (name, value) pairs to display.
 using Properties = std::vector<std::pair<std::string, std::string>>;
 
-/// A line each, as plain_line() has it; an empty value is shown as a dash.
+/// Prints aligned `name: value` lines. Control characters are escaped, and an empty value is shown
+/// as a dash.
 void write_properties(std::ostream& to, const Properties& all);
 
 }  // namespace gradmill::client

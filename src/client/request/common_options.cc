@@ -16,7 +16,7 @@ namespace {
 constexpr const char* kVariable = "GRADMILL_COORDINATOR";
 constexpr std::array<std::string_view, 2> kFormats = {"text", "json"};
 
-/// A variable of the environment; empty if there is none.
+/// Returns the value of an environment variable, or "" if it is unset.
 std::string environment(const char* name) {
   // Read once, before any thread is started.
   const char* const value = std::getenv(name);  // NOLINT(concurrency-mt-unsafe)
@@ -29,14 +29,14 @@ void add_coordinator_option(program::CommandLine& line) {
   line.option("--coordinator",
               "HOST:PORT",
               environment(kVariable),
-              "the coordinator; GRADMILL_COORDINATOR if not given");
+              "address of the coordinator (environment: GRADMILL_COORDINATOR)");
 }
 
 void add_format_option(program::CommandLine& line) {
-  line.option("--format", "text|json", "text", "of the result").values(kFormats);
+  line.option("--format", "text|json", "text", "output format").values(kFormats);
 }
 
-Format format_in(const program::Arguments& arguments) {
+Format read_format(const program::Arguments& arguments) {
   return arguments.choice("--format", kFormats) == "json" ? Format::kJson : Format::kText;
 }
 
@@ -45,7 +45,7 @@ void add_common_options(program::CommandLine& line) {
   line.option("--reconnect-timeout",
               "TIME",
               "60s",
-              "how long to try again when the coordinator stops answering; 0s: not at all");
+              "how long to retry if the coordinator stops responding; 0s disables retries");
   program::add_tls_options(line,
                            {environment("GRADMILL_TLS_CERT"),
                             environment("GRADMILL_TLS_KEY"),
@@ -57,9 +57,9 @@ bool is_local(const program::Arguments& arguments) {
   return !arguments.given("--coordinator") && arguments.text("--coordinator").empty();
 }
 
-Address coordinator_of(const program::Arguments& arguments) {
+Address read_coordinator(const program::Arguments& arguments) {
   if (is_local(arguments)) {
-    throw invalid_input("--coordinator HOST:PORT is missing (or GRADMILL_COORDINATOR)");
+    throw invalid_input("--coordinator HOST:PORT is required (or set GRADMILL_COORDINATOR)");
   }
   if (!arguments.given("--coordinator") && !parse_address(arguments.text("--coordinator"))) {
     throw invalid_input(std::string(kVariable) + ": " +
@@ -69,7 +69,7 @@ Address coordinator_of(const program::Arguments& arguments) {
 }
 
 void read_common_options(const program::Arguments& arguments, CommonRequest& request) {
-  request.format = format_in(arguments);
+  request.format = read_format(arguments);
   request.reconnect_timeout = arguments.duration("--reconnect-timeout");
   request.tls = program::read_tls_options(arguments);
   request.coordinators = arguments.names(kCoordinatorsOption);
@@ -83,7 +83,7 @@ std::optional<program::Arguments> parse_local_or_common(program::CommandLine& li
   std::optional<program::Arguments> arguments = line.parse(words);
   if (arguments) {
     request.is_local = is_local(*arguments);
-    request.coordinator = request.is_local ? Address() : coordinator_of(*arguments);
+    request.coordinator = request.is_local ? Address() : read_coordinator(*arguments);
     read_common_options(*arguments, request);
   }
   return arguments;
@@ -94,45 +94,45 @@ std::optional<program::Arguments> parse_common(program::CommandLine& line,
                                                CommonRequest& request) {
   std::optional<program::Arguments> arguments = parse_local_or_common(line, words, request);
   if (arguments) {
-    request.coordinator = coordinator_of(*arguments);
+    request.coordinator = read_coordinator(*arguments);
   }
   return arguments;
 }
 
 void add_job_argument(program::CommandLine& line) {
   static constexpr std::array<std::string_view, 1> kNames = {kLatestJob};
-  line.positional(kJob, "id of the job, or latest").values(kNames);
+  line.positional(kJob, "job ID, or 'latest' for the most recent job").values(kNames);
 }
 
 void add_version_argument(program::CommandLine& line) {
-  line.positional(kModel, "NAME (its champion), NAME@VERSION or NAME@ALIAS");
+  line.positional(kModel, "model version: NAME (the champion), NAME@VERSION or NAME@ALIAS");
 }
 
-const std::string& version_in(const program::Arguments& arguments) {
+const std::string& read_model_reference(const program::Arguments& arguments) {
   static_cast<void>(parse_model_reference(arguments.text(kModel)));
   return arguments.text(kModel);
 }
 
 void add_job_options(program::CommandLine& line) {
-  line.option("--id", "ID", std::nullopt, "id of the job (default: a random one)")
-      .option("--priority", "N", "0", "-100 to 100: a higher one comes first at each free slot");
+  line.option("--id", "ID", std::nullopt, "job ID (default: random)")
+      .option("--priority", "N", "0", "job priority, -100 to 100; higher is scheduled first");
 }
 
-std::string job_id_of(const program::Arguments& arguments) {
+std::string read_job_id(const program::Arguments& arguments) {
   return arguments.given("--id") ? arguments.text("--id") : "job-" + random_id(8);
 }
 
-std::int32_t priority_of(const program::Arguments& arguments) {
+std::int32_t read_priority(const program::Arguments& arguments) {
   return static_cast<std::int32_t>(
       arguments.signed_integer("--priority", -kPriorityMax, kPriorityMax));
 }
 
-std::uint32_t job_weight_of(const program::Arguments& arguments) {
+std::uint32_t read_job_weight(const program::Arguments& arguments) {
   return static_cast<std::uint32_t>(arguments.integer("--weight", 1, kWeightMax));
 }
 
-void contradict(const std::string& one, const std::string& other) {
-  throw invalid_input(one + " does not go with " + other);
+void throw_conflict(const std::string& one, const std::string& other) {
+  throw invalid_input(one + " cannot be used with " + other);
 }
 
 }  // namespace gradmill::client

@@ -1,4 +1,5 @@
-// The options that all commands of the client have.
+// Options shared by the client's commands. Functions that read an option throw Error(kInvalidInput)
+// if its value is invalid.
 #pragma once
 
 #include <optional>
@@ -10,55 +11,57 @@
 
 namespace gradmill::client {
 
-// The arguments that name a node, a job and a model.
+// Names of the positional arguments for a node, a job and a model.
 inline constexpr const char* kNode = "<node>";
 inline constexpr const char* kJob = "<id>";
 inline constexpr const char* kModel = "<model>";
 inline constexpr const char* kModelOrFileHelp =
-    "a model file, also without its ending; NAME (its champion), NAME@VERSION or NAME@ALIAS";
+    "model file (extension optional), or registered NAME, NAME@VERSION or NAME@ALIAS";
 
-/// Adds --coordinator, with GRADMILL_COORDINATOR for a default.
+/// Adds --coordinator, which defaults to the environment variable GRADMILL_COORDINATOR.
 void add_coordinator_option(program::CommandLine& line);
-/// Adds --format, and reads it.
+/// Adds the --format option, which selects text or JSON output.
 void add_format_option(program::CommandLine& line);
-[[nodiscard]] Format format_in(const program::Arguments& arguments);
-/// Adds the others.
+[[nodiscard]] Format read_format(const program::Arguments& arguments);
+/// Adds --format, --reconnect-timeout and the TLS options.
 void add_common_options(program::CommandLine& line);
 
-/// The value of --coordinator. The functions that read throw Error(kInvalidInput).
-[[nodiscard]] Address coordinator_of(const program::Arguments& arguments);
-/// Reads all but the coordinator.
+/// Returns the address from --coordinator or GRADMILL_COORDINATOR. Throws if neither is set.
+[[nodiscard]] Address read_coordinator(const program::Arguments& arguments);
+/// Reads the options that add_common_options() adds into `request`.
 void read_common_options(const program::Arguments& arguments, CommonRequest& request);
 
-/// Adds all of them to a line, parses the words and reads them; nothing if help was asked for.
+/// Parses a command that requires a coordinator: adds --coordinator and the common options to
+/// `line`, parses `words`, and stores those options in `request`. Returns all parsed arguments, or
+/// std::nullopt after printing help or the version.
 [[nodiscard]] std::optional<program::Arguments> parse_common(program::CommandLine& line,
                                                              const std::vector<std::string>& words,
                                                              CommonRequest& request);
 
-/// Whether neither --coordinator nor the environment names one.
+/// Returns true if neither --coordinator nor GRADMILL_COORDINATOR is set.
 [[nodiscard]] bool is_local(const program::Arguments& arguments);
 
-/// As parse_common(), for what can be done without a coordinator.
+/// Like parse_common(), but the coordinator is optional. Without one, sets `request.is_local`.
 [[nodiscard]] std::optional<program::Arguments> parse_local_or_common(
     program::CommandLine& line, const std::vector<std::string>& words, CommonRequest& request);
 
-/// Adds <id>: a job, or `latest`.
+/// Adds the positional argument <id>, which is a job ID or `latest`.
 void add_job_argument(program::CommandLine& line);
-/// Adds <model>: a version of one, by any of its names.
+/// Adds the positional argument <model>, which is NAME, NAME@VERSION or NAME@ALIAS.
 void add_version_argument(program::CommandLine& line);
-/// The value of <model>, as it was given. Throws Error(kInvalidInput) if that names no version.
-[[nodiscard]] const std::string& version_in(const program::Arguments& arguments);
+/// Returns the <model> argument after checking that it is a well-formed model reference.
+[[nodiscard]] const std::string& read_model_reference(const program::Arguments& arguments);
 
-/// Adds the options that jobs of any kind have: --id and --priority.
+/// Adds --id and --priority, which apply to both training and prediction jobs.
 void add_job_options(program::CommandLine& line);
-/// Of --weight N, a job's share.
-inline constexpr const char* kJobWeightHelp = "1 to 1000: shares of the nodes' time go by it";
-/// A random id unless the user chose one.
-[[nodiscard]] std::string job_id_of(const program::Arguments& arguments);
-[[nodiscard]] std::int32_t priority_of(const program::Arguments& arguments);
-[[nodiscard]] std::uint32_t job_weight_of(const program::Arguments& arguments);
+/// The help text of `--weight N`, which sets a job's share of the cluster's compute time.
+inline constexpr const char* kJobWeightHelp = "fair-share weight of the job, 1 to 1000";
+/// Returns the value of --id, or a new random job ID if the option is absent.
+[[nodiscard]] std::string read_job_id(const program::Arguments& arguments);
+[[nodiscard]] std::int32_t read_priority(const program::Arguments& arguments);
+[[nodiscard]] std::uint32_t read_job_weight(const program::Arguments& arguments);
 
-/// Throws Error(kInvalidInput): these two options contradict each other.
-[[noreturn]] void contradict(const std::string& one, const std::string& other);
+/// Throws Error(kInvalidInput) stating that two options cannot be used together.
+[[noreturn]] void throw_conflict(const std::string& one, const std::string& other);
 
 }  // namespace gradmill::client

@@ -1,32 +1,32 @@
 #include "client/request/describe_request.h"
 
+#include "client/request/command.h"
 #include "client/request/common_options.h"
 #include "client/request/program_name.h"
 #include "client/request/schema_options.h"
-#include "client/request/verb.h"
 #include "program/arguments.h"
 
 namespace gradmill::client {
 
 std::optional<Request> parse_describe(const std::vector<std::string>& words) {
   program::CommandLine line(program_name() + " describe",
-                            "Says what a table holds, and what looks wrong about it.");
+                            "Summarise the columns of a table and report likely data problems.");
   line.positional("<file>", kTablesHelp);
   add_schema_options(line);
   line.option("--weight", "COLUMN", "", kRowWeightHelp);
 
-  line.epilogue("It needs no coordinator.\n");
+  line.epilogue("This command runs locally and does not need a coordinator.\n");
   DescribeRequest request;
   std::vector<std::string> rest = words;
-  request.tables = take_further_words(rest, 1);
+  request.tables = take_extra_positionals(rest, 1);
   const auto arguments = parse_local_or_common(line, rest, request);
   if (!arguments) {
     return std::nullopt;
   }
 
   request.tables.insert(request.tables.begin(), arguments->text("<file>"));
-  request.wishes = schema_wishes_in(*arguments);
-  request.wishes.weight = arguments->text("--weight");
+  request.columns = read_schema_options(*arguments);
+  request.columns.weight = arguments->text("--weight");
   return request;
 }
 

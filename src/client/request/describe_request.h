@@ -1,4 +1,4 @@
-// The command line of client describe.
+// Argument parsing for `gradmill describe`.
 #pragma once
 
 #include <optional>
@@ -9,7 +9,7 @@
 
 namespace gradmill::client {
 
-/// Reads the words without `describe`; as Verb::parse.
+/// Parses the arguments of `gradmill describe`. See Command::Parse for the result and errors.
 [[nodiscard]] std::optional<Request> parse_describe(const std::vector<std::string>& words);
 
 }  // namespace gradmill::client

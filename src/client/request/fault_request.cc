@@ -18,10 +18,10 @@ using Words = std::vector<std::string>;
 
 constexpr const char* kPreset = "<preset>";
 
-// Besides a node's address.
+// The values that <node> accepts besides an address.
 constexpr std::array<std::string_view, 2> kOtherTargets = {"all", "coordinator"};
 
-/// HOST:PORT, all or coordinator.
+/// Parses <node>, which is HOST:PORT, "all" or "coordinator".
 FaultTarget target_of(const Arguments& arguments) {
   const std::string& text = arguments.text(kNode);
   if (text == "all") {
@@ -33,11 +33,11 @@ FaultTarget target_of(const Arguments& arguments) {
   return {FaultScope::kNode, arguments.address(kNode, "HOST:PORT, all or coordinator")};
 }
 
-/// What the preset sets, by the word or the option.
+/// Returns the faults selected by <preset> or --preset, or no faults if neither is given.
 FaultSettings preset_of(const Arguments& arguments) {
   const bool by_word = arguments.given(kPreset);
   if (by_word && arguments.given("--preset")) {
-    contradict("--preset", "the preset '" + arguments.text(kPreset) + "'");
+    throw_conflict("--preset", "the preset '" + arguments.text(kPreset) + "'");
   }
   FaultSettings faults;
   if (by_word || arguments.given("--preset")) {
@@ -66,38 +66,37 @@ FaultSettings faults_of(const Arguments& arguments) {
   return faults;
 }
 
-/// Throws Error(kInvalidInput) for what the coordinator cannot do, naming the option.
+/// Rejects node-only faults when the target is the coordinator.
 void check_target(const Arguments& arguments, const FaultTarget& target) {
   for (const char* const name : {"--corrupt", "--slow"}) {
     if (target.scope == FaultScope::kCoordinator && arguments.given(name)) {
-      throw invalid_input(std::string(name) + " goes with nodes only, not with the coordinator");
+      throw invalid_input(std::string(name) + " applies only to nodes, not to the coordinator");
     }
   }
 }
 
 CommandLine set_line() {
   CommandLine line(program_name() + " fault set",
-                   "Makes a node break on purpose. What was set there before is replaced.");
-  line.positional(kNode, "HOST:PORT of the node, all (nodes), or coordinator")
+                   "Inject faults into a node or the coordinator, replacing earlier settings.");
+  line.positional(kNode, "HOST:PORT of a node, 'all' for all nodes, or 'coordinator'")
       .values(kOtherTargets)
-      .optional_positional(kPreset, "low, mid or high")
+      .optional_positional(kPreset, "same as --preset")
       .values(kFaultPresets)
       .option("--preset",
               "NAME",
               std::nullopt,
-              "drop requests, and replies: low 0.03, mid 0.3, high 0.9; other options win")
+              "request and reply drop rate: low (0.03), mid (0.3) or high (0.9)")
       .values(kFaultPresets)
-      .option("--drop-requests", "P", std::nullopt, "share of calls that are not executed")
-      .option("--drop-replies", "P", std::nullopt, "share of calls that are not answered")
-      .option("--delay-ms", "N", std::nullopt, "milliseconds before each call is executed")
-      .option("--corrupt", "P", std::nullopt, "nodes: share of results that are spoiled")
-      .option("--slow", "X", std::nullopt, "nodes: tasks take X times as long")
-      .option("--crash-after", "N", std::nullopt, "dies as the Nth task from now begins");
+      .option("--drop-requests", "P", std::nullopt, "probability of dropping a request")
+      .option("--drop-replies", "P", std::nullopt, "probability of dropping a reply")
+      .option("--delay-ms", "N", std::nullopt, "latency added to each call, in milliseconds")
+      .option("--corrupt", "P", std::nullopt, "probability of corrupting a result; nodes only")
+      .option("--slow", "X", std::nullopt, "slow tasks down by a factor of X; nodes only")
+      .option("--crash-after", "N", std::nullopt, "crash when the Nth task from now starts");
   line.epilogue(
-      "Calls are those about tasks, at the coordinator those of clients, whose number "
-      "--crash-after\n"
-      "counts there; heartbeats are spared. A process must have been started with\n"
-      "--enable-fault-injection, and forgets its faults when it ends.\n");
+      "Explicit options override the preset. On a node, faults affect task calls but not\n"
+      "heartbeats. On the coordinator, they affect client calls, and --crash-after counts those\n"
+      "calls. The target must run with --enable-fault-injection. A restart clears its faults.\n");
   return line;
 }
 
@@ -112,7 +111,7 @@ std::optional<Request> parse_fault_set(const Words& words) {
   request.faults = faults_of(*arguments);
   check_target(*arguments, request.target);
   if (request.faults == FaultSettings()) {
-    throw invalid_input("no fault is given; try " + program_name() + " fault set NODE mid, or " +
+    throw invalid_input("no fault specified; try " + program_name() + " fault set NODE mid, or " +
                         program_name() + " fault clear NODE");
   }
   return request;
@@ -120,8 +119,8 @@ std::optional<Request> parse_fault_set(const Words& words) {
 
 std::optional<Request> parse_clear(const Words& words) {
   ClearFaultsRequest request;
-  CommandLine line(program_name() + " fault clear", "Ends all faults.");
-  line.optional_positional(kNode, "HOST:PORT of a node, or coordinator; all nodes if not given")
+  CommandLine line(program_name() + " fault clear", "Stop injecting faults.");
+  line.optional_positional(kNode, "HOST:PORT of a node, or 'coordinator' (default: all nodes)")
       .values(kOtherTargets);
   const auto arguments = parse_common(line, words, request);
   if (!arguments) {
@@ -135,12 +134,12 @@ std::optional<Request> parse_clear(const Words& words) {
 
 }  // namespace
 
-std::span<const Verb> fault_verbs() {
-  static const std::array<Verb, 2> verbs = {{
-      {"set", "", "set NODE low|mid|high", "break a node on purpose", parse_fault_set},
-      {"clear", "", "clear [NODE]", "end all faults", parse_clear},
+std::span<const Command> fault_subcommands() {
+  static const std::array<Command, 2> commands = {{
+      {"set", "", "set NODE low|mid|high", "Inject faults for testing", parse_fault_set},
+      {"clear", "", "clear [NODE]", "Stop injecting faults", parse_clear},
   }};
-  return verbs;
+  return commands;
 }
 
 }  // namespace gradmill::client

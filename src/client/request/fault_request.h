@@ -1,13 +1,13 @@
-// Command lines about faults that processes inject on purpose.
+// Argument parsing for the fault injection commands.
 #pragma once
 
 #include <span>
 
-#include "client/request/verb.h"
+#include "client/request/command.h"
 
 namespace gradmill::client {
 
-/// Of `client fault`.
-[[nodiscard]] std::span<const Verb> fault_verbs();
+/// Returns the `gradmill fault` subcommands that set and clear injected faults.
+[[nodiscard]] std::span<const Command> fault_subcommands();
 
 }  // namespace gradmill::client

@@ -27,7 +27,7 @@ constexpr std::array<std::string_view, 2> kModes = {name_of(SchedulingMode::kGlo
 
 using Add = std::function<void(CommandLine&)>;
 
-/// As parse_common(), of a command about one job; `add` says what else there is.
+/// Parses a command that takes a job ID. `add` declares the command's additional options.
 template <class R>
 std::optional<Arguments> parse_job(CommandLine line,
                                    const Words& words,
@@ -47,10 +47,10 @@ std::optional<Arguments> parse_job(CommandLine line,
 std::optional<Request> parse_scheduling(const Words& words) {
   SchedulingRequest request;
   CommandLine line(program_name() + " job scheduling",
-                   "Shows how jobs share the nodes, or changes it.");
+                   "Show or change how nodes are shared between jobs.");
   line.optional_positional("<mode>",
-                           "global: all nodes, by fair shares of their slots; local: each job has "
-                           "nodes of its own, by what it costs")
+                           "global: jobs share all nodes fairly; local: each job gets dedicated "
+                           "nodes in proportion to its cost")
       .values(kModes);
   const auto arguments = parse_common(line, words, request);
   if (!arguments) {
@@ -68,7 +68,9 @@ std::optional<Request> parse_scheduling(const Words& words) {
 
 std::optional<Request> parse_follow(const Words& words) {
   FollowJobRequest request;
-  return parse_job({program_name() + " job follow", "Follows a job to its end."}, words, request)
+  return parse_job({program_name() + " job follow", "Show a job's progress until it finishes."},
+                   words,
+                   request)
              ? std::optional<Request>(request)
              : std::nullopt;
 }
@@ -76,11 +78,11 @@ std::optional<Request> parse_follow(const Words& words) {
 std::optional<Request> parse_logs(const Words& words) {
   JobLogsRequest request;
   const auto arguments = parse_job(
-      {program_name() + " job logs", "Shows what happened to a job."},
+      {program_name() + " job logs", "Show the event log of a job."},
       words,
       request,
       [](CommandLine& line) {
-        line.flag("--follow", "go on until the job has ended; JSON is then an object a line");
+        line.flag("--follow", "stream events until the job finishes; JSON is one object per line");
       });
   if (!arguments) {
     return std::nullopt;
@@ -96,11 +98,11 @@ std::optional<Request> parse_control(const Words& words) {
   const CommandLine line =
       kCommand == JobCommand::kCancel
           ? CommandLine(program_name() + " job cancel",
-                        "Cancels a job, and waits until all nodes know.")
+                        "Cancel a job and wait until all nodes have been notified.")
       : kCommand == JobCommand::kPause
           ? CommandLine(program_name() + " job pause",
-                        "Pauses a job, and waits until all nodes know.")
-          : CommandLine(program_name() + " job resume", "Lets a paused job go on.");
+                        "Pause a job and wait until all nodes have been notified.")
+          : CommandLine(program_name() + " job resume", "Resume a paused job.");
   return parse_job(line, words, request) ? std::optional<Request>(request) : std::nullopt;
 }
 
@@ -108,15 +110,15 @@ std::optional<Request> parse_output(const Words& words) {
   JobOutputRequest request;
   const auto arguments = parse_job(
       {program_name() + " job output",
-       "Writes the model of a job that has ended, or a job's predictions."},
+       "Download the model of a finished training job, or the results of a prediction job."},
       words,
       request,
       [](CommandLine& line) {
         line.option("--output",
                     "FILE",
                     "",
-                    "where to: a model as .safetensors, .npz or .onnx; predictions as text or "
-                    "JSON, else on stdout, also while the job runs");
+                    "output file: .safetensors, .npz or .onnx for a model; predictions default "
+                    "to stdout and are available while the job runs");
       });
   if (!arguments) {
     return std::nullopt;
@@ -128,17 +130,17 @@ std::optional<Request> parse_output(const Words& words) {
 std::optional<Request> parse_job_set(const Words& words) {
   SetJobRequest request;
   const auto arguments = parse_job(
-      {program_name() + " job set", "Changes a prediction job while it runs."},
+      {program_name() + " job set", "Change the batch size of a running prediction job."},
       words,
       request,
       [](CommandLine& line) {
-        line.option("--batch-size", "N", std::nullopt, "rows of a task, for those still to come");
+        line.option("--batch-size", "N", std::nullopt, "rows per task for the remaining rows");
       });
   if (!arguments) {
     return std::nullopt;
   }
   if (!arguments->given("--batch-size")) {
-    throw invalid_input("--batch-size is missing; see " + program_name() + " job set --help");
+    throw invalid_input("--batch-size is required; see " + program_name() + " job set --help");
   }
   request.batch_rows =
       static_cast<std::uint32_t>(arguments->integer("--batch-size", 1, kBatchRowsMax));
@@ -147,10 +149,9 @@ std::optional<Request> parse_job_set(const Words& words) {
 
 std::optional<Request> parse_job_delete(const Words& words) {
   DeleteJobRequest request;
-  return parse_job(
-             {program_name() + " job delete", "Deletes a job that has ended, with its weights."},
-             words,
-             request)
+  return parse_job({program_name() + " job delete", "Delete a finished job and its weights."},
+                   words,
+                   request)
              ? std::optional<Request>(request)
              : std::nullopt;
 }
@@ -159,18 +160,17 @@ std::optional<Request> parse_job_delete(const Words& words) {
 
 std::optional<Request> parse_collect_garbage(const Words& words) {
   CollectGarbageRequest request;
-  CommandLine line(program_name() + " gc",
-                   "Deletes old jobs that have ended, and files that no job needs.");
-  line.flag("--dry-run", "only tell what would be deleted")
+  CommandLine line(program_name() + " gc", "Delete old finished jobs and unreferenced files.");
+  line.flag("--dry-run", "show what would be deleted without deleting it")
       .option("--keep-jobs",
               "N",
               std::nullopt,
-              "keep N ended jobs: those whose results nobody has, then the newest")
-      .option("--keep-for", "TIME", std::nullopt, "keep jobs that ended since")
+              "keep N finished jobs, preferring unfetched results, then recent jobs")
+      .option("--keep-for", "TIME", std::nullopt, "keep jobs that finished within this time")
       .epilogue(
-          "Without --keep-jobs and --keep-for, the coordinator's own rule holds; else these "
-          "alone.\nIf unfetched results take all N places, N / 10 other jobs stay too. So does a "
-          "job that\nmay have the last copy of a lost model.\n");
+          "--keep-jobs and --keep-for replace the coordinator's retention policy for this run.\n"
+          "If all N kept jobs have unfetched results, N / 10 other jobs are kept as well.\n"
+          "A job that may hold the last copy of a lost model is always kept.\n");
   const auto arguments = parse_common(line, words, request);
   if (!arguments) {
     return std::nullopt;
@@ -189,33 +189,25 @@ std::optional<Request> parse_collect_garbage(const Words& words) {
   return request;
 }
 
-std::span<const Verb> job_verbs() {
-  static const std::array<Verb, 11> verbs = {{
-      {"submit",
-       "",
-       "submit train|predict",
-       "train, or predict a file; see its --help",
-       parse_submit},
-      {"follow", "", "follow ID", "follow a job to its end", parse_follow},
-      {"logs", "", "logs ID", "what happened to a job", parse_logs},
-      {"cancel", "", "cancel ID", "end a job", parse_control<JobCommand::kCancel>},
-      {"pause", "", "pause ID", "hold a job", parse_control<JobCommand::kPause>},
-      {"resume", "", "resume ID", "let a paused job go on", parse_control<JobCommand::kResume>},
-      {"set", "", "set ID --batch-size N", "rows of a task of a prediction job", parse_job_set},
-      {"scheduling", "", "scheduling [MODE]", "share nodes: global or local", parse_scheduling},
+std::span<const Command> job_subcommands() {
+  static const std::array<Command, 11> commands = {{
+      {"submit", "", "submit train|predict", "Submit a training or prediction job", parse_submit},
+      {"follow", "", "follow ID", "Show progress until a job finishes", parse_follow},
+      {"logs", "", "logs ID", "Show a job's event log", parse_logs},
+      {"cancel", "", "cancel ID", "Cancel a job", parse_control<JobCommand::kCancel>},
+      {"pause", "", "pause ID", "Pause a job", parse_control<JobCommand::kPause>},
+      {"resume", "", "resume ID", "Resume a paused job", parse_control<JobCommand::kResume>},
+      {"set", "", "set ID --batch-size N", "Change a prediction job's batch size", parse_job_set},
+      {"scheduling", "", "scheduling [MODE]", "Show or set the scheduling mode", parse_scheduling},
       {"output",
        "",
        "output ID [--output FILE]",
-       "the model or the predictions of a job",
+       "Download a job's model or predictions",
        parse_output},
-      {"delete", "rm", "delete ID", "delete an ended job", parse_job_delete},
-      {"gc",
-       "",
-       "gc",
-       "delete old ended jobs; the word job may be left out",
-       parse_collect_garbage},
+      {"delete", "rm", "delete ID", "Delete a finished job", parse_job_delete},
+      {"gc", "", "gc", "Delete old finished jobs", parse_collect_garbage},
   }};
-  return verbs;
+  return commands;
 }
 
 }  // namespace gradmill::client

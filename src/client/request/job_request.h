@@ -1,4 +1,4 @@
-// Command lines about jobs.
+// Argument parsing for `gradmill job` and `gradmill gc`.
 #pragma once
 
 #include <optional>
@@ -6,14 +6,14 @@
 #include <string>
 #include <vector>
 
-#include "client/request/verb.h"
+#include "client/request/command.h"
 
 namespace gradmill::client {
 
-/// Of `client job`.
-[[nodiscard]] std::span<const Verb> job_verbs();
+/// Returns the `gradmill job` subcommands, except for the read-only `list`, `show` and `stats`.
+[[nodiscard]] std::span<const Command> job_subcommands();
 
-/// `client gc`. As Verb::parse.
+/// Parses the arguments of `gradmill gc`. See Command::Parse for the result and errors.
 [[nodiscard]] std::optional<Request> parse_collect_garbage(const std::vector<std::string>& words);
 
 }  // namespace gradmill::client

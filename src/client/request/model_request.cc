@@ -17,32 +17,33 @@ using program::Arguments;
 using program::CommandLine;
 using Words = std::vector<std::string>;
 
-std::string name_in(const Arguments& arguments, const char* option) {
+std::string read_model_name(const Arguments& arguments, const char* option) {
   check_model_name(arguments.text(option));
   return arguments.text(option);
 }
 
-void require(const Arguments& arguments, const std::string& option, const std::string& verb) {
+void require(const Arguments& arguments, const std::string& option, const std::string& command) {
   if (!arguments.given(option)) {
-    throw invalid_input(option + " is missing; see " + program_name() + " model " + verb +
+    throw invalid_input(option + " is required; see " + program_name() + " model " + command +
                         " --help");
   }
 }
 
 void add_alias_option(CommandLine& line) {
-  line.option("--alias", "ALIAS", std::string(kChampion), "the alias that is meant");
+  line.option("--alias", "ALIAS", std::string(kChampion), "alias to update");
 }
 
-std::string alias_in(const Arguments& arguments) {
+std::string read_alias(const Arguments& arguments) {
   check_model_alias(arguments.text("--alias"));
   return arguments.text("--alias");
 }
 
 std::optional<Request> parse_export(const Words& words) {
   ExportModelRequest request;
-  CommandLine line(program_name() + " model export", "Writes a model in the format that you need.");
+  CommandLine line(program_name() + " model export",
+                   "Export a model as safetensors, NumPy or ONNX.");
   line.positional(kModel, kModelOrFileHelp);
-  line.option("--output", "FILE", std::nullopt, "where to: .safetensors, .npz or .onnx");
+  line.option("--output", "FILE", std::nullopt, "output file: .safetensors, .npz or .onnx");
   const auto arguments = parse_local_or_common(line, words, request);
   if (!arguments) {
     return std::nullopt;
@@ -55,10 +56,10 @@ std::optional<Request> parse_export(const Words& words) {
 
 std::optional<Request> parse_import(const Words& words) {
   ImportModelRequest request;
-  CommandLine line(program_name() + " model import", "Registers a model file as a version.");
-  line.positional("<file>", "the model, as .safetensors or .npz")
-      .option("--model", "NAME", std::nullopt, "the model that it becomes a version of")
-      .option("--activation", "NAME", std::nullopt, "of a file that does not say it")
+  CommandLine line(program_name() + " model import", "Register a model file as a new version.");
+  line.positional("<file>", "model file: .safetensors or .npz")
+      .option("--model", "NAME", std::nullopt, "name to register the model under")
+      .option("--activation", "NAME", std::nullopt, "activation function, if the file has none")
       .values(ml::kActivationNames);
   const auto arguments = parse_common(line, words, request);
   if (!arguments) {
@@ -66,7 +67,7 @@ std::optional<Request> parse_import(const Words& words) {
   }
   require(*arguments, "--model", "import");
   request.file = arguments->text("<file>");
-  request.model = name_in(*arguments, "--model");
+  request.model = read_model_name(*arguments, "--model");
   if (arguments->given("--activation")) {
     const std::string& name = arguments->choice("--activation", ml::kActivationNames);
     request.activation = static_cast<ml::Activation>(
@@ -79,25 +80,27 @@ std::optional<Request> parse_import(const Words& words) {
 std::optional<Request> parse_promote(const Words& words) {
   PromoteModelRequest request;
   CommandLine line(program_name() + " model promote",
-                   "Points an alias at a version, if that is better on the same rows than the "
-                   "version it stands for now; if that has another metric, also no worse by this.");
-  line.positional(kModel, "NAME@VERSION or NAME@ALIAS")
+                   "Point an alias at a version if it scores better than the current version.");
+  line.epilogue(
+      "Both versions are evaluated on the same rows. If they were trained for different metrics,\n"
+      "the new version must also be no worse on the current version's metric.\n");
+  line.positional(kModel, "version to promote: NAME@VERSION or NAME@ALIAS")
       .option("--validation",
               "FILE",
               "",
-              "measure both on this table (default: the validation rows of the version)")
-      .flag("--force", "even if it is not better");
+              "table to evaluate both versions on (default: the new version's validation set)")
+      .flag("--force", "promote the version even if it is not better");
   add_alias_option(line);
   const auto arguments = parse_common(line, words, request);
   if (!arguments) {
     return std::nullopt;
   }
-  request.model = version_in(*arguments);
+  request.model = read_model_reference(*arguments);
   if (request.model.find('@') == std::string::npos) {
     throw invalid_input(quoted_name(request.model) +
-                        " does not say which version to promote; use NAME@VERSION");
+                        " does not specify which version to promote; use NAME@VERSION");
   }
-  request.alias = alias_in(*arguments);
+  request.alias = read_alias(*arguments);
   request.force = arguments->flag("--force");
   request.validation = arguments->text("--validation");
   return request;
@@ -106,24 +109,24 @@ std::optional<Request> parse_promote(const Words& words) {
 std::optional<Request> parse_rollback(const Words& words) {
   RollBackModelRequest request;
   CommandLine line(program_name() + " model rollback",
-                   "Points an alias at the version that it stood for before.");
-  line.positional(kModel, "NAME");
+                   "Point an alias back at its previous version.");
+  line.positional(kModel, "name of the model");
   add_alias_option(line);
   const auto arguments = parse_common(line, words, request);
   if (!arguments) {
     return std::nullopt;
   }
-  request.model = name_in(*arguments, kModel);
-  request.alias = alias_in(*arguments);
+  request.model = read_model_name(*arguments, kModel);
+  request.alias = read_alias(*arguments);
   return request;
 }
 
 std::optional<Request> parse_model_delete(const Words& words) {
   DeleteModelRequest request;
   CommandLine line(program_name() + " model delete",
-                   "Deletes a version, or a model with all of them.");
-  line.positional(kModel, "NAME@VERSION, or NAME with --yes")
-      .flag("--yes", "all versions of the model are meant");
+                   "Delete a model version, or a model with all its versions.");
+  line.positional(kModel, "NAME@VERSION, or NAME to delete all versions")
+      .flag("--yes", "confirm deleting all versions");
   const auto arguments = parse_common(line, words, request);
   if (!arguments) {
     return std::nullopt;
@@ -136,7 +139,7 @@ std::optional<Request> parse_model_delete(const Words& words) {
   }
   if (is_whole && !arguments->flag("--yes")) {
     throw invalid_input(quoted_name(text) +
-                        " means the model with all of its versions; add --yes, or delete "
+                        " refers to all versions of the model; add --yes, or delete "
                         "NAME@VERSION");
   }
   request.model = reference.model;
@@ -146,19 +149,19 @@ std::optional<Request> parse_model_delete(const Words& words) {
 
 }  // namespace
 
-std::span<const Verb> model_verbs() {
-  static const std::array<Verb, 5> verbs = {{
-      {"export", "", "export NAME[@V] --output FILE", "write the model file", parse_export},
-      {"import", "", "import FILE --model NAME", "register a model file", parse_import},
-      {"promote", "", "promote NAME@V", "make a better version the champion", parse_promote},
-      {"rollback", "", "rollback NAME", "back to the champion before", parse_rollback},
+std::span<const Command> model_subcommands() {
+  static const std::array<Command, 5> commands = {{
+      {"export", "", "export NAME[@V] --output FILE", "Export a model to a file", parse_export},
+      {"import", "", "import FILE --model NAME", "Register a model file", parse_import},
+      {"promote", "", "promote NAME@V", "Make a better version the champion", parse_promote},
+      {"rollback", "", "rollback NAME", "Restore the previous champion", parse_rollback},
       {"delete",
        "rm",
        "delete NAME@V | NAME --yes",
-       "delete a version, or a model",
+       "Delete a version or a model",
        parse_model_delete},
   }};
-  return verbs;
+  return commands;
 }
 
 }  // namespace gradmill::client

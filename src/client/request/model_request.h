@@ -1,13 +1,13 @@
-// Command lines about models.
+// Argument parsing for `gradmill model`.
 #pragma once
 
 #include <span>
 
-#include "client/request/verb.h"
+#include "client/request/command.h"
 
 namespace gradmill::client {
 
-/// Of `client model`.
-[[nodiscard]] std::span<const Verb> model_verbs();
+/// Returns the `gradmill model` subcommands that export models or modify the model registry.
+[[nodiscard]] std::span<const Command> model_subcommands();
 
 }  // namespace gradmill::client

@@ -25,24 +25,23 @@ std::optional<Request> parse_one(CommandLine line, const Words& words) {
 }
 
 std::optional<Request> parse_join(const Words& words) {
-  return parse_one<JoinNodeRequest>({program_name() + " node join", "Adds a node that is running."},
-                                    words);
+  return parse_one<JoinNodeRequest>(
+      {program_name() + " node join", "Add a running compute node to the cluster."}, words);
 }
 
 std::optional<Request> parse_leave(const Words& words) {
   return parse_one<LeaveNodeRequest>(
-      {program_name() + " node leave", "Takes a node out, and waits until it has no tasks."},
-      words);
+      {program_name() + " node leave", "Drain a node and remove it from the cluster."}, words);
 }
 
 }  // namespace
 
-std::span<const Verb> node_verbs() {
-  static const std::array<Verb, 2> verbs = {{
-      {"join", "", "join HOST:PORT", "add a node", parse_join},
-      {"leave", "", "leave HOST:PORT", "take a node out once it has no tasks", parse_leave},
+std::span<const Command> node_subcommands() {
+  static const std::array<Command, 2> commands = {{
+      {"join", "", "join HOST:PORT", "Add a node", parse_join},
+      {"leave", "", "leave HOST:PORT", "Drain and remove a node", parse_leave},
   }};
-  return verbs;
+  return commands;
 }
 
 }  // namespace gradmill::client

@@ -1,13 +1,13 @@
-// Command lines about nodes.
+// Argument parsing for `gradmill node`.
 #pragma once
 
 #include <span>
 
-#include "client/request/verb.h"
+#include "client/request/command.h"
 
 namespace gradmill::client {
 
-/// Of `client node`.
-[[nodiscard]] std::span<const Verb> node_verbs();
+/// Returns the `gradmill node` subcommands that add and remove compute nodes.
+[[nodiscard]] std::span<const Command> node_subcommands();
 
 }  // namespace gradmill::client

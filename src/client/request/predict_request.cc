@@ -4,15 +4,15 @@
 
 #include "base/error.h"
 #include "base/number.h"
+#include "client/request/command.h"
 #include "client/request/common_options.h"
 #include "client/request/program_name.h"
 #include "client/request/schema_options.h"
-#include "client/request/verb.h"
 
 namespace gradmill::client {
 namespace {
 
-Threshold threshold_of(const std::string& text) {
+Threshold parse_threshold(const std::string& text) {
   const std::size_t equals = text.rfind('=');
   const std::optional<double> least = parse_real<double>(text.substr(equals + 1));
   if (!least || !(*least >= 0 && *least <= 1)) {
@@ -27,25 +27,29 @@ Threshold threshold_of(const std::string& text) {
 std::optional<Request> parse_predict(const std::vector<std::string>& words) {
   PredictRequest request;
   program::CommandLine line(program_name() + " predict",
-                            "Says the class or the amounts of each row.");
+                            "Predict the class or the target values of each row.");
   line.positional(kModel, kModelOrFileHelp)
       .optional_positional("<file>", kTablesHelp)
-      .option("--row", "LIST", std::nullopt, "the values of one row, with commas between")
-      .option("--file", "FILE", std::nullopt, "as <file>; without any rows come from stdin")
-      .option(
-          "--output", "FILE", "", "write the answers as CSV, with the probability of each class")
+      .option("--row", "LIST", std::nullopt, "predict one row of comma-separated values")
+      .option("--file", "FILE", std::nullopt, "same as <file> (default: stdin)")
+      .option("--output", "FILE", "", "write the predictions and class probabilities as CSV")
       .option("--threshold",
               "P",
               std::nullopt,
-              "say the second of two classes from this probability on; or LABEL=P")
-      .flag("--labelled", "the rows have their label: says how good the answers are");
+              "decision threshold for the second of two classes, or LABEL=P for a named class")
+      .flag("--labelled", "the input includes the label column; also report metrics");
   line.epilogue(
-      "Columns are found by their names, in any order; in tables without names by their place.\n"
-      "Text: class, label and probability of each row, a line each. JSON: one object with model,\n"
-      "version, predictions and metrics. A model file needs no coordinator; a registered model\n"
-      "takes the role viewer or operator.\n");
+      "Columns are matched by name, or by position if the table has no header. Text output has "
+      "one\n"
+      "line per row. JSON output is one object with model, version, predictions and metrics.\n"
+      "A model file is run locally. A registered model requires a coordinator and, if access\n"
+      "control is enabled, at least the viewer role.\n"
+      "\n"
+      "Examples:\n"
+      "  gradmill predict houses.safetensors new.csv --output prices.csv\n"
+      "  gradmill predict iris.safetensors --row 5.1,3.5,1.4,0.2\n");
   std::vector<std::string> rest = words;
-  const std::vector<std::string> further = take_further_words(rest, 2);
+  const std::vector<std::string> extra_files = take_extra_positionals(rest, 2);
   const auto arguments = parse_local_or_common(line, rest, request);
   if (!arguments) {
     return std::nullopt;
@@ -53,19 +57,19 @@ std::optional<Request> parse_predict(const std::vector<std::string>& words) {
   request.model = arguments->text(kModel);
   const char* const file = arguments->given("<file>") ? "<file>" : "--file";
   if (arguments->given("<file>") && arguments->given("--file")) {
-    contradict("<file>", "--file");
+    throw_conflict("<file>", "--file");
   }
   if (arguments->given("--row")) {
     request.row = arguments->text("--row");
     if (arguments->given(file)) {
-      contradict("--row", file);
+      throw_conflict("--row", file);
     }
   } else if (arguments->given(file)) {
-    request.tables = further;
+    request.tables = extra_files;
     request.tables.insert(request.tables.begin(), arguments->text(file));
   }
   if (arguments->given("--threshold")) {
-    request.threshold = threshold_of(arguments->text("--threshold"));
+    request.threshold = parse_threshold(arguments->text("--threshold"));
   }
   request.output = arguments->text("--output");
   request.labelled = arguments->flag("--labelled");

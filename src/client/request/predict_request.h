@@ -1,4 +1,4 @@
-// The command line of client predict.
+// Argument parsing for `gradmill predict`.
 #pragma once
 
 #include <optional>
@@ -9,7 +9,7 @@
 
 namespace gradmill::client {
 
-/// Reads the words without `predict`; as Verb::parse.
+/// Parses the arguments of `gradmill predict`. See Command::Parse for the result and errors.
 [[nodiscard]] std::optional<Request> parse_predict(const std::vector<std::string>& words);
 
 }  // namespace gradmill::client

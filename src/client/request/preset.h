@@ -1,4 +1,5 @@
-// What a preset fills in for a job of rounds. Without rounds it is an effort of engine/recipe.h.
+// Presets for round-based training. For other jobs, --preset selects a variant of the default
+// recipe in engine/recipe.h.
 #pragma once
 
 #include <cstdint>
@@ -11,19 +12,19 @@
 
 namespace gradmill::client {
 
-/// A whole recipe, chosen on training shards held out in turn; it suits any data set of about the
-/// size of the letters. What the user says wins over each field.
+/// A complete set of hyperparameters for round-based training. Explicit options override each
+/// field. The values were cross-validated on data/letters and suit data sets of a similar size.
 struct Preset {
   std::string_view name;
   std::uint32_t rounds = 0;
   std::vector<std::uint32_t> hidden;
   bool standardize = false;
-  ml::TrainingRule rule;  ///< All but what needs the data. Its optimiser is never kGd.
+  ml::TrainingRule rule;  ///< Data-independent settings; always uses a mini-batch optimiser.
   ml::ServerRule server;
-  std::uint32_t validate_every = 1;  ///< Rounds.
+  std::uint32_t validate_every = 1;  ///< The validation interval, in rounds.
 };
 
-/// The presets, all with different names.
+/// Returns all presets. Their names are unique, and the first preset is the default.
 [[nodiscard]] std::span<const Preset> presets();
 
 }  // namespace gradmill::client

@@ -1,12 +1,11 @@
-// What this program is called: client where it is built, gradmill for people.
+// The user-facing name of the client.
 #pragma once
 
 #include <string>
 
 namespace gradmill::client {
 
-/// For messages and help. It is set once, before any thread starts.
+/// Returns the program name for help texts and messages: "gradmill", even when run as `client`.
 [[nodiscard]] const std::string& program_name();
-void set_program_name(const std::string& name);
 
 }  // namespace gradmill::client

@@ -1,4 +1,4 @@
-// What the user asks of the client.
+// Parsed client commands. Each command has a request type that holds its validated arguments.
 #pragma once
 
 #include <chrono>
@@ -12,7 +12,7 @@
 
 #include "base/address.h"
 #include "base/tls_files.h"
-#include "engine/wishes.h"
+#include "engine/training_options.h"
 #include "ml/training_rule.h"
 #include "protocol/fault_settings.h"
 #include "protocol/job_priority.h"
@@ -27,62 +27,63 @@ struct Console;
 
 enum class Format { kText, kJson };
 
-/// What every request says.
+/// The connection and output options shared by all commands.
 struct CommonRequest {
   Address coordinator;
-  bool is_local = false;                  ///< No coordinator is named: all is done in this process.
-  std::optional<TlsFiles> tls;            ///< Absent: the coordinator is called without TLS.
-  std::vector<std::string> coordinators;  ///< Names that their certificates may have.
+  bool is_local = false;                  ///< True if the command runs without a coordinator.
+  std::optional<TlsFiles> tls;            ///< The TLS credentials; unset disables TLS.
+  std::vector<std::string> coordinators;  ///< Certificate names accepted as coordinators.
   Format format = Format::kText;
-  /// How long to go on trying when a coordinator that was reached once does not answer; 0: not.
+  /// How long to retry after losing an established connection to the coordinator; 0 disables
+  /// retries.
   std::chrono::milliseconds reconnect_timeout{60'000};
 };
 
-/// Train on tables, follow the job to its end, show the result.
-struct TrainRequest : CommonRequest, engine::TrainingWishes {
-  std::vector<std::string> tables;  ///< Files, folders, or "-" for standard input; at least one.
-  std::string validation;  ///< A file or folder; empty: that of the folder, or rows are held out.
-  std::string job;         ///< The id; random unless the user chose one.
-  std::string timing;      ///< Where the timing goes; empty: nowhere.
-  std::string output;      ///< Where the model goes; empty: nowhere.
-  /// The output may have any ending, and replaces nothing but a model of ours.
+/// The arguments of `gradmill train`, `gradmill job submit train` and the positional form.
+struct TrainRequest : CommonRequest, engine::TrainingOptions {
+  std::vector<std::string> tables;  ///< One or more files or directories; "-" is stdin.
+  std::string validation;  ///< The path of the validation set; chosen automatically if empty.
+  std::string job;         ///< The job ID, which is random by default.
+  std::string timing;      ///< The path of the timing CSV file; empty writes no file.
+  std::string output;      ///< The path of the model file; empty writes no file.
+  /// If true, `output` may have any extension but may overwrite only a gradmill model file.
   bool output_is_guarded = false;
-  bool output_is_default = false;  ///< Nobody has named it, so another training may take it too.
-  std::string model;     ///< What the result is registered as; empty: as the table is called.
-  JobPriority priority;  ///< Beside other jobs.
-  bool wait = true;      ///< Follow the job to its end.
-  int threads = 0;       ///< In this process; 0: as many as processors.
-  std::chrono::milliseconds time{0};  ///< For a search on all processors or nodes; 0: not given.
+  bool output_is_default = false;  ///< True if `output` was derived, not set with --output.
+  std::string model;               ///< The name in the model registry; empty uses the table's name.
+  JobPriority priority;            ///< The scheduling priority and fair-share weight.
+  bool wait = true;                ///< Whether to wait until the job finishes.
+  int threads = 0;                 ///< The number of threads for local training; 0 uses all cores.
+  std::chrono::milliseconds time{0};  ///< The hyperparameter search's time budget; 0 if unset.
 };
 
-/// Predict the rows of a file by a model, follow the job to its end.
+/// The arguments of `gradmill job submit predict`, which runs batch prediction on the cluster.
 struct PredictFileRequest : CommonRequest {
-  std::string model;  ///< NAME, NAME@VERSION or NAME@ALIAS.
+  std::string model;  ///< The registered model: NAME, NAME@VERSION or NAME@ALIAS.
   std::string file;
-  bool labelled = false;                    ///< The last column is a label.
-  std::optional<std::uint32_t> batch_rows;  ///< Absent: as many as suit.
-  std::string job;                          ///< The id; random unless the user chose one.
-  std::string output;                       ///< Where the predictions go; empty: nowhere.
-  JobPriority priority;                     ///< Beside other jobs.
-  bool wait = true;                         ///< Follow the job to its end.
+  bool labelled = false;                    ///< True if the input includes the label column.
+  std::optional<std::uint32_t> batch_rows;  ///< Rows per task; chosen automatically if unset.
+  std::string job;                          ///< The job ID, which is random by default.
+  std::string output;                       ///< The predictions file; empty writes no file.
+  JobPriority priority;                     ///< The scheduling priority and fair-share weight.
+  bool wait = true;                         ///< Whether to wait until the job finishes.
 };
 
-/// What stands for the newest job wherever the id of one does.
+/// The keyword for the most recent job. Every command that takes an existing job's ID accepts it.
 inline constexpr std::string_view kLatestJob = "latest";
 
-/// In all requests below, a job is named by its id, or `latest`.
+/// The arguments of `gradmill job follow`, which shows a job's progress until it finishes.
 struct FollowJobRequest : CommonRequest {
   std::string job;
 };
 
-/// How jobs share the nodes.
+/// The arguments of `gradmill job scheduling`, which shows or sets how jobs share the nodes.
 struct SchedulingRequest : CommonRequest {
-  std::optional<SchedulingMode> mode;  ///< Absent: it is only shown.
+  std::optional<SchedulingMode> mode;  ///< The new mode; if unset, the current mode is shown.
 };
 
 struct JobLogsRequest : CommonRequest {
   std::string job;
-  bool follow = false;  ///< Go on until the job has ended.
+  bool follow = false;  ///< Whether to stream new events until the job finishes.
 };
 
 struct ControlJobRequest : CommonRequest {
@@ -90,13 +91,13 @@ struct ControlJobRequest : CommonRequest {
   JobCommand command = JobCommand::kCancel;
 };
 
-/// Write the model of a job that has ended, or the predictions of one.
+/// The arguments of `gradmill job output`, which downloads a job's model or predictions.
 struct JobOutputRequest : CommonRequest {
   std::string job;
-  std::string output;  ///< Empty: stdout, which is for predictions.
+  std::string output;  ///< The output path. If empty, predictions are written to stdout.
 };
 
-/// Change a prediction job while it runs.
+/// The arguments of `gradmill job set`, which changes the batch size of a running prediction job.
 struct SetJobRequest : CommonRequest {
   std::string job;
   std::uint32_t batch_rows = 0;
@@ -108,10 +109,10 @@ struct DeleteJobRequest : CommonRequest {
 
 struct CollectGarbageRequest : CommonRequest {
   bool dry_run = false;
-  std::optional<Retention> rule;  ///< Absent: the coordinator's own.
+  std::optional<Retention> rule;  ///< If set, overrides the coordinator's retention policy.
 };
 
-/// In the requests below, a model is named NAME, NAME@VERSION or NAME@ALIAS.
+/// The arguments of `gradmill model export`. `model` is a file, NAME, NAME@VERSION or NAME@ALIAS.
 struct ExportModelRequest : CommonRequest {
   std::string model;
   std::string output;
@@ -119,25 +120,25 @@ struct ExportModelRequest : CommonRequest {
 
 struct ImportModelRequest : CommonRequest {
   std::string file;
-  std::string model;                         ///< A name.
-  std::optional<ml::Activation> activation;  ///< Of a file that does not say it.
+  std::string model;                         ///< The model name, without a version or alias.
+  std::optional<ml::Activation> activation;  ///< Used if the file names no activation function.
 };
 
 struct PromoteModelRequest : CommonRequest {
   std::string model;
   std::string alias;
   bool force = false;
-  std::string validation;  ///< A table to measure both versions on; empty: that of the job.
+  std::string validation;  ///< The evaluation table; empty uses the job's validation set.
 };
 
 struct RollBackModelRequest : CommonRequest {
-  std::string model;  ///< A name.
+  std::string model;  ///< The model name, without a version or alias.
   std::string alias;
 };
 
 struct DeleteModelRequest : CommonRequest {
-  std::string model;          ///< A name.
-  std::uint32_t version = 0;  ///< 0: all of them.
+  std::string model;          ///< The model name, without a version or alias.
+  std::uint32_t version = 0;  ///< The version to delete; 0 deletes all versions.
 };
 
 struct JoinNodeRequest : CommonRequest {
@@ -157,46 +158,46 @@ struct ClearFaultsRequest : CommonRequest {
   FaultTarget target;
 };
 
-/// A class is the answer from this probability on.
+/// A decision threshold: the class `label` is predicted when its probability reaches the threshold.
 struct Threshold {
-  std::string label;  ///< Empty: the second of two.
+  std::string label;  ///< The class label; empty selects the second class of a binary model.
   double least = 0;
 };
 
-/// Say the classes or amounts of rows: of one, of files, or of stdin.
+/// The arguments of `gradmill predict`. The input is a single row, a list of files, or stdin.
 struct PredictRequest : CommonRequest {
-  std::string model;  ///< A registered one, or a file.
+  std::string model;  ///< A reference to a registered model, or the path of a model file.
   std::optional<std::string> row;
-  std::vector<std::string> tables = {"-"};  ///< As in TrainRequest, unless there is a row.
-  bool labelled = false;                    ///< Also say how good the answers are.
+  std::vector<std::string> tables = {"-"};  ///< The input paths; ignored if `row` is set.
+  bool labelled = false;                    ///< Whether to score predictions against the labels.
   std::optional<Threshold> threshold;
-  std::string output;  ///< Where a table of the answers goes; empty: to stdout, as lines.
+  std::string output;  ///< The path of the CSV output; if empty, predictions go to stdout.
 };
 
-/// Say what a table holds, without a coordinator.
+/// The arguments of `gradmill describe`, which summarises a table locally.
 struct DescribeRequest : CommonRequest {
-  std::vector<std::string> tables;  ///< As in TrainRequest.
-  table::SchemaWishes wishes;
+  std::vector<std::string> tables;  ///< One or more files or directories; "-" is stdin.
+  table::SchemaOptions columns;
 };
 
-/// Run a cluster on this machine.
+/// The arguments of `gradmill up`, which runs a coordinator and compute nodes on this machine.
 struct UpRequest : CommonRequest {
-  std::optional<std::uint16_t> port;  ///< Absent: the usual one, if it is free.
+  std::optional<std::uint16_t> port;  ///< The RPC port; if unset, 9000 or any free port.
   std::optional<std::uint16_t> http_port;
-  int nodes = 0;             ///< 0: by the processors.
-  std::string state_folder;  ///< Empty: the user's own.
+  int nodes = 0;                ///< The number of nodes; 0 derives it from the core count.
+  std::string state_directory;  ///< The state directory; empty selects the per-user default.
   bool opens_browser = true;
 };
 
-/// Asks the coordinator for something, and shows the answer.
-using Ask = std::function<void(CoordinatorClient& link, const Console& console, Format format)>;
+/// A function that calls the coordinator and prints the response in the given format.
+using Query = std::function<void(CoordinatorClient& link, const Console& console, Format format)>;
 
-/// One of the questions in commands/questions.h.
-struct AskRequest : CommonRequest {
-  Ask ask;
+/// A simple command, such as `gradmill job list`, that carries the function that executes it.
+struct QueryRequest : CommonRequest {
+  Query execute;
 };
 
-using Request = std::variant<AskRequest,
+using Request = std::variant<QueryRequest,
                              TrainRequest,
                              PredictFileRequest,
                              FollowJobRequest,

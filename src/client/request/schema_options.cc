@@ -11,18 +11,18 @@
 namespace gradmill::client {
 namespace {
 
-/// COLUMN=category or COLUMN=number; the name may hold a '=', too.
-std::pair<std::string, table::ColumnType> type_in(const std::string& wish) {
-  const std::size_t equals = wish.rfind('=');
+/// Parses COLUMN=category or COLUMN=number. The column name may itself contain '='.
+std::pair<std::string, table::ColumnType> parse_column_type(const std::string& assignment) {
+  const std::size_t equals = assignment.rfind('=');
   if (equals != std::string::npos) {
-    const std::string_view type = std::string_view(wish).substr(equals + 1);
+    const std::string_view type = std::string_view(assignment).substr(equals + 1);
     for (const auto known : {table::ColumnType::kCategory, table::ColumnType::kNumber}) {
       if (type == table::kColumnTypeNames[static_cast<std::size_t>(known)]) {
-        return {wish.substr(0, equals), known};
+        return {assignment.substr(0, equals), known};
       }
     }
   }
-  throw invalid_input("--as: " + program::in_quotes(wish) +
+  throw invalid_input("--as: " + program::in_quotes(assignment) +
                       " is not COLUMN=category or COLUMN=number");
 }
 
@@ -32,31 +32,32 @@ void add_schema_options(program::CommandLine& line) {
   line.option("--label",
               "COLUMN",
               std::nullopt,
-              "what is to be learnt: a name, a number, first or last")
-      .option("--ignore", "LIST", std::nullopt, "columns to leave out, with commas between")
-      .option("--as", "LIST", std::nullopt, "what columns are: NAME=category,NAME=number")
-      .option("--task", "NAME", std::nullopt, "what to learn: classification or regression")
+              "column to predict: a name, a number, 'first' or 'last' (alias: --target)")
+      .alias("--target")
+      .option("--ignore", "LIST", std::nullopt, "comma-separated columns to exclude")
+      .option("--as", "LIST", std::nullopt, "override column types: NAME=category,NAME=number")
+      .option("--task", "NAME", std::nullopt, "classification or regression (default: inferred)")
       .values(table::kTaskNames);
 }
 
-table::SchemaWishes schema_wishes_in(const program::Arguments& arguments) {
-  table::SchemaWishes wishes;
+table::SchemaOptions read_schema_options(const program::Arguments& arguments) {
+  table::SchemaOptions options;
   if (arguments.given("--label")) {
-    wishes.label = arguments.text("--label");
+    options.label = arguments.text("--label");
   }
   if (arguments.given("--ignore")) {
-    wishes.ignored = arguments.names("--ignore");
+    options.ignored = arguments.names("--ignore");
   }
   if (arguments.given("--as")) {
-    for (const std::string& wish : arguments.names("--as")) {
-      wishes.types.insert(type_in(wish));
+    for (const std::string& assignment : arguments.names("--as")) {
+      options.types.insert(parse_column_type(assignment));
     }
   }
   if (arguments.given("--task")) {
-    wishes.task =
+    options.task =
         named<table::Task>(arguments.choice("--task", table::kTaskNames), table::kTaskNames);
   }
-  return wishes;
+  return options;
 }
 
 }  // namespace gradmill::client

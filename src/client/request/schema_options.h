@@ -1,4 +1,4 @@
-// What users say of a table and its columns.
+// Options that select the label column and override the inferred column types.
 #pragma once
 
 #include "program/arguments.h"
@@ -7,12 +7,12 @@
 namespace gradmill::client {
 
 inline constexpr const char* kTablesHelp =
-    "a table (CSV and its kin, .gz, NumPy, IDX), several, or a folder; - is stdin";
-inline constexpr const char* kRowWeightHelp = "the column that says how much each row counts";
+    "one or more tables (CSV, TSV, .gz, NumPy, IDX) or a directory; - reads stdin";
+inline constexpr const char* kRowWeightHelp = "column containing sample weights";
 
 /// Adds --label, --ignore, --as and --task.
 void add_schema_options(program::CommandLine& line);
-/// Throws Error(kInvalidInput).
-[[nodiscard]] table::SchemaWishes schema_wishes_in(const program::Arguments& arguments);
+/// Reads --label, --ignore, --as and --task. Throws Error(kInvalidInput) for a malformed value.
+[[nodiscard]] table::SchemaOptions read_schema_options(const program::Arguments& arguments);
 
 }  // namespace gradmill::client

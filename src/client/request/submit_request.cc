@@ -5,11 +5,11 @@
 #include <span>
 
 #include "base/error.h"
+#include "client/request/command.h"
 #include "client/request/common_options.h"
 #include "client/request/program_name.h"
 #include "client/request/training_options.h"
 #include "client/request/training_reader.h"
-#include "client/request/verb.h"
 #include "program/arguments.h"
 #include "protocol/job_specification.h"
 
@@ -20,24 +20,24 @@ using program::Arguments;
 using program::CommandLine;
 using Words = std::vector<std::string>;
 
-/// Refuses options that need the end of the job, unless somebody waits for it.
+/// Rejects --no-wait together with any of `options`, which need the job's result.
 void check_waiting(const Arguments& arguments, std::span<const char* const> options) {
   for (const char* const option : options) {
     if (arguments.flag("--no-wait") && arguments.given(option)) {
-      contradict(option, "--no-wait");
+      throw_conflict(option, "--no-wait");
     }
   }
 }
 
 std::optional<Request> parse_train_job(const Words& words) {
   CommandLine line(program_name() + " job submit train",
-                   "Submits a training job, and follows it to its end.");
+                   "Submit a training job and show its progress until it finishes.");
   add_coordinator_option(line);
   line.option("--data",
               "FILE",
               std::nullopt,
-              "a table, or a folder of them, perhaps called train* and valid*")
-      .flag("--no-wait", "only submit; the result comes with " + program_name() + " job follow ID");
+              "training data: a table, or a directory of tables such as train* and valid*")
+      .flag("--no-wait", "return after submitting; see " + program_name() + " job follow");
   add_training_options(line);
   add_weight_option(line);
   const std::optional<Arguments> arguments = line.parse(words);
@@ -45,10 +45,10 @@ std::optional<Request> parse_train_job(const Words& words) {
     return std::nullopt;
   }
   if (!arguments->given("--data")) {
-    throw invalid_input("--data is missing; see " + program_name() + " job submit train --help");
+    throw invalid_input("--data is required; see " + program_name() + " job submit train --help");
   }
   TrainRequest request = read_training_options(*arguments);
-  request.coordinator = coordinator_of(*arguments);
+  request.coordinator = read_coordinator(*arguments);
   request.tables = {arguments->text("--data")};
   read_weight_option(*arguments, request);
   request.wait = !arguments->flag("--no-wait");
@@ -59,22 +59,19 @@ std::optional<Request> parse_train_job(const Words& words) {
 std::optional<Request> parse_predict_file(const Words& words) {
   PredictFileRequest request;
   CommandLine line(program_name() + " job submit predict",
-                   "Submits a job that predicts all rows of a file, and follows it to its end.");
-  line.option("--model", "NAME", std::nullopt, "the model: NAME, NAME@VERSION or NAME@ALIAS")
-      .option("--data", "FILE", std::nullopt, "a table of the rows")
-      .flag("--labelled", "the rows have their label, which gives an accuracy")
+                   "Submit a batch prediction job and show its progress until it finishes.");
+  line.option("--model", "NAME", std::nullopt, "model to use: NAME, NAME@VERSION or NAME@ALIAS")
+      .option("--data", "FILE", std::nullopt, "table of rows to predict")
+      .flag("--labelled", "the input includes the label column; also report accuracy")
       .option("--batch-size",
               "N",
               std::nullopt,
-              "rows of a task (default: 4096, or as many as a task may have)")
+              "rows per task (default: 4096, or fewer if the task size limit requires it)")
       .option("--output",
               "FILE",
               "",
-              "write the predictions, as " + program_name() +
-                  " predict does; also later: " + program_name() + " job output ID")
-      .flag("--no-wait",
-            "only submit; see " + program_name() + " job follow ID and " + program_name() +
-                " job output ID");
+              "write the predictions to a file; see also " + program_name() + " job output")
+      .flag("--no-wait", "return after submitting; see " + program_name() + " job follow");
   add_job_options(line);
   line.option("--weight", "N", "1", kJobWeightHelp);
   const std::optional<Arguments> arguments = parse_common(line, words, request);
@@ -83,7 +80,7 @@ std::optional<Request> parse_predict_file(const Words& words) {
   }
   for (const char* const option : {"--model", "--data"}) {
     if (!arguments->given(option)) {
-      throw invalid_input(std::string(option) + " is missing; see " + program_name() +
+      throw invalid_input(std::string(option) + " is required; see " + program_name() +
                           " job submit predict --help");
     }
   }
@@ -97,39 +94,39 @@ std::optional<Request> parse_predict_file(const Words& words) {
   request.output = arguments->text("--output");
   request.wait = !arguments->flag("--no-wait");
   check_waiting(*arguments, std::array{"--output"});
-  request.job = job_id_of(*arguments);
-  request.priority = {priority_of(*arguments), job_weight_of(*arguments)};
+  request.job = read_job_id(*arguments);
+  request.priority = {read_priority(*arguments), read_job_weight(*arguments)};
   return request;
 }
 
-std::span<const Verb> kinds() {
-  static const std::array<Verb, 2> all = {{
-      {"train", "", "submit train --data FILE ...", "train a model on tables", parse_train_job},
+std::span<const Command> job_types() {
+  static const std::array<Command, 2> all = {{
+      {"train", "", "submit train --data FILE ...", "Submit a training job", parse_train_job},
       {"predict",
        "",
        "submit predict --model NAME --data FILE",
-       "predict the rows of a file",
+       "Submit a batch prediction job",
        parse_predict_file},
   }};
   return all;
 }
 
 std::optional<Request> parse_without_kind(const Words& words) {
-  CommandLine line(program_name() + " job submit",
-                   "Submits a job of one of two kinds; each has --help:");
-  line.epilogue(verbs_text("job", kinds()));
-  return answer(line,
-                names_of(kinds()),
-                words,
-                "job submit: what kind of job is missing: train or predict; see " + program_name() +
-                    " job submit --help");
+  CommandLine line(program_name() + " job submit", "Submit a job to the coordinator.");
+  line.prologue("Commands:\n" + format_command_list("job", job_types()));
+  return handle_missing_command(line,
+                                names_of(job_types()),
+                                words,
+                                "job submit: a job type is required: train or predict; see " +
+                                    program_name() + " job submit --help");
 }
 
 }  // namespace
 
 std::optional<Request> parse_submit(const Words& words) {
-  const std::size_t at = plain_word(words);
-  return at == words.size() ? parse_without_kind(words) : parse_verb("job submit", kinds(), words);
+  const std::size_t at = find_positional(words);
+  return at == words.size() ? parse_without_kind(words)
+                            : parse_subcommand("job submit", job_types(), words);
 }
 
 }  // namespace gradmill::client

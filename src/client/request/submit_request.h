@@ -1,4 +1,4 @@
-// The command line of client job submit.
+// Argument parsing for `gradmill job submit`.
 #pragma once
 
 #include <optional>
@@ -9,7 +9,7 @@
 
 namespace gradmill::client {
 
-/// Reads the words without `job submit`; as Verb::parse.
+/// Parses the arguments of `gradmill job submit`. See Command::Parse for the result and errors.
 [[nodiscard]] std::optional<Request> parse_submit(const std::vector<std::string>& words);
 
 }  // namespace gradmill::client

@@ -3,58 +3,72 @@
 #include <cstdint>
 
 #include "base/error.h"
+#include "client/request/command.h"
 #include "client/request/common_options.h"
 #include "client/request/program_name.h"
 #include "client/request/schema_options.h"
 #include "client/request/training_options.h"
 #include "client/request/training_reader.h"
-#include "client/request/verb.h"
 #include "engine/data_set.h"
+#include "program/thread_options.h"
 
 namespace gradmill::client {
 
 std::optional<Request> parse_train(const std::vector<std::string>& words) {
-  constexpr std::uint64_t kThreadsMax = 1024;
   program::CommandLine line(
       program_name() + " train",
-      "Learns a model from any table: on this machine, or with the same bits by a coordinator.");
+      "Train a model on a table, locally or on a cluster. The results are bit-identical.");
   line.positional("<file>", kTablesHelp)
       .option("--weight", "COLUMN", "", kRowWeightHelp)
-      .option("--threads", "N", std::nullopt, "without a coordinator (default: all processors)");
+      .option("--threads",
+              "N",
+              std::nullopt,
+              "threads for local training (default: OMP_NUM_THREADS, or all cores)");
   add_coordinator_option(line);
   add_training_options(line);
   line.epilogue(
-      "It needs no option. The model is written to a file that is called as the table, unless\n"
-      "--output says otherwise; to NAME.2.safetensors if another training has written that file\n"
-      "meanwhile. Ctrl-C keeps the model that is there by then, or leaves the job to its "
-      "coordinator.\n");
+      "No option is required. Options such as --epochs, --learning-rate and --hidden adjust the\n"
+      "default recipe, which chooses the remaining values from the data.\n"
+      "\n"
+      "--rounds, --steps-per-round, --optimizer gd and the round-based options select round-based\n"
+      "training, whose defaults come from --preset fast. If such a job sets --learning-rate,\n"
+      "--optimizer or --min-loss-change without --preset, it must specify all of --rounds,\n"
+      "--epochs, --hidden and --learning-rate.\n"
+      "\n"
+      "By default, the model is saved as NAME.safetensors, where NAME is the table's name (or as\n"
+      "NAME.2.safetensors if a concurrent run writes that file). Ctrl-C saves the model trained "
+      "so\n"
+      "far; on a cluster, it detaches and the job keeps running.\n"
+      "\n"
+      "Examples:\n"
+      "  gradmill train houses.csv --target price\n"
+      "  gradmill train houses.csv --target price --epochs 50 --lr 0.003\n"
+      "  gradmill train data/letters --preset accurate --coordinator 127.0.0.1:9000\n");
   std::vector<std::string> rest = words;
-  const std::vector<std::string> further = take_further_words(rest, 1);
+  const std::vector<std::string> extra_files = take_extra_positionals(rest, 1);
   const auto arguments = line.parse(rest);
   if (!arguments) {
     return std::nullopt;
   }
   TrainRequest request = read_training_options(*arguments);
   request.is_local = is_local(*arguments);
-  request.coordinator = request.is_local ? Address() : coordinator_of(*arguments);
+  request.coordinator = request.is_local ? Address() : read_coordinator(*arguments);
   for (const char* const option : {"--timing", "--quorum", "--id", "--priority"}) {
     if (request.is_local && arguments->given(option)) {
-      throw invalid_input(std::string(option) + " needs a --coordinator");
+      throw invalid_input(std::string(option) + " requires --coordinator");
     }
   }
-  request.tables = further;
+  request.tables = extra_files;
   request.tables.insert(request.tables.begin(), arguments->text("<file>"));
   request.columns.weight = arguments->text("--weight");
   request.output_is_guarded = true;
   request.output_is_default = request.output.empty();
   if (request.output_is_default) {
-    request.output =
-        (request.model.empty() ? engine::name_of_table(request.tables.front()) : request.model) +
-        ".safetensors";
+    request.output = (request.model.empty() ? engine::default_model_name(request.tables.front())
+                                            : request.model) +
+                     ".safetensors";
   }
-  if (arguments->given("--threads")) {
-    request.threads = static_cast<int>(arguments->integer("--threads", 1, kThreadsMax));
-  }
+  request.threads = program::read_threads_option(*arguments).value_or(0);
   return request;
 }
 

@@ -1,4 +1,4 @@
-// train: the short way to a model.
+// Argument parsing for `gradmill train`.
 #pragma once
 
 #include <optional>
@@ -9,7 +9,7 @@
 
 namespace gradmill::client {
 
-/// As Verb::Parse.
+/// Parses the arguments of `gradmill train`. See Command::Parse for the result and errors.
 [[nodiscard]] std::optional<Request> parse_train(const std::vector<std::string>& words);
 
 }  // namespace gradmill::client

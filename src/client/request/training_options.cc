@@ -17,8 +17,8 @@
 namespace gradmill::client {
 namespace {
 
-/// The names as a sentence lists them: a, b or c.
-std::string listed(std::span<const std::string_view> names) {
+/// Formats names as "a, b or c".
+std::string join_with_or(std::span<const std::string_view> names) {
   std::string text(names.front());
   for (std::size_t n = 1; n < names.size(); ++n) {
     text += (n + 1 == names.size() ? " or " : ", ") + std::string(names[n]);
@@ -26,27 +26,45 @@ std::string listed(std::span<const std::string_view> names) {
   return text;
 }
 
-/// Which optimisers have it, unless all do; the shorter way round.
+/// Returns a help suffix naming the optimisers that support the hyperparameter, or those that do
+/// not, whichever list is shorter. Returns "" if all optimisers support it.
 std::string optimizers_of(const ml::Hyperparameter& one) {
   std::vector<std::string_view> with;
   std::vector<std::string_view> without;
   for (const std::string_view name : kOptimizerNames) {
-    (one.is_of(named<ml::Optimizer>(name, kOptimizerNames)) ? with : without).push_back(name);
+    (one.applies_to(named<ml::Optimizer>(name, kOptimizerNames)) ? with : without).push_back(name);
   }
   if (without.empty()) {
     return "";
   }
-  return with.size() < without.size() ? "; " + listed(with) + " only"
-                                      : "; not for " + listed(without);
+  return with.size() < without.size() ? "; " + join_with_or(with) + " only"
+                                      : "; not for " + join_with_or(without);
+}
+
+/// Adds the option for a hyperparameter key. Version 0.1 used the keys as option names, so a key
+/// that differs from its option remains as an alias.
+void add_option_for_key(program::CommandLine& line,
+                        std::string_view key,
+                        const std::string& placeholder,
+                        const std::string& help) {
+  const std::string option = ml::option_name(key);
+  const bool is_learning_rate = option == "--learning-rate";
+  line.option(option, placeholder, std::nullopt, is_learning_rate ? help + " (alias: --lr)" : help);
+  if (is_learning_rate) {
+    line.alias("--lr");
+  }
+  if (const std::string old_name = "--" + std::string(key); old_name != option) {
+    line.alias(old_name);
+  }
 }
 
 void add_hyperparameter(program::CommandLine& line, const ml::Hyperparameter& one) {
   std::ostringstream help;
   help << one.help << optimizers_of(one);
-  if (one.fallback) {
-    help << " (default " << *one.fallback << ')';
+  if (one.default_value) {
+    help << " (manual default: " << *one.default_value << ')';
   }
-  line.option("--" + std::string(one.name), one.range.whole ? "N" : "X", std::nullopt, help.str());
+  add_option_for_key(line, one.name, one.range.whole ? "N" : "X", help.str());
 }
 
 void add_table_options(program::CommandLine& line) {
@@ -54,112 +72,111 @@ void add_table_options(program::CommandLine& line) {
   std::transform(kMetrics.begin(), kMetrics.end(), metrics.begin(), [](const Metric& one) {
     return one.name;
   });
-  add_schema_options(line.group("The table"));
+  add_schema_options(line.group("Data"));
   line.option(
-          "--validation", "FILE", std::nullopt, "rows to measure the model on (default: held out)")
+          "--validation", "FILE", std::nullopt, "validation set (default: held-out training rows)")
       .option(
-          "--class-weight", "LIST", std::nullopt, "how much classes count: balanced, or yes=5,no=1")
-      .option("--metric",
-              "NAME",
-              std::nullopt,
-              "says which round or version is better: " + listed(metrics))
+          "--class-weight", "LIST", std::nullopt, "class weights: 'balanced', or e.g. yes=5,no=1")
+      .option(
+          "--metric", "NAME", std::nullopt, "metric for model selection: " + join_with_or(metrics))
       .values(metrics);
 }
 
 void add_recipe_options(program::CommandLine& line) {
-  line.group("Recipe")
+  line.group("Training")
       .option("--preset",
               "NAME",
               std::nullopt,
-              listed(engine::kEffortNames) + " (default auto); what else you say wins over it")
+              join_with_or(engine::kEffortNames) + "; explicit options override it (default: auto)")
       .values(engine::kEffortNames)
       .option("--rounds",
               "N",
               std::nullopt,
-              "rounds of training all shards and averaging, instead of an ensemble")
+              "train one network by N rounds of shard averaging instead of an ensemble")
       .option(
-          "--budget", "TIME", std::nullopt, "search among as many candidates as this allows: 10min")
-      .option("--hidden", "LIST", std::nullopt, "units of the hidden layers: 24 or 256,128");
+          "--budget", "TIME", std::nullopt, "time budget for a hyperparameter search, e.g. 10min")
+      .option("--hidden", "LIST", std::nullopt, "hidden layer sizes, e.g. 24 or 256,128");
   for (const ml::Hyperparameter& one : ml::hyperparameters()) {
-    if (!one.fallback) {
+    if (!one.default_value) {
       add_hyperparameter(line, one);
     }
   }
 }
 
 void add_model_options(program::CommandLine& line) {
-  line.group("Model and data")
-      .option("--activation", "NAME", std::nullopt, listed(kActivationNames) + " (default relu)")
+  line.group("Model")
+      .option("--activation",
+              "NAME",
+              std::nullopt,
+              "activation function: " + join_with_or(kActivationNames) + " (default: relu)")
       .values(kActivationNames)
-      .option("--precision", "NAME", "float", listed(kPrecisionNames))
+      .option(
+          "--precision", "NAME", "float", "floating-point type: " + join_with_or(kPrecisionNames))
       .values(kPrecisionNames)
       .option("--objective",
               "NAME",
               std::nullopt,
-              "cross-entropy of classes, or squared-error of amounts (default: by the label)")
+              "loss function: cross-entropy or squared-error (default: inferred from the label)")
       .values(kObjectiveNames)
       .option("--targets",
               "N",
               std::nullopt,
-              "last columns that are amounts to learn; squared-error only (default 1)")
-      .option(
-          "--classes", "N", std::nullopt, "the labels are 0 to N - 1, also those that no row has")
-      .flag("--standardize", "bring features to mean 0 and deviation 1, by all training shards")
-      .option("--init-from", "FILE", std::nullopt, "start from a model: .safetensors or .npz")
-      .option("--seed", "N", "1", "of the initial weights and the order of rows");
+              "use the last N columns as regression targets (default: 1)")
+      .option("--classes", "N", std::nullopt, "number of classes; the labels must be 0 to N - 1")
+      .flag("--standardize", "scale features to zero mean and unit variance")
+      .option("--init-from", "FILE", std::nullopt, "warm-start from a .safetensors or .npz model")
+      .option("--seed", "N", "1", "random seed for weight initialisation and shuffling");
 }
 
 void add_shard_options(program::CommandLine& line) {
-  line.group("Training a shard")
+  line.group("Optimiser (manual defaults apply when no preset or recipe sets a value)")
       .option("--optimizer",
               "NAME",
               std::nullopt,
-              listed(kOptimizerNames) + " (default adam, in rounds gd)")
+              join_with_or(kOptimizerNames) + " (default: adam; manual default: gd)")
       .values(kOptimizerNames)
-      .option(
-          "--schedule",
-          "NAME",
-          std::nullopt,
-          "of eta: " + listed(kScheduleNames) + "; not for gd (default cosine, in rounds constant)")
+      .option("--schedule",
+              "NAME",
+              std::nullopt,
+              "learning rate schedule: " + join_with_or(kScheduleNames) +
+                  "; not for gd (default: cosine; manual default: constant)")
       .values(kScheduleNames);
   for (const ml::Hyperparameter& one : ml::hyperparameters()) {
-    if (one.fallback) {
+    if (one.default_value) {
       add_hyperparameter(line, one);
     }
   }
 }
 
 void add_averaging_options(program::CommandLine& line) {
-  line.group("Averaging")
+  line.group("Round-based training")
       .option("--server-optimizer",
               "NAME",
               std::nullopt,
-              listed(kServerOptimizerNames) + " (default average)")
+              "applies each round's averaged update: " + join_with_or(kServerOptimizerNames) +
+                  " (manual default: average)")
       .values(kServerOptimizerNames);
   for (const ml::ServerHyperparameter& one : ml::kServerHyperparameters) {
     std::ostringstream help;
     help << one.help;
-    const char* before = " (default ";
-    for (std::size_t n = 0; n < one.fallbacks.size(); ++n) {
-      if (one.fallbacks[n]) {
-        help << std::exchange(before, ", ") << kServerOptimizerNames[n] << ' ' << *one.fallbacks[n];
+    const char* before = " (manual default: ";
+    for (std::size_t n = 0; n < one.defaults.size(); ++n) {
+      if (one.defaults[n]) {
+        help << std::exchange(before, ", ") << kServerOptimizerNames[n] << ' ' << *one.defaults[n];
       }
     }
-    line.option("--" + std::string(one.name), "X", std::nullopt, help.str() + ')');
+    add_option_for_key(line, one.name, "X", help.str() + ')');
   }
-  line.option("--validate-every",
-              "N",
-              std::nullopt,
-              "rounds from one validation to the next (default: 1, or the preset's)")
+  line.option("--validate-every", "N", std::nullopt, "validate every N rounds (manual default: 1)")
       .option("--early-stop",
               "N",
               std::nullopt,
-              "end after N rounds without a lower error; the best round is the result")
+              "stop after N rounds without improvement and keep the best round")
       .option("--quorum",
               "N",
               std::nullopt,
-              "shards that are enough once a round is late: 9, or a share of them such as 0.8")
-      .option("--round-deadline", "TIME", std::nullopt, "when a round is late; with --quorum");
+              "shards needed to finish a round after its deadline: a count or a fraction")
+      .option("--round-deadline", "TIME", std::nullopt, "time after which --quorum applies");
 }
 
 }  // namespace
@@ -170,12 +187,12 @@ void add_training_options(program::CommandLine& line) {
   add_model_options(line);
   add_shard_options(line);
   add_averaging_options(line);
-  line.group("Job and result")
+  line.group("Job and output")
       .option("--model",
               "NAME",
               std::nullopt,
               "register the result as a version of this model (default: the table's name)")
-      .option("--timing", "FILE", std::nullopt, "write the seconds of each round and task as CSV")
+      .option("--timing", "FILE", std::nullopt, "write round and task durations as CSV")
       .option(
           "--output", "FILE", std::nullopt, "write the trained model: .safetensors, .npz or .onnx");
   add_job_options(line);
@@ -183,7 +200,7 @@ void add_training_options(program::CommandLine& line) {
 }
 
 void add_weight_option(program::CommandLine& line) {
-  line.option("--weight", "N", "1", std::string(kJobWeightHelp) + "; or " + kRowWeightHelp);
+  line.option("--weight", "N", "1", std::string(kJobWeightHelp) + ", or a " + kRowWeightHelp);
 }
 
 }  // namespace gradmill::client

@@ -1,14 +1,15 @@
-// The options of a training job, for every command that submits one.
+// The options shared by all commands that train a model.
 #pragma once
 
 #include "program/arguments.h"
 
 namespace gradmill::client {
 
-/// Adds all options of a training job; the command adds how to say coordinator and folder.
+/// Adds the training options. The caller adds the arguments for the coordinator and the input data.
 void add_training_options(program::CommandLine& line);
 
-/// Adds --weight for commands that speak of jobs: a number is the job's share, all else a column.
+/// Adds --weight for `job submit train` and the positional form. A number is the job's fair-share
+/// weight; any other value names the sample weight column.
 void add_weight_option(program::CommandLine& line);
 
 }  // namespace gradmill::client

@@ -31,15 +31,15 @@ using program::Arguments;
 // MT19937 is seeded with 32 bits.
 constexpr std::uint64_t kSeedMax = 0xFFFFFFFFU;
 
-// An input, the classes and 63 layers between them have 64 layers of weights.
+// A network with n hidden layers has n + 1 weight layers.
 constexpr std::size_t kHiddenMax = ml::kLayersMax - 1;
 
 std::string optional_text(const Arguments& arguments, const std::string& name) {
   return arguments.given(name) ? arguments.text(name) : std::string();
 }
 
-/// A whole number counts shards, any other one is a share of them.
-Quorum quorum_of(const std::string& text) {
+/// Parses --quorum. An integer is a number of shards; any other number is a fraction of them.
+Quorum parse_quorum(const std::string& text) {
   if (const auto shards = parse_integer<std::uint32_t>(text)) {
     if (*shards >= 1 && *shards <= kShardsMax) {
       return {.shards = *shards};
@@ -48,10 +48,10 @@ Quorum quorum_of(const std::string& text) {
     return {.share = *share};
   }
   throw invalid_input("--quorum: " + formats::in_quotes(text) +
-                      " is not a number of shards, or a share of them such as 0.8");
+                      " is not a shard count or a fraction such as 0.8");
 }
 
-engine::ClassWeights class_weights_in(const Arguments& arguments) {
+engine::ClassWeights read_class_weights(const Arguments& arguments) {
   engine::ClassWeights weights;
   weights.balanced = optional_text(arguments, "--class-weight") == "balanced";
   if (weights.balanced || !arguments.given("--class-weight")) {
@@ -69,14 +69,13 @@ engine::ClassWeights class_weights_in(const Arguments& arguments) {
   return weights;
 }
 
-/// Whether the user says something that only a job of rounds has.
-bool asks_for_rounds(const Arguments& arguments) {
+/// Returns whether the arguments select round-based training instead of the default recipe.
+bool is_round_based(const Arguments& arguments) {
   const auto names = {"<rounds>",
                       "--rounds",
-                      "--epochs",
                       "--steps-per-round",
                       "--server-optimizer",
-                      "--server-eta",
+                      "--server-learning-rate",
                       "--server-momentum",
                       "--validate-every",
                       "--early-stop",
@@ -85,31 +84,37 @@ bool asks_for_rounds(const Arguments& arguments) {
   return std::any_of(
              names.begin(), names.end(), [&](const char* name) { return arguments.given(name); }) ||
          optional_text(arguments, "--optimizer") == "gd" ||
-         (arguments.given("<dir>") && !arguments.given("--preset"));
+         (arguments.given("<dir>") &&
+          (!arguments.given("--preset") || arguments.given("--epochs")));
+}
+
+/// Returns whether a round-based job configures its own optimiser. A preset is not applied to such
+/// a job implicitly, because a learning rate only makes sense for the optimiser it was chosen for.
+bool configures_optimizer(const Arguments& arguments) {
+  const auto names = {"<dir>", "--learning-rate", "--optimizer", "--min-loss-change"};
+  return std::ranges::any_of(names, [&](const char* name) { return arguments.given(name); });
 }
 
 const Preset& recipe() {
   static const Preset preset = {
-      .name = "auto", .hidden = {}, .rule = engine::rule_of_recipe(), .server = {}};
+      .name = "auto", .hidden = {}, .rule = engine::default_recipe_rule(), .server = {}};
   return preset;
 }
 
-// What a preset replaces.
-const Preset& plain() {
+/// Returns the defaults of a manually configured job, which uses no preset.
+const Preset& manual_defaults() {
   static const Preset preset;
   return preset;
 }
 
-std::string option_of(std::string_view name) { return "--" + std::string(name); }
-
-/// Reads the options of a training job: what the user says, else the preset, else the defaults.
-/// Keeps a reference to the arguments.
+/// Reads the training options. An explicit option overrides the preset, which overrides the
+/// default. The arguments must outlive the reader.
 class TrainReader {
  public:
   explicit TrainReader(const Arguments& arguments)
       : arguments_(arguments), base_(base_of(arguments)) {}
 
-  /// All but coordinator, tables and --weight.
+  /// Reads everything except the coordinator, the input tables and --weight.
   [[nodiscard]] TrainRequest read() const {
     TrainRequest request;
     read_common_options(arguments_, request);
@@ -120,15 +125,15 @@ class TrainReader {
     request.early_stop = number("--early-stop", kRoundsMax, 0);
     request.validate_every = number("--validate-every", kRoundsMax, base_.validate_every);
     if (arguments_.given("--validate-every") && request.early_stop > 0) {
-      contradict("--validate-every", "--early-stop, which validates every round");
+      throw_conflict("--validate-every", "--early-stop, which validates every round");
     }
-    if (arguments_.flag("--standardize") && !request.follows_recipe()) {
-      request.standardize = Standardize::kAsked;
+    if (arguments_.flag("--standardize") && !request.uses_default_recipe()) {
+      request.standardize = Standardize::kRequested;
     } else if (base_.standardize) {
       request.standardize = Standardize::kByPreset;
     }
-    read_choices(request);
-    read_truths(request);
+    read_overrides(request);
+    read_label_options(request);
     read_quorum(request);
     request.timing = optional_text(arguments_, "--timing");
     request.output = optional_text(arguments_, "--output");
@@ -137,18 +142,18 @@ class TrainReader {
     if (arguments_.given("--model")) {
       check_model_name(request.model);
     }
-    request.priority.level = priority_of(arguments_);
-    request.job = job_id_of(arguments_);
+    request.priority.level = read_priority(arguments_);
+    request.job = read_job_id(arguments_);
     return request;
   }
 
  private:
   static const Preset& base_of(const Arguments& arguments) {
-    if (!asks_for_rounds(arguments)) {
+    if (!is_round_based(arguments)) {
       return recipe();
     }
     if (!arguments.given("--preset")) {
-      return plain();
+      return configures_optimizer(arguments) ? manual_defaults() : presets().front();
     }
     const std::string& name = arguments.choice("--preset", engine::kEffortNames);
     const auto found = std::find_if(presets().begin(), presets().end(), [&](const Preset& preset) {
@@ -159,11 +164,12 @@ class TrainReader {
 
   [[nodiscard]] bool has_preset() const { return !base_.name.empty(); }
 
-  /// The name under which the user gave a part of the recipe; nothing if it comes from the preset.
+  /// Returns whichever of a positional argument and its equivalent option was specified, or
+  /// std::nullopt if the preset or the warm-start model supplies the value.
   [[nodiscard]] std::optional<std::string> given_as(const std::string& argument,
                                                     const std::string& option) const {
     if (arguments_.given(argument) && arguments_.given(option)) {
-      throw invalid_input(option + ": " + argument + " is given too; leave out one of them");
+      throw invalid_input(option + " and " + argument + " set the same value; use only one");
     }
     if (arguments_.given(option)) {
       return option;
@@ -171,47 +177,49 @@ class TrainReader {
     if (arguments_.given(argument)) {
       return argument;
     }
-    const bool is_of_model = option == "--hidden" && arguments_.given("--init-from");
-    if (!has_preset() && !is_of_model) {
+    const bool comes_from_model = option == "--hidden" && arguments_.given("--init-from");
+    if (!has_preset() && !comes_from_model) {
       missing(argument, option);
     }
     return std::nullopt;
   }
 
   [[noreturn]] void missing(const std::string& argument, const std::string& option) const {
-    throw invalid_input((arguments_.given("<dir>") && !has_preset() ? argument : option) +
-                        " is missing; see " + program_name() + " --help" +
-                        (has_preset() ? "" : ", or let --preset fast choose what you leave out"));
+    const bool is_positional = arguments_.given("<dir>");
+    throw invalid_input((is_positional && !has_preset() ? argument : option) +
+                        " is required; see " +
+                        (is_positional ? "client" : program_name() + " train") + " --help" +
+                        (has_preset() ? "" : ", or add --preset fast to use its defaults"));
   }
 
   [[nodiscard]] std::uint32_t number(const std::string& name,
                                      std::uint32_t most,
-                                     std::uint32_t fallback) const {
+                                     std::uint32_t default_value) const {
     return arguments_.given(name) ? static_cast<std::uint32_t>(arguments_.integer(name, 1, most))
-                                  : fallback;
+                                  : default_value;
   }
 
   template <class E>
   [[nodiscard]] E choice(const std::string& name,
                          std::span<const std::string_view> names,
-                         E fallback) const {
-    return arguments_.given(name) ? named<E>(arguments_.choice(name, names), names) : fallback;
+                         E default_value) const {
+    return arguments_.given(name) ? named<E>(arguments_.choice(name, names), names) : default_value;
   }
 
-  /// How an option came to its value, for messages.
+  /// Formats an option and its value for an error message, noting where the value came from.
   [[nodiscard]] std::string origin(const std::string& option, std::string_view value) const {
     const char* const from = arguments_.given(option) ? ""
-                             : has_preset()           ? " of the preset"
+                             : has_preset()           ? " (from the preset)"
                                                       : " (the default)";
     return option + ' ' + std::string(value) + from;
   }
 
-  /// What the user chose, as opposed to a preset or the recipe.
-  void read_choices(TrainRequest& request) const {
+  /// Records which hyperparameters are explicit, so that the default recipe does not change them.
+  void read_overrides(TrainRequest& request) const {
     request.effort = choice("--preset", engine::kEffortNames, engine::Effort::kAuto);
-    for (const ml::Hyperparameter& one : ml::hyperparameters()) {
-      if (arguments_.given(option_of(one.name))) {
-        request.given.emplace(one.name);
+    for (const ml::Hyperparameter& parameter : ml::hyperparameters()) {
+      if (arguments_.given(ml::option_name(parameter.name))) {
+        request.given.emplace(parameter.name);
       }
     }
     if (given_as("<h>", "--hidden")) {
@@ -220,58 +228,62 @@ class TrainReader {
     if (arguments_.given("--activation")) {
       request.given.emplace("activation");
     }
-    request.eta_is_of_preset = !given_as("<eta>", "--eta");
+    request.uses_preset_learning_rate = !given_as("<eta>", "--learning-rate");
     for (const char* const option : {"--members", "--search", "--budget"}) {
-      if (arguments_.given(option) && !request.follows_recipe()) {
-        contradict(option, "a job of rounds");
+      if (arguments_.given(option) && !request.uses_default_recipe()) {
+        throw_conflict(option, "round-based training");
       }
     }
     for (const char* const name : {"members", "search"}) {
-      if (arguments_.given(option_of(name))) {
-        read_from(option_of(name), name, request.rule);
+      if (arguments_.given(ml::option_name(name))) {
+        read_from(ml::option_name(name), name, request.rule);
       }
     }
     if (arguments_.given("--budget")) {
       if (arguments_.given("--search")) {
-        contradict("--budget", "--search, whose number it would choose");
+        throw_conflict("--budget", "--search; both set the size of the search");
       }
       request.time = arguments_.duration("--budget");
     }
   }
 
-  /// Classes, unless the user says otherwise; the table may still do so.
+  /// Defaults to cross-entropy. Schema inference may still select regression later.
   [[nodiscard]] ml::Objective read_objective() const {
-    const ml::Objective of_task = schema_wishes_in(arguments_).task == table::Task::kRegression
+    const ml::Objective of_task = read_schema_options(arguments_).task == table::Task::kRegression
                                       ? ml::Objective::kSquaredError
                                       : ml::Objective::kCrossEntropy;
     const ml::Objective objective = choice("--objective", kObjectiveNames, of_task);
     if (arguments_.given("--task") && objective != of_task) {
-      contradict("--objective " + arguments_.text("--objective"),
-                 "--task " + arguments_.text("--task"));
+      throw_conflict("--objective " + arguments_.text("--objective"),
+                     "--task " + arguments_.text("--task"));
     }
     return objective;
   }
 
-  /// What is to be learnt, and how that is measured.
-  void read_truths(TrainRequest& request) const {
-    request.columns = schema_wishes_in(arguments_);
+  /// Reads the options for the labels, class weights and validation.
+  void read_label_options(TrainRequest& request) const {
+    request.columns = read_schema_options(arguments_);
     request.validation = optional_text(arguments_, "--validation");
-    request.class_weights = class_weights_in(arguments_);
+    request.class_weights = read_class_weights(arguments_);
     request.metric = optional_text(arguments_, "--metric");
     std::replace(request.metric.begin(), request.metric.end(), '-', '_');
+    if (arguments_.given("--targets") && !parse_real<double>(arguments_.text("--targets"))) {
+      throw invalid_input("--targets: " + program::in_quotes(arguments_.text("--targets")) +
+                          " is not a number of columns; did you mean '--target'?");
+    }
     const bool has_classes = ml::has_classes(request.rule.objective);
     const char* const other = has_classes ? "--targets" : "--classes";
     if (arguments_.given(other)) {
-      contradict(other, "--objective " + std::string(name_of(request.rule.objective)));
+      throw_conflict(other, "--objective " + std::string(name_of(request.rule.objective)));
     }
     if (arguments_.given("--targets") && arguments_.given("--label")) {
-      contradict("--targets", "--label");
+      throw_conflict("--targets", "--label");
     }
     if (arguments_.given("--objective") || arguments_.given("--classes")) {
       request.columns.task = has_classes ? table::Task::kClassification : table::Task::kRegression;
     }
     if (!has_classes) {
-      request.amounts = number("--targets", ml::kUnitsMax, 0);
+      request.target_count = number("--targets", ml::kUnitsMax, 0);
     } else if (arguments_.given("--classes")) {
       request.classes = number("--classes", formats::kClassesMax, 0);
     }
@@ -302,42 +314,49 @@ class TrainReader {
     if (rule.optimizer != ml::Optimizer::kGd) {
       rule.schedule = choice("--schedule", kScheduleNames, base_.rule.schedule);
     } else if (arguments_.given("--schedule")) {
-      contradict("--schedule", origin("--optimizer", name_of(rule.optimizer)));
+      throw_conflict("--schedule", origin("--optimizer", name_of(rule.optimizer)));
     }
-    for (const ml::Hyperparameter& one : ml::hyperparameters()) {
-      if (arguments_.given(option_of(one.name)) && !one.is_of(rule.optimizer)) {
-        contradict(option_of(one.name), origin("--optimizer", name_of(rule.optimizer)));
+    for (const ml::Hyperparameter& parameter : ml::hyperparameters()) {
+      if (arguments_.given(ml::option_name(parameter.name)) &&
+          !parameter.applies_to(rule.optimizer)) {
+        throw_conflict(ml::option_name(parameter.name),
+                       origin("--optimizer", name_of(rule.optimizer)));
       }
-      if (arguments_.given(option_of(one.name)) && !one.is_of(rule.objective)) {
-        contradict(option_of(one.name), origin("--objective", name_of(rule.objective)));
+      if (arguments_.given(ml::option_name(parameter.name)) &&
+          !parameter.applies_to(rule.objective)) {
+        throw_conflict(ml::option_name(parameter.name),
+                       origin("--objective", name_of(rule.objective)));
       }
-      if (one.fallback && one.is_of(rule.optimizer)) {
-        one.set(rule, one.is_of(rule.objective) ? value_of(one) : *one.fallback);
+      if (parameter.default_value && parameter.applies_to(rule.optimizer)) {
+        parameter.set(
+            rule,
+            parameter.applies_to(rule.objective) ? value_of(parameter) : *parameter.default_value);
       }
     }
     read_length(rule);
-    read_eta(rule);
+    read_learning_rate(rule);
     return rule;
   }
 
-  /// What the user says, else the preset if its optimiser has that, else the default.
-  [[nodiscard]] double value_of(const ml::Hyperparameter& one) const {
-    if (arguments_.given(option_of(one.name))) {
-      return arguments_.number(option_of(one.name), one.range);
+  /// Returns the explicit value, or the preset's value if its optimiser has one, or the default.
+  [[nodiscard]] double value_of(const ml::Hyperparameter& parameter) const {
+    if (arguments_.given(ml::option_name(parameter.name))) {
+      return arguments_.number(ml::option_name(parameter.name), parameter.range);
     }
-    return one.is_of(base_.rule.optimizer) ? one.in(base_.rule) : *one.fallback;
+    return parameter.applies_to(base_.rule.optimizer) ? parameter.get(base_.rule)
+                                                      : *parameter.default_value;
   }
 
-  /// Reads a hyper-parameter of the recipe, whose argument may be positional.
+  /// Sets the hyperparameter `name` from `argument`, which is an option or a positional argument.
   void read_from(const std::string& argument, std::string_view name, ml::TrainingRule& rule) const {
-    const ml::Hyperparameter& one = *ml::find_hyperparameter(name);
-    one.set(rule, arguments_.number(argument, one.range));
+    const ml::Hyperparameter& parameter = *ml::find_hyperparameter(name);
+    parameter.set(rule, arguments_.number(argument, parameter.range));
   }
 
   void read_length(ml::TrainingRule& rule) const {
     if (arguments_.given("--steps-per-round")) {
       if (arguments_.given("--epochs")) {
-        contradict("--steps-per-round", "--epochs");
+        throw_conflict("--steps-per-round", "--epochs");
       }
       read_from("--steps-per-round", "steps-per-round", rule);
     } else if (const auto name = given_as("<epochs>", "--epochs")) {
@@ -350,31 +369,34 @@ class TrainReader {
     }
   }
 
-  void read_eta(ml::TrainingRule& rule) const {
-    if (const auto name = given_as("<eta>", "--eta")) {
+  void read_learning_rate(ml::TrainingRule& rule) const {
+    if (const auto name = given_as("<eta>", "--learning-rate")) {
       read_from(*name, "eta", rule);
       return;
     }
     if (rule.optimizer != base_.rule.optimizer) {
       throw invalid_input("--optimizer " + std::string(name_of(rule.optimizer)) +
-                          " needs --eta: that of the preset is for " +
+                          " requires --learning-rate: the preset's learning rate is tuned for " +
                           std::string(name_of(base_.rule.optimizer)));
     }
-    rule.eta = base_.rule.eta;
+    rule.learning_rate = base_.rule.learning_rate;
   }
 
   [[nodiscard]] ml::ServerRule read_server() const {
     ml::ServerRule server;
     server.optimizer = choice("--server-optimizer", kServerOptimizerNames, base_.server.optimizer);
-    const bool is_of_preset = server.optimizer == base_.server.optimizer;
-    for (const ml::ServerHyperparameter& one : ml::kServerHyperparameters) {
-      const std::optional<double> fallback = one.fallback_for(server.optimizer);
-      if (!arguments_.given(option_of(one.name))) {
-        server.*one.field = is_of_preset ? base_.server.*one.field : fallback.value_or(0);
-      } else if (fallback) {
-        server.*one.field = arguments_.number(option_of(one.name), one.range);
+    const bool comes_from_preset = server.optimizer == base_.server.optimizer;
+    for (const ml::ServerHyperparameter& parameter : ml::kServerHyperparameters) {
+      const std::optional<double> default_value = parameter.default_for(server.optimizer);
+      if (!arguments_.given(ml::option_name(parameter.name))) {
+        server.*parameter.field =
+            comes_from_preset ? base_.server.*parameter.field : default_value.value_or(0);
+      } else if (default_value) {
+        server.*parameter.field =
+            arguments_.number(ml::option_name(parameter.name), parameter.range);
       } else {
-        contradict(option_of(one.name), origin("--server-optimizer", name_of(server.optimizer)));
+        throw_conflict(ml::option_name(parameter.name),
+                       origin("--server-optimizer", name_of(server.optimizer)));
       }
     }
     return server;
@@ -382,13 +404,13 @@ class TrainReader {
 
   void read_quorum(TrainRequest& request) const {
     if (arguments_.given("--quorum") != arguments_.given("--round-deadline")) {
-      throw invalid_input(arguments_.given("--quorum") ? "--quorum needs --round-deadline"
-                                                       : "--round-deadline needs --quorum");
+      throw invalid_input(arguments_.given("--quorum") ? "--quorum requires --round-deadline"
+                                                       : "--round-deadline requires --quorum");
     }
     if (!arguments_.given("--quorum")) {
       return;
     }
-    request.quorum = quorum_of(arguments_.text("--quorum"));
+    request.quorum = parse_quorum(arguments_.text("--quorum"));
     request.round_deadline = arguments_.duration("--round-deadline");
     if (request.round_deadline < kRoundDeadlineMin || request.round_deadline > kRoundDeadlineMax) {
       throw invalid_input(
@@ -409,7 +431,7 @@ TrainRequest read_training_options(const Arguments& arguments) {
 
 void read_weight_option(const Arguments& arguments, TrainRequest& request) {
   if (arguments.text("--weight").empty() || parse_real<double>(arguments.text("--weight"))) {
-    request.priority.weight = job_weight_of(arguments);
+    request.priority.weight = read_job_weight(arguments);
   } else {
     request.columns.weight = arguments.text("--weight");
   }

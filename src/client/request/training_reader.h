@@ -1,4 +1,4 @@
-// From the options of a training job to a request.
+// Converts parsed training options into a TrainRequest.
 #pragma once
 
 #include "client/request/request.h"
@@ -6,12 +6,15 @@
 
 namespace gradmill::client {
 
-/// All of the request but coordinator and folder: what the user says, else the preset, else the
-/// defaults. <rounds>, <epochs>, <h> and <eta> count like the options of their kind. Throws
-/// Error(kInvalidInput) that names the argument, or both of two that contradict each other.
+/// Builds a training request, except for the coordinator, the input tables and --weight.
+///
+/// Explicit options override the preset, which overrides the defaults. <rounds>, <epochs>, <h> and
+/// <eta> are equivalent to their options. Throws Error(kInvalidInput) naming an invalid argument or
+/// two conflicting options.
 [[nodiscard]] TrainRequest read_training_options(const program::Arguments& arguments);
 
-/// Reads what add_weight_option() adds.
+/// Stores --weight in `request`: as the job's fair-share weight if it is a number, and as the name
+/// of the sample weight column otherwise.
 void read_weight_option(const program::Arguments& arguments, TrainRequest& request);
 
 }  // namespace gradmill::client

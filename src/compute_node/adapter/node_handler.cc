@@ -49,7 +49,7 @@ TaskRequest request_from(const wire::RunTaskRequest& request) {
   if (request.__isset.weights_data) {
     to.weights_blob = make_blob(request.weights_data);
     if (to.weights_blob->ref != to.weights) {
-      throw invalid_input("the weights are not those of their digest");
+      throw invalid_input("the weights do not match their digest");
     }
   }
   return to;
@@ -265,8 +265,8 @@ class HandlerFactory final : public wire::NodeServiceIfFactory {
     if (coordinators_ == nullptr || coordinators_->names.contains(name)) {
       return std::nullopt;
     }
-    return "the node takes no calls of '" + name + "', the name in the certificate; its " +
-           coordinators_->option + " says of whom";
+    return "the node does not accept requests from '" + name +
+           "' (the name in the certificate); see its " + coordinators_->option + " option";
   }
 
   const std::function<NodeParts()> parts_;

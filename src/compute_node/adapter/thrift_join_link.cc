@@ -31,7 +31,7 @@ class ThriftJoinLink final : public JoinLink {
     wire::JoinResponse response;
     wire::untranslate(connection_.address().text() + ": ", [&] { call(request, response); });
     if (response.accepted && response.coordinator_id.empty()) {
-      throw unreachable("accepts the node without an id of its own");
+      throw unreachable("accepted the node but sent no coordinator id");
     }
     response.message = response.message.substr(0, kMessageBytesMax);
     return wire::join_answer_from(response);

@@ -6,40 +6,42 @@
 #include "base/processors.h"
 #include "program/arguments.h"
 #include "program/log_options.h"
+#include "program/thread_options.h"
 #include "program/tls_options.h"
 
 namespace gradmill::node {
 namespace {
 
 program::CommandLine command_line() {
-  program::CommandLine line("compute_node", "Trains shards of data sets for coordinators.");
-  line.positional("<port>", "port to listen on; 0 is any free one")
-      .positional("<load_probability>", "share of offers met by simulated load, 0 to 1")
+  program::CommandLine line("compute_node", "Run training and prediction tasks for coordinators.");
+  line.positional("<port>", "port to listen on; 0 picks a free port")
+      .positional("<load_probability>",
+                  "probability that simulated load delays or rejects a task, 0 to 1")
       .option("--host", "HOST", "127.0.0.1", "address to listen on")
-      .option("--kernel", "NAME", "gradmill", "gradmill or eigen, as its coordinators have it")
+      .option("--kernel",
+              "NAME",
+              "gradmill",
+              "gradient kernel: gradmill or eigen; must match the coordinator")
       .values(ml::kKernelNames)
-      .option("--threads", "N", "1", "threads of one task")
+      .option("--threads", "N", std::nullopt, "threads per task (default: OMP_NUM_THREADS, or 1)")
       .option("--slots",
               "N",
               std::nullopt,
-              "tasks trained at a time (default: as many as it has processors)")
+              "maximum concurrent tasks (default: cores divided by --threads)")
       .option("--load-delay", "TIME", "3s", "how long simulated load delays a task")
-      .option("--seed", "N", "1", "of the simulated load and of injected faults")
-      .option("--cache-bytes",
-              "N",
-              "1073741824",
-              "bound on the shards it keeps, arriving ones among them")
-      .option("--model-cache-bytes", "N", "1073741824", "bound on the models it predicts by")
-      .option("--max-clients", "N", "256", "connections served at a time");
+      .option("--seed", "N", "1", "random seed for simulated load and injected faults")
+      .option("--cache-bytes", "N", "1073741824", "memory budget for cached and incoming shards")
+      .option("--model-cache-bytes", "N", "1073741824", "memory budget for cached models")
+      .option("--max-clients", "N", "256", "maximum concurrent connections");
   line.option("--join",
               "LIST",
               std::nullopt,
-              "coordinators to announce itself to, HOST:PORT with commas between")
+              "coordinators to register with, as comma-separated HOST:PORT")
       .option("--advertise",
               "HOST[:PORT]",
               std::nullopt,
-              "where they reach it (default --host and the port)")
-      .flag("--enable-fault-injection", "let clients break it on purpose: client fault --help");
+              "address that coordinators connect to (default: --host and <port>)")
+      .flag("--enable-fault-injection", "allow clients to inject faults; see gradmill help fault");
   program::add_server_tls_options(line);
   program::add_coordinators_option(line);
   program::add_log_options(line);
@@ -52,7 +54,7 @@ JoinRequest join_request(const program::Arguments& arguments) {
   JoinRequest join;
   if (!arguments.given("--join")) {
     if (arguments.given("--advertise")) {
-      throw invalid_input("--advertise does not go without --join");
+      throw invalid_input("--advertise requires --join");
     }
     return join;
   }
@@ -67,15 +69,15 @@ JoinRequest join_request(const program::Arguments& arguments) {
   if (is_any_address(join.host)) {
     throw invalid_input(std::string(advertises ? "--advertise" : "--host") + ": " +
                         program::in_quotes(join.host) +
-                        " cannot be reached from elsewhere; with --join, name the node's own "
-                        "address by --advertise");
+                        " is a wildcard address, which coordinators cannot connect to; set the "
+                        "node's address with --advertise");
   }
   return join;
 }
 
-/// A coordinator's calls for tasks last as long as those, and must leave room for its others.
+/// Each running task occupies a connection, so the limit must leave some for the other calls.
 int read_clients_max(const program::Arguments& arguments, std::uint32_t slots) {
-  constexpr std::uint32_t kOthers = 4;  // Heartbeats, two for predictions, what clients ask for.
+  constexpr std::uint32_t kOthers = 4;  // Heartbeats, predictions (two) and relayed client calls.
   const auto clients_max =
       static_cast<std::uint32_t>(arguments.integer("--max-clients", 1, 100'000));
   if (clients_max < slots + kOthers) {
@@ -86,18 +88,17 @@ int read_clients_max(const program::Arguments& arguments, std::uint32_t slots) {
   return static_cast<int>(clients_max);
 }
 
-/// Unless told, one for each processor, also with --threads: small batches gain little from a
-/// second thread, and a task's helpers stand back where other tasks have the processors. No more
-/// than a quarter of the connections, and few enough for the usual limits of threads.
+/// By default, slots times threads equals the number of cores. The default is capped at a quarter
+/// of the connections and at a total thread count that typical process limits allow.
 std::uint32_t read_slots(const program::Arguments& arguments, int threads) {
-  constexpr std::uint64_t kMost = 64;
+  constexpr std::uint64_t kMaxSlots = 64;
   constexpr int kThreadsOfAllSlots = 512;
-  const int processors = std::min(usable_processors(), kThreadsOfAllSlots / threads);
-  const std::uint64_t suited = std::min(static_cast<std::uint64_t>(processors),
-                                        arguments.integer("--max-clients", 1, 100'000) / 4);
+  const int cores = std::min(usable_processors(), kThreadsOfAllSlots);
+  const std::uint64_t default_slots = std::min(static_cast<std::uint64_t>(cores / threads),
+                                               arguments.integer("--max-clients", 1, 100'000) / 4);
   return static_cast<std::uint32_t>(arguments.given("--slots")
-                                        ? arguments.integer("--slots", 1, kMost)
-                                        : std::clamp<std::uint64_t>(suited, 1, kMost));
+                                        ? arguments.integer("--slots", 1, kMaxSlots)
+                                        : std::clamp<std::uint64_t>(default_slots, 1, kMaxSlots));
 }
 
 }  // namespace
@@ -111,8 +112,8 @@ std::optional<ServeRequest> parse_command_line(const std::vector<std::string>& w
   ServeRequest request;
   const auto port = static_cast<std::uint16_t>(arguments->integer("<port>", 0, 65'535));
   request.load_probability = arguments->number("<load_probability>", {.least = 0, .most = 1});
-  request.kernel = ml::kernel_called(arguments->choice("--kernel", ml::kKernelNames));
-  request.options.threads = static_cast<int>(arguments->integer("--threads", 1, 1024));
+  request.kernel = ml::kernel_from_name(arguments->choice("--kernel", ml::kKernelNames));
+  request.options.threads = program::read_threads_option(*arguments).value_or(1);
   request.options.slots = read_slots(*arguments, request.options.threads);
   request.options.load_delay = arguments->duration("--load-delay");
   request.options.cache_bytes = arguments->integer("--cache-bytes", 0, INT64_MAX);

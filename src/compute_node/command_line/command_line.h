@@ -1,4 +1,4 @@
-// What the user asks of a compute node.
+// Argument parsing for `compute_node`.
 #pragma once
 
 #include <cstdint>
@@ -13,30 +13,30 @@
 
 namespace gradmill::node {
 
-/// What --join and --advertise ask for.
+/// The coordinators to register with (--join) and the address to give them (--advertise).
 struct JoinRequest {
-  std::vector<Address> coordinators;  ///< Empty: join nobody.
+  std::vector<Address> coordinators;  ///< Empty if the node does not register itself.
   std::string host;
-  std::uint16_t port = 0;  ///< 0: the one that the node listens on.
+  std::uint16_t port = 0;  ///< The advertised port; 0 uses the listening port.
 };
 
-/// A command line that is understood.
+/// The validated command line of a compute node.
 struct ServeRequest {
-  Address listen;       ///< Port 0 is any free one.
-  int clients_max = 0;  ///< Connections served at a time.
+  Address listen;       ///< The listening address; port 0 picks a free port.
+  int clients_max = 0;  ///< The maximum number of concurrent connections.
   WorkerOptions options;
   ml::KernelChoice kernel = ml::KernelChoice::kGradmill;
   double load_probability = 0;
-  std::uint64_t seed = 0;        ///< Of the simulated load, and of injected faults.
-  bool fault_injection = false;  ///< Clients may break the node on purpose.
+  std::uint64_t seed = 0;        ///< The random seed for simulated load and injected faults.
+  bool fault_injection = false;  ///< Whether clients may inject faults.
   JoinRequest join;
-  std::optional<TlsFiles> tls;            ///< Absent: connections are not protected.
-  std::vector<std::string> coordinators;  ///< Names in the certificates of those it works for.
+  std::optional<TlsFiles> tls;            ///< The TLS credentials; unset disables TLS.
+  std::vector<std::string> coordinators;  ///< Certificate names accepted as coordinators.
 };
 
-/// Reads the words after the program's name, and sets the format of the log as they say; nothing if
-/// help or the version was asked for. Throws Error(kInvalidInput) that names the argument and its
-/// value.
+/// Parses the command line, without the program name, and applies --log-format. Returns
+/// std::nullopt after printing help or the version. Throws Error(kInvalidInput) naming an invalid
+/// argument.
 [[nodiscard]] std::optional<ServeRequest> parse_command_line(const std::vector<std::string>& words);
 
 }  // namespace gradmill::node

@@ -40,8 +40,8 @@ JoinPlan::Step JoinPlan::next(TimePoint now, TimePoint heard) {
   const TimePoint quiet_at = std::max(acknowledged_, heard) + quiet_after_;
   Step step;
   if (heard > acknowledged_) {
-    step.news =
-        tell(Told::kJoined, {.event = "joined", .message = "the coordinator sends heartbeats"});
+    step.news = tell(Told::kJoined,
+                     {.event = "joined", .message = "receiving heartbeats from the coordinator"});
   }
   if (now < quiet_at) {
     const bool joined = coordinator.told == Told::kJoined;
@@ -55,12 +55,12 @@ JoinPlan::Step JoinPlan::next(TimePoint now, TimePoint heard) {
                    {.level = LogLevel::kWarning,
                     .event = "coordinator_quiet",
                     .message = "no heartbeat for " + std::to_string(quiet_after_.count() / 1000) +
-                               " s; announcing again"})
+                               " s; trying to join again"})
             : tell(Told::kUnheard,
                    {.level = LogLevel::kWarning,
                     .event = "join_unheard",
-                    .message = "acknowledged, but no heartbeat comes: can it reach " +
-                               self_.text() + "? --advertise names another address"});
+                    .message = "joined, but received no heartbeat: can the coordinator reach " +
+                               self_.text() + "? Use --advertise to set another address"});
   }
   acknowledged_by_.clear();
   pause_ = kPauseMin;

@@ -69,8 +69,8 @@ std::size_t LoadedModel::idle_workspaces() {
 
 void ModelCache::check_size(std::uint64_t bytes) const {
   if (bytes > bytes_max_) {
-    throw ModelTooLarge("the model takes " + std::to_string(bytes) +
-                        " bytes; the node keeps models of at most " + std::to_string(bytes_max_) +
+    throw ModelTooLarge("the model needs " + std::to_string(bytes) +
+                        " bytes; the node's limit is " + std::to_string(bytes_max_) +
                         " (its --model-cache-bytes)");
   }
 }
@@ -79,8 +79,8 @@ void ModelCache::take_room(std::uint64_t bytes) {
   const std::lock_guard lock(mutex_);
   if (bytes > bytes_max_ - unfinished_) {
     throw Error(ErrorCode::kUnavailable,
-                "no room for a model: of " + std::to_string(bytes_max_) +
-                    " bytes (the node's --model-cache-bytes), unfinished ones use " +
+                "not enough cache space for the model: of " + std::to_string(bytes_max_) +
+                    " bytes (the node's --model-cache-bytes), incomplete uploads use " +
                     std::to_string(unfinished_));
   }
   unfinished_ += bytes;

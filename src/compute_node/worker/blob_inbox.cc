@@ -83,10 +83,11 @@ BlobInbox::Entries::iterator BlobInbox::locate(const Digest& digest) {
 void BlobInbox::take_room(std::uint64_t bytes) {
   const std::lock_guard lock(mutex_);
   if (!make_room(bytes)) {
-    throw Error(
-        ErrorCode::kUnavailable,
-        "no room for " + std::to_string(bytes) + " bytes: of " + std::to_string(bytes_max_) +
-            " (the node's --cache-bytes), unfinished ones use " + std::to_string(unfinished_));
+    throw Error(ErrorCode::kUnavailable,
+                "not enough cache space for " + std::to_string(bytes) + " bytes: of " +
+                    std::to_string(bytes_max_) +
+                    " (the node's --cache-bytes), incomplete uploads use " +
+                    std::to_string(unfinished_));
   }
   unfinished_ += bytes;
   samples_.leave_room_for(bytes_ + unfinished_);

@@ -22,9 +22,9 @@ void FenceTable::admit(const Fence& fence, TimePoint now) {
   if (known != entries_.end() && fence.epoch < known->second.epoch &&
       now - known->second.heard < kOver) {
     throw Error(ErrorCode::kNotAllowed,
-                "works for a later start of this coordinator (" +
+                "serves a newer instance of this coordinator (epoch " +
                     std::to_string(known->second.epoch) + ", not " + std::to_string(fence.epoch) +
-                    "); end one of the two");
+                    "); stop one of the two instances");
   }
   if (known == entries_.end() && entries_.size() >= kCoordinatorsMax) {
     const auto oldest = std::min_element(entries_.begin(), entries_.end(), [](auto& a, auto& b) {
@@ -32,8 +32,8 @@ void FenceTable::admit(const Fence& fence, TimePoint now) {
     });
     if (now - oldest->second.heard < kSilence) {
       throw Error(ErrorCode::kUnavailable,
-                  "the node works for " + std::to_string(entries_.size()) +
-                      " coordinators already, which are as many as it can");
+                  "the node already serves the maximum of " + std::to_string(entries_.size()) +
+                      " coordinators");
     }
     entries_.erase(oldest);
   }

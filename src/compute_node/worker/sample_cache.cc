@@ -81,14 +81,14 @@ std::shared_ptr<const PreparedShard> prepare_shard(std::string_view blob,
                                                    const ml::TrainingRule& rule) {
   const ml::BorrowedShard shard = formats::borrow_shard(blob);
   if (shard.features != rule.topology.features() ||
-      shard.amounts != ml::amounts_of(rule.objective, rule.topology)) {
-    throw invalid_input("the shard does not suit the topology");
+      shard.target_count != ml::regression_target_count(rule.objective, rule.topology)) {
+    throw invalid_input("the shard does not match the topology");
   }
   auto prepared =
       std::make_shared<PreparedShard>(PreparedShard{.samples = ml::prepare_samples(shard, rule),
                                                     .features = shard.features,
                                                     .classes = shard.classes,
-                                                    .amounts = shard.amounts});
+                                                    .amounts = shard.target_count});
   prepared->bytes = prepared->samples.bytes();
   return prepared;
 }

@@ -67,9 +67,9 @@ class Training final : public TaskWork {
     }
     const ml::Topology& topology = request_.rule.topology;
     if (prepared_->features != topology.features() || prepared_->classes > topology.outputs() ||
-        prepared_->amounts != ml::amounts_of(request_.rule.objective, topology) ||
+        prepared_->amounts != ml::regression_target_count(request_.rule.objective, topology) ||
         request_.weights.bytes != ml::weight_bytes(request_.rule)) {
-      throw invalid_input("the shard or the weights do not suit the topology");
+      throw invalid_input("the shard or the weights do not match the topology");
     }
   }
 

@@ -41,7 +41,7 @@ std::vector<std::thread> start_together(const std::vector<ThreadPlan>& plans) {
     }
   } catch (const std::system_error& error) {
     give_up();
-    throw Error(ErrorCode::kFailed, std::string("cannot start its threads: ") + error.what());
+    throw Error(ErrorCode::kFailed, std::string("cannot start worker threads: ") + error.what());
   } catch (...) {
     give_up();
     throw;

@@ -278,7 +278,7 @@ Blob Worker::get_blob(const Fence& fence, const BlobRef& blob) {
   fences_.admit(fence, Clock::now());
   const std::shared_ptr<NodeTask> task = task_with_result(blob);
   if (task == nullptr) {
-    throw Error(ErrorCode::kNotFound, "the blob " + blob.digest.hex() + " is not here");
+    throw Error(ErrorCode::kNotFound, "the blob " + blob.digest.hex() + " was not found");
   }
   task->asked_at = Clock::now();
   turns_.moves_blob(fence.coordinator, task->asked_at);

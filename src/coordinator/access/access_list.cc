@@ -75,7 +75,7 @@ constexpr auto kCalls = std::to_array<CallRule>({
 [[noreturn]] void refuse(const std::string& why) { throw Error(ErrorCode::kNotAllowed, why); }
 
 std::string what_it_takes(Right right) {
-  return "this takes the role " +
+  return "this operation requires the role " +
          (right == Right::kView ? "viewer or operator" : wire::word_of(role_with(right)));
 }
 
@@ -124,10 +124,10 @@ AccessList::AccessList(const std::vector<std::string>& nodes, const std::vector<
     const Role role = role_called(equals == std::string::npos ? "" : user.substr(equals + 1));
     if (name.empty() || role == Role::UNKNOWN) {
       throw invalid_input("--tls-users: '" + user +
-                          "' is not NAME=viewer or NAME=operator, nor NAME=admin");
+                          "' must be NAME=viewer, NAME=operator or NAME=admin");
     }
     if (!users_.emplace(name, role).second) {
-      throw invalid_input("--tls-users: '" + name + "' is there twice");
+      throw invalid_input("--tls-users: '" + name + "' is listed twice");
     }
   }
 }
@@ -136,15 +136,15 @@ void AccessList::check(const std::string& name, Right right) const {
   const auto user = users_.find(name);
   const bool is_node = nodes_.contains(name);
   if (!is_node && user == users_.end()) {
-    refuse("the coordinator does not know '" + name +
-           "', the name in the certificate; its --tls-users and --tls-nodes say whom it does");
+    refuse("unknown certificate name '" + name +
+           "'; add it to the coordinator's --tls-users or --tls-nodes");
   }
   if (right == Right::kConnect) {
     return;
   }
   if (right == Right::kJoin) {
     if (!is_node) {
-      refuse("'" + name + "' may not announce a node: --tls-nodes of the coordinator lacks it");
+      refuse("'" + name + "' may not join as a node; add it to the coordinator's --tls-nodes");
     }
     return;
   }

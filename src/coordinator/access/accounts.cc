@@ -28,15 +28,15 @@ void check_user_name(const std::string& name) {
   };
   if (name.empty() || name.size() > kNameOfUserBytesMax || name.front() == '.' ||
       name.front() == '-' || !std::all_of(name.begin(), name.end(), is_plain)) {
-    throw invalid_input(
-        quoted_value(name, kNameOfUserBytesMax) +
-        " is no name of a user: 1 to 64 letters, digits and - _ . @, not beginning with - or .");
+    throw invalid_input(quoted_value(name, kNameOfUserBytesMax) +
+                        " is not a valid user name: use 1 to 64 letters, digits and - _ . @, not "
+                        "starting with - or .");
   }
 }
 
 Role role_or(Role given, Role fallback) {
   if (given < Role::UNKNOWN || given > Role::ADMIN) {
-    throw invalid_input("the role is unknown");
+    throw invalid_input("unknown role; expected viewer, operator or admin");
   }
   return given == Role::UNKNOWN ? fallback : given;
 }
@@ -44,8 +44,7 @@ Role role_or(Role given, Role fallback) {
 wire::StoredUser& user_in(wire::StoredAccounts& accounts, const std::string& name) {
   const auto found = accounts.users.find(name);
   if (found == accounts.users.end()) {
-    throw Error(ErrorCode::kNotFound,
-                "there is no user " + quoted_value(name, kNameOfUserBytesMax));
+    throw Error(ErrorCode::kNotFound, "no such user: " + quoted_value(name, kNameOfUserBytesMax));
   }
   return found->second;
 }
@@ -116,8 +115,7 @@ void Accounts::commit(const Principal& by, const std::function<void(wire::Stored
   const std::lock_guard lock(commit_mutex_);
   wire::StoredAccounts accounts = *state();
   if (!by.user.empty() && !still_holds(by, accounts)) {
-    throw Error(ErrorCode::kNotAllowed,
-                "your own user has just been changed or deleted; sign in again");
+    throw Error(ErrorCode::kNotAllowed, "your account has been changed or deleted; sign in again");
   }
   const auto has_expired = [now = wall_now_ms()](const wire::Token& token) {
     return token.expires <= now;
@@ -131,7 +129,7 @@ void Accounts::commit(const Principal& by, const std::function<void(wire::Stored
   });
   edit(accounts);
   if (has_admin(*state()) && !has_admin(accounts) && !accounts.users.empty()) {
-    throw invalid_input("that is the last admin; make another user one first");
+    throw invalid_input("cannot remove the last admin; give another user the admin role first");
   }
   if (accounts.signing_key.empty()) {
     accounts.signing_key = SigningKey::generate();
@@ -193,10 +191,10 @@ wire::User Accounts::add(const wire::AddUserRequest& request, const Principal& b
     added = place->second;
     if (!is_new && (role_or(request.role, added.user.role) != added.user.role ||
                     !matches_hash(request.password, added.password_hash))) {
-      throw invalid_input("there is a user '" + request.name + "' already");
+      throw invalid_input("user '" + request.name + "' already exists");
     }
     if (accounts.users.size() > kUsersMax) {
-      throw invalid_input("a coordinator has at most " + std::to_string(kUsersMax) + " users");
+      throw invalid_input("a coordinator can have at most " + std::to_string(kUsersMax) + " users");
     }
     return added.user;
   });
@@ -313,27 +311,26 @@ wire::NewToken Accounts::open_session(const Principal& owner) {
 wire::NewToken Accounts::add_token(const Principal& owner, const wire::AddTokenRequest& request) {
   if (request.name.empty() || request.name.size() > kNameOfUserBytesMax ||
       !is_plain_text(request.name)) {
-    throw invalid_input("'name' says in 1 to 64 plain characters what the token is for");
+    throw invalid_input("'name' must describe the token in 1 to 64 printable characters");
   }
   if (request.seconds < 1 || request.seconds > 3653 * kDaySeconds) {
-    throw invalid_input("'seconds' is from 1 to " + std::to_string(3653 * kDaySeconds));
+    throw invalid_input("'seconds' must be from 1 to " + std::to_string(3653 * kDaySeconds));
   }
   wire::Token token = new_token(owner.user, role_or(request.role, owner.role), request.seconds);
   token.name = request.name;
   if (owner.by_api_token) {
-    throw Error(
-        ErrorCode::kNotAllowed,
-        "a token makes no other one; sign in, or give name and password by Basic authentication");
+    throw Error(ErrorCode::kNotAllowed,
+                "a token cannot create other tokens; sign in or use HTTP Basic authentication");
   }
   if (token.role > owner.role) {
     throw Error(ErrorCode::kNotAllowed,
                 "'" + owner.user + "' has the role " + wire::word_of(owner.role) +
-                    ", and no token can do more");
+                    " and cannot create a token with a higher role");
   }
   commit(owner, [&](wire::StoredAccounts& accounts) {
     std::vector<wire::Token>& all = user_in(accounts, owner.user).tokens;
     if (all.size() >= kTokensOfUserMax) {
-      throw invalid_input("a user has at most " + std::to_string(kTokensOfUserMax) +
+      throw invalid_input("a user can have at most " + std::to_string(kTokensOfUserMax) +
                           " tokens; revoke one");
     }
     all.push_back(token);
@@ -366,7 +363,7 @@ void Accounts::revoke(const Principal& caller, const std::string& token_id) {
     }
     if (revoked == 0) {
       throw Error(ErrorCode::kNotFound,
-                  "there is no token " + quoted_value(token_id, kNameOfUserBytesMax));
+                  "no such token: " + quoted_value(token_id, kNameOfUserBytesMax));
     }
   });
 }

@@ -17,7 +17,7 @@ auto in_turn(const Work& work) {
   ByteShare share(memory);
   if (!share.take(crypto_pwhash_MEMLIMIT_INTERACTIVE,
                   ByteBudget::Clock::now() + std::chrono::seconds(4))) {
-    throw Error(ErrorCode::kUnavailable, "too many sign in at a time; try again");
+    throw Error(ErrorCode::kUnavailable, "too many concurrent sign-in attempts; try again");
   }
   GRADMILL_CHECK(sodium_init() >= 0);
   return work();
@@ -27,7 +27,7 @@ auto in_turn(const Work& work) {
 
 std::string hash_password(const std::string& password) {
   if (password.size() < 8 || password.size() > 1024) {
-    throw invalid_input("a password has at least 8 characters, and at most 1024");
+    throw invalid_input("the password must have at least 8 and at most 1024 characters");
   }
   return in_turn([&] {
     std::array<char, crypto_pwhash_STRBYTES> hash{};

@@ -18,7 +18,7 @@ template <class Result>
 void write_no_place(TProtocol* out) {
   Result result;
   result.unavailable.message =
-      "too many calls of yours are under way (the coordinator's --max-clients); try again";
+      "too many concurrent requests from this client (the coordinator's --max-clients); try again";
   result.__isset.unavailable = true;
   result.write(out);
 }

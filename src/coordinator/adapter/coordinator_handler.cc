@@ -212,7 +212,7 @@ class CoordinatorHandler final : public CheckedHandler {
     wire::translate([&] {
       coordinator_.jobs().set_batch_rows(
           request.job_id,
-          wire::unsigned_from<std::uint32_t>(request.batch_rows, "the rows of a batch"),
+          wire::unsigned_from<std::uint32_t>(request.batch_rows, "the batch size"),
           wire::call_from(request.call_id));
     });
     response.job_id = request.job_id;
@@ -529,7 +529,7 @@ class ProcessorFactory final : public apache::thrift::TProcessorFactory {
                    int clients_max,
                    std::shared_ptr<const AccessList> access)
       : parts_(std::move(parts)),
-        waits_(rpc::waiting_calls_max(clients_max)),
+        waits_(rpc::long_polls_max(clients_max)),
         calls_(rpc::connections_max(clients_max)),
         access_(std::move(access)) {}
   std::shared_ptr<apache::thrift::TProcessor> getProcessor(
@@ -537,7 +537,7 @@ class ProcessorFactory final : public apache::thrift::TProcessorFactory {
     Caller caller{rpc::peer_of(connection).value_or(rpc::PeerIdentity{}).name,
                   access_,
                   parse_address(connection.transport->getOrigin()).value_or(Address()).host,
-                  rpc::hang_up_probe(connection)};
+                  rpc::disconnect_probe(connection)};
     return make_checking_processor(
         std::make_shared<CoordinatorHandler>(parts_(), waits_, std::move(caller)), calls_);
   }

@@ -60,17 +60,19 @@ class ThriftNodeLink final : public NodeLink {
     call(heartbeat_deadline_, [&](auto& client) { client.heartbeat(response, request); });
     return checked([&] {
       if (response.incarnation != hello_.incarnation) {
-        throw Error(ErrorCode::kUnreachable, "its heartbeat and its hello name different starts");
+        throw Error(ErrorCode::kUnreachable,
+                    "reported different incarnations in its heartbeat and its handshake");
       }
       // What is no time for clients would spoil their whole list of nodes.
       if (response.uptime_ms < 0 || response.uptime_ms > wire::kMillisecondsMax) {
-        throw Error(ErrorCode::kUnreachable, "its uptime cannot be");
+        throw Error(ErrorCode::kUnreachable, "reported an invalid uptime");
       }
-      return Heartbeat{.hello = hello_,
-                       .leaving = response.leaving,
-                       .uptime = std::chrono::milliseconds(response.uptime_ms),
-                       .slots_of_others = wire::unsigned_from<std::uint32_t>(
-                           response.slots_of_others, "the slots of others")};
+      return Heartbeat{
+          .hello = hello_,
+          .leaving = response.leaving,
+          .uptime = std::chrono::milliseconds(response.uptime_ms),
+          .slots_of_others = wire::unsigned_from<std::uint32_t>(
+              response.slots_of_others, "the number of slots used by other coordinators")};
     });
   }
 
@@ -146,7 +148,7 @@ class ThriftNodeLink final : public NodeLink {
 
   Blob get_blob(const BlobRef& blob) override {
     return checked([&] {
-      return rpc::receive_pieces(blob, blob.bytes, [&](std::uint64_t offset, std::int32_t max) {
+      return rpc::receive_chunks(blob, blob.bytes, [&](std::uint64_t offset, std::int32_t max) {
         wire::GetBlobRequest request;
         request.blob = wire::to_wire(blob);
         request.offset = static_cast<std::int64_t>(offset);
@@ -155,7 +157,7 @@ class ThriftNodeLink final : public NodeLink {
         wire::GetBlobResponse response;
         call(kPieceDeadline, [&](auto& client) { client.getBlob(response, request); });
         if (response.digest != request.blob.digest || response.offset != request.offset) {
-          throw Error(ErrorCode::kFailed, "answered for another blob");
+          throw Error(ErrorCode::kFailed, "returned the wrong blob");
         }
         return std::move(response.data);
       });
@@ -194,10 +196,10 @@ class ThriftNodeLink final : public NodeLink {
     }
     wire::check_version(response.protocol_version, "the node");
     if (std::max(response.incarnation.size(), response.kernel_id.size()) > kNameBytesMax) {
-      throw Error(ErrorCode::kUnreachable, "names itself at too great a length");
+      throw Error(ErrorCode::kUnreachable, "sent an identifier that is too long");
     }
     if (has_controls(response.incarnation)) {  // It is stored as text.
-      throw Error(ErrorCode::kUnreachable, "names itself by something that is no text");
+      throw Error(ErrorCode::kUnreachable, "sent an identifier that contains control characters");
     }
     hello_ = {.incarnation = response.incarnation,
               .kernel_id = response.kernel_id,
@@ -210,7 +212,7 @@ class ThriftNodeLink final : public NodeLink {
   template <class Send>
   void put(const Blob& blob, const Send& send) {
     checked([&] {
-      rpc::send_pieces(blob, [&](std::uint64_t offset, std::string piece) {
+      rpc::send_chunks(blob, [&](std::uint64_t offset, std::string piece) {
         wire::PutBlobRequest request;
         request.blob = wire::to_wire(blob.ref);
         request.offset = static_cast<std::int64_t>(offset);
@@ -248,7 +250,7 @@ class ThriftNodeLink final : public NodeLink {
       throw ConnectionRefused(without_address(error.what()));
     } catch (const OutOfResources& error) {
       throw OutOfResources(without_address(error.what()));
-    } catch (const rpc::OtherServer& other) {
+    } catch (const rpc::UnexpectedServer& other) {
       throw NoNode(without_address(other.what()));
     } catch (const Error& error) {
       if (without_address(error.what()) == error.what()) {
@@ -287,7 +289,7 @@ NodeLinkFactories make_thrift_node_links(const Fence& fence,
   connection.budget = std::make_shared<ByteBudget>(rpc::kMessageBytesMax);
   NodeLinkFactories links;
   links.for_tasks = factory(connection);
-  connection.spin = std::make_shared<rpc::Spin>(kPredictionSpin);
+  connection.spin = std::make_shared<rpc::SpinWait>(kPredictionSpin);
   links.for_predictions = factory(connection);
   return links;
 }

@@ -18,87 +18,85 @@ namespace {
 constexpr const char* kUsersOption = "--tls-users";
 constexpr std::chrono::seconds kBatchDelayMax{1};
 constexpr std::chrono::hours kForever{24 * 3650};
-// Each heartbeat names them all, and nodes refuse longer lists.
+// Each heartbeat lists all unfinished jobs, and nodes reject longer lists.
 constexpr std::int64_t kJobsMax = 60'000;
 
 void add_http_options(program::CommandLine& line) {
   line.option("--http",
               "[HOST:]PORT",
               std::nullopt,
-              "serve the page and the HTTP API (default HOST 127.0.0.1)")
+              "serve the web UI and the HTTP API (HOST defaults to 127.0.0.1)")
       .option("--http-hosts",
               "LIST",
               std::nullopt,
-              "more names that browsers may call it by, as behind a proxy")
-      .option("--max-http-clients", "N", "2048", "HTTP connections served at a time")
+              "additional accepted Host names, e.g. of a reverse proxy")
+      .option("--max-http-clients", "N", "2048", "maximum concurrent HTTP connections")
       .option("--max-table-bytes",
               "N",
               "1073741824",
-              "of a table that is uploaded, also once it is unpacked");
+              "maximum size of an uploaded table, before and after decompression");
 }
 
 program::CommandLine command_line() {
   program::CommandLine line("coordinator",
-                            "Takes jobs from clients and hands their shards to compute nodes.");
-  line.positional("<port>", "port to listen on; 0 is any free one")
-      .positional("<policy>", "1 or random, 2 or load-balancing, 3 or round-robin")
+                            "Accept jobs from clients and schedule their tasks on compute nodes.");
+  line.positional("<port>", "port to listen on; 0 picks a free port")
+      .positional("<policy>",
+                  "scheduling policy: random (1), load-balancing (2) or round-robin (3)")
       .values(policy_names())
       .option("--host", "HOST", "127.0.0.1", "address to listen on")
-      .option("--nodes", "FILE", "compute_nodes.txt", "the compute nodes, host,port a line")
+      .option(
+          "--nodes", "FILE", "compute_nodes.txt", "list of compute nodes, one host,port per line")
       .option("--state-dir",
               "DIR",
               std::nullopt,
-              "where jobs outlive this process (default ~/.local/state/gradmill)")
-      .option("--kernel", "NAME", "gradmill", "whose arithmetic its nodes have: gradmill or eigen")
+              "directory for persistent jobs and models (default: ~/.local/state/gradmill)")
+      .option(
+          "--kernel", "NAME", "gradmill", "gradient kernel that nodes must use: gradmill or eigen")
       .values(ml::kKernelNames)
       .option("--capacity-timeout",
               "TIME",
               "60s",
-              "a job fails when no node takes a task of it for this long")
-      .option("--heartbeat-interval", "TIME", "1s", "from one heartbeat of a node to the next")
-      .option("--suspect-after", "TIME", "3s", "a node silent for this long gets no new tasks")
-      .option("--failed-after", "TIME", "5s", "one silent for this long loses those it has")
-      .option("--forget-after", "TIME", "10min", "one that joined and is gone is forgotten")
+              "fail a job if no node accepts any of its tasks for this long")
+      .option("--heartbeat-interval", "TIME", "1s", "interval between node heartbeats")
+      .option("--suspect-after", "TIME", "3s", "stop scheduling on a node that is silent this long")
+      .option(
+          "--failed-after", "TIME", "5s", "reassign the tasks of a node that is silent this long")
+      .option("--forget-after", "TIME", "10min", "remove a joined node that is gone this long")
       .option("--keep-jobs",
               "N",
               std::nullopt,
-              "ended jobs that stay; N / 10 more if all are unfetched (default 200, or the most "
-              "that the state folder was ever told)")
-      .option("--max-jobs", "N", "1000", "jobs that run, wait or pause at a time")
+              "finished jobs to keep, plus N / 10 if all have unfetched results (default: 200, "
+              "or the largest value ever used with this state directory)")
+      .option("--max-jobs", "N", "1000", "maximum running, queued and paused jobs")
       .option(
-          "--max-running-jobs", "N", "16", "of one priority run at a time; the others wait in line")
-      .option("--cache-bytes",
-              "N",
-              "4294967296",
-              "bound on the shards and weights it keeps in memory, uploads among them")
-      .option("--max-batch-size",
-              "ROWS",
-              "4096",
-              "predictions that wait go to a node in batches of so many")
+          "--max-running-jobs", "N", "16", "maximum running jobs per priority; others are queued")
+      .option("--cache-bytes", "N", "4294967296", "memory budget for shards, weights and uploads")
+      .option("--max-batch-size", "ROWS", "4096", "maximum rows per batch of online predictions")
       .option("--max-batch-delay",
               "TIME",
               "0ms",
-              "how long a batch may wait to fill while all nodes predict")
-      .option("--max-queued-rows", "N", "1048576", "of predictions that wait for one model")
+              "maximum time to wait for a batch to fill while all nodes are busy")
+      .option("--max-queued-rows", "N", "1048576", "maximum queued prediction rows per model")
       .option("--max-queued-requests",
               "N",
               "1024",
-              "requests that wait for one model; more are turned away")
-      .option("--max-clients", "N", "256", "connections served at a time")
-      .option("--seed", "N", "1", "of the policy's random choices and of injected faults")
-      .flag("--enable-fault-injection", "let clients break it on purpose: client fault --help");
+              "maximum queued prediction requests per model; more are rejected")
+      .option("--max-clients", "N", "256", "maximum concurrent RPC connections")
+      .option("--seed", "N", "1", "random seed for the scheduling policy and injected faults")
+      .flag("--enable-fault-injection", "allow clients to inject faults; see gradmill help fault");
   add_http_options(line);
   program::add_server_tls_options(line);
-  line.option(kNodesOption, "LIST", "node", "names in the nodes' certificates")
+  line.option(kNodesOption, "LIST", "node", "certificate names accepted as compute nodes")
       .option(kUsersOption,
               "LIST",
               "admin=admin,operator=operator,viewer=viewer",
-              "names in clients' certificates, each =viewer, =operator or =admin");
+              "client certificate names and roles: NAME=viewer, NAME=operator or NAME=admin");
   program::add_log_options(line);
   return line;
 }
 
-/// Reads the times of failure detection, each of which must be longer than the one before.
+/// Reads the failure detector's intervals, each of which must be longer than the previous one.
 void read_detection(const program::Arguments& arguments, CoordinatorOptions& options) {
   constexpr std::array<const char*, 4> kNames = {
       "--heartbeat-interval", "--suspect-after", "--failed-after", "--forget-after"};
@@ -144,7 +142,7 @@ std::optional<web::SiteOptions> read_http_options(const program::Arguments& argu
   if (!arguments.given("--http")) {
     for (const char* const option : {"--http-hosts", "--max-http-clients", "--max-table-bytes"}) {
       if (arguments.given(option)) {
-        throw invalid_input(std::string(option) + " does not go without --http");
+        throw invalid_input(std::string(option) + " requires --http");
       }
     }
     return std::nullopt;
@@ -165,13 +163,13 @@ std::optional<web::SiteOptions> read_http_options(const program::Arguments& argu
   const bool has_tls = arguments.given("--tls-cert");
   const bool is_trusted = arguments.flag("--insecure") || is_loopback(http.address.host);
   if (!is_trusted && !has_tls) {
-    throw invalid_input("--http: other machines can reach " +
-                        program::in_quotes(http.address.host) +
-                        ", which takes TLS and a user; give --tls-cert, --tls-key and --tls-ca, or "
-                        "--insecure on a network that you trust");
+    throw invalid_input(
+        "--http: other machines can reach " + program::in_quotes(http.address.host) +
+        ", which requires TLS and a user; use --tls-cert, --tls-key and --tls-ca, or "
+        "--insecure on a network that you trust");
   }
-  // Where a proxy lets strangers in, loopback proves nothing. Nor may the page give those whom
-  // --tls-users names, or leaves out, more than that list does.
+  // Behind a proxy, a loopback connection may come from anyone. The web UI must also not grant more
+  // access than --tls-users does.
   http.is_open_without_users = arguments.flag("--insecure") ||
                                (is_trusted && http.hosts.empty() && !arguments.given(kUsersOption));
   http.clients_max = static_cast<int>(arguments.integer("--max-http-clients", 2, 100'000));
@@ -193,7 +191,7 @@ std::optional<ServeRequest> parse_command_line(const std::vector<std::string>& w
   request.predictions = read_prediction_options(*arguments);
   request.policy =
       make_policy(arguments->choice("<policy>", policy_names()), request.options.scheduler.seed);
-  request.kernel = ml::kernel_called(arguments->choice("--kernel", ml::kKernelNames));
+  request.kernel = ml::kernel_from_name(arguments->choice("--kernel", ml::kKernelNames));
   request.node_list = arguments->text("--nodes");
   request.node_list_given = arguments->given("--nodes");
   request.fault_injection = arguments->flag("--enable-fault-injection");
@@ -208,7 +206,7 @@ std::optional<ServeRequest> parse_command_line(const std::vector<std::string>& w
     request.keep_jobs = static_cast<std::uint32_t>(arguments->integer("--keep-jobs", 1, 1'000'000));
   }
   if (arguments->given("--state-dir")) {
-    request.state_folder = arguments->text("--state-dir");
+    request.state_directory = arguments->text("--state-dir");
   }
   return request;
 }

@@ -1,4 +1,4 @@
-// What the user asks of the coordinator.
+// Argument parsing for `coordinator`.
 #pragma once
 
 #include <cstdint>
@@ -19,28 +19,28 @@ namespace gradmill::coordinator {
 
 inline constexpr const char* kNodesOption = "--tls-nodes";
 
-/// A command line that is understood.
+/// The validated command line of the coordinator.
 struct ServeRequest {
-  Address listen;                        ///< Port 0 is any free one.
-  int clients_max = 0;                   ///< Connections served at a time.
-  std::optional<web::SiteOptions> http;  ///< Absent: no page, and no HTTP API.
+  Address listen;                        ///< The listening address; port 0 picks a free port.
+  int clients_max = 0;                   ///< The maximum number of concurrent connections.
+  std::optional<web::SiteOptions> http;  ///< If unset, the web UI and HTTP API are disabled.
   CoordinatorOptions options;
   PredictorOptions predictions;
   std::unique_ptr<Policy> policy;
   ml::KernelChoice kernel = ml::KernelChoice::kGradmill;
-  std::string node_list;                    ///< A path.
-  bool node_list_given = false;             ///< By the user; the default one need not be there.
-  bool fault_injection = false;             ///< Clients may break it on purpose.
-  std::optional<TlsFiles> tls;              ///< Absent: connections are not protected.
-  std::vector<std::string> tls_nodes;       ///< Names in the nodes' certificates.
-  std::vector<std::string> tls_users;       ///< Names in clients' certificates, each with =ROLE.
-  std::optional<std::string> state_folder;  ///< A path; absent: the user's own.
-  std::uint32_t keep_jobs = 0;              ///< 0: not given. `options` do not have it.
+  std::string node_list;                       ///< The path of the node list file.
+  bool node_list_given = false;                ///< If false, the node list file is optional.
+  bool fault_injection = false;                ///< Whether clients may inject faults.
+  std::optional<TlsFiles> tls;                 ///< The TLS credentials; unset disables TLS.
+  std::vector<std::string> tls_nodes;          ///< Certificate names accepted as compute nodes.
+  std::vector<std::string> tls_users;          ///< Accepted client certificates, as NAME=ROLE.
+  std::optional<std::string> state_directory;  ///< The state directory; unset selects the default.
+  std::uint32_t keep_jobs = 0;                 ///< The value of --keep-jobs; 0 if not specified.
 };
 
-/// Reads the words after the program's name, and sets the format of the log as they say; nothing if
-/// help or the version was asked for. Throws Error(kInvalidInput) that names the argument and its
-/// value.
+/// Parses the command line, without the program name, and applies --log-format. Returns
+/// std::nullopt after printing help or the version. Throws Error(kInvalidInput) naming an invalid
+/// argument.
 [[nodiscard]] std::optional<ServeRequest> parse_command_line(const std::vector<std::string>& words);
 
 }  // namespace gradmill::coordinator

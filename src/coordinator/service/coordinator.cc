@@ -133,8 +133,8 @@ void Coordinator::restore() {
     try {
       data_.check_size(job.specification->blobs());
     } catch (const Error& error) {
-      throw invalid_input("job '" + job.job + "' of the state folder does not fit in memory: " +
-                          error.what() + "; start it with a larger one");
+      throw invalid_input("job '" + job.job + "' in the state directory does not fit in memory: " +
+                          error.what() + "; restart with a larger --cache-bytes");
     }
     job.has_data = false;  // It is read beside all else, once the job runs.
   }

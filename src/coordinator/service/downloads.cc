@@ -20,7 +20,7 @@ Blob Downloads::lend(const BlobRef& ref,
     const auto counted = std::make_shared<Counted>(room_);
     counted->share.set_caller(caller);
     if (!counted->share.take(std::min(ref.bytes, bytes_max_ / 2), deadline)) {
-      throw Error(ErrorCode::kUnavailable, "too many large files are being fetched; try again");
+      throw Error(ErrorCode::kUnavailable, "too many large downloads are in progress; try again");
     }
     counted->blob = read();
     return Blob{ref, {counted, counted->blob.bytes.get()}};

@@ -14,7 +14,7 @@ constexpr std::chrono::seconds kDurableWait{2};
 /// `trouble` is as the journal tells it.
 NotDurableYet not_durable_yet(const std::string& trouble) {
   return NotDurableYet("accepted, but not durable yet: " +
-                       (trouble.empty() ? "the state folder is slow" : trouble));
+                       (trouble.empty() ? "the state directory is slow" : trouble));
 }
 
 }  // namespace

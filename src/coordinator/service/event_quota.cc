@@ -14,7 +14,7 @@ bool EventQuota::admit(const std::string& job, JobEvent& event) {
     event = {};
     event.warning = true;
     event.event = "events_dropped";
-    event.message = "what else nodes do is in the coordinator's log alone";
+    event.message = "further node events appear only in the coordinator's log";
   }
   return true;
 }

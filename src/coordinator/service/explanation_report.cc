@@ -88,7 +88,7 @@ class Look {
 
   /// What the node has of the job.
   [[nodiscard]] std::string holdings(std::int64_t done) const {
-    std::string words = "has " + tasks_in_words(job_, offers()) + " at work, " +
+    std::string words = "has " + tasks_in_words(job_, offers()) + " running, " +
                         std::to_string(queued()) + " queued and " + std::to_string(done) + " done";
     if (const std::optional<double> share = recent_share()) {
       words += "; " + std::to_string(std::lround(100 * *share)) + " % of its recent time";
@@ -118,7 +118,7 @@ class Look {
     }
     return {"policy",
             "the policy " + std::string(scheduler_.policy()) +
-                " keeps what waits for nodes that should be done sooner"};
+                " is holding the pending tasks for nodes that are expected to finish sooner"};
   }
 
  private:
@@ -133,28 +133,30 @@ class Look {
   [[nodiscard]] Finding by_job() const {
     if (!runs()) {
       const std::size_t ahead = scheduler_.jobs().ahead(job_);
-      return Reason{"not_running",
-                    "the job is " + std::string(name_of(job_.state)) +
-                        (ahead > 0 ? ", with " + std::to_string(ahead) + " before it" : "")};
+      return Reason{
+          "not_running",
+          "the job is " + std::string(name_of(job_.state)) +
+              (ahead > 0 ? ", with " + std::to_string(ahead) + " ahead of it in the queue" : "")};
     }
     if (!job_.round && !job_.has_data) {
       return Reason{"nothing_waits", "the job " + scheduler_.why_waiting(job_, now_)};
     }
-    return job_.round ? std::nullopt
-                      : Finding({"nothing_waits", "what comes next waits for a save"});
+    return job_.round
+               ? std::nullopt
+               : Finding({"nothing_waits", "the job is waiting for its progress to be saved"});
   }
 
   [[nodiscard]] Finding by_pauses() const {
     if (node_.aside_until > now_) {
       return Reason{"set_aside",
-                    "for " + milliseconds_in_words(node_.aside_until - now_) +
-                        " more after a fault: " + node_.last_fault};
+                    "excluded for another " + milliseconds_in_words(node_.aside_until - now_) +
+                        " after a failure: " + node_.last_fault};
     }
     if (node_.busy_until > now_) {
-      const std::string again =
-          "; asked again in " + milliseconds_in_words(node_.busy_until - now_);
-      return node_.keeps_refusing() ? Reason{"refused", "its simulated load keeps refusing" + again}
-                                    : Reason{"no_room", "it had no room" + again};
+      const std::string again = "; retrying in " + milliseconds_in_words(node_.busy_until - now_);
+      return node_.keeps_refusing()
+                 ? Reason{"refused", "it keeps refusing tasks (simulated load)" + again}
+                 : Reason{"no_room", "it was at capacity" + again};
     }
     return std::nullopt;
   }
@@ -167,20 +169,22 @@ class Look {
       return std::nullopt;
     }
     if (job_.round->complete()) {
-      return Reason{"nothing_waits", "all results of the round are in"};
+      return Reason{"nothing_waits", "all results of the round have arrived"};
     }
-    return Reason{"nothing_waits",
-                  prediction_of(job_) != nullptr
-                      ? "no batch waits: all so far are at other nodes or done"
-                      : "no task waits: all of the round are at other nodes or done"};
+    return Reason{
+        "nothing_waits",
+        prediction_of(job_) != nullptr
+            ? "no pending batches: all are finished or assigned to other nodes"
+            : "no pending tasks: all tasks of the round are finished or assigned to other nodes"};
   }
 
   [[nodiscard]] Finding by_suspects() const {
     const std::optional<JobNumber> holder =
         node_.drained ? std::optional(node_.drained->job) : node_.reserved;
-    return holder ? Finding({"kept_for_suspect",
-                             "a task of job " + name_of_job(*holder) + " must run alone on it"})
-                  : std::nullopt;
+    return holder
+               ? Finding({"kept_for_suspect",
+                          "a task of job " + name_of_job(*holder) + " must run on it in isolation"})
+               : std::nullopt;
   }
 
   [[nodiscard]] Finding by_mode() const {
@@ -198,16 +202,16 @@ class Look {
       }
     }
     if (owners.empty() && job_.unfit_nodes.contains(id_)) {
-      return Reason{"refused", "it is too small for the job"};
+      return Reason{"refused", "it has too little memory for the job"};
     }
     return Reason{"other_jobs_node",
-                  owners.empty() ? "it is being shared out"
-                                 : "it belongs to " + in_words(owners) + " (local scheduling)"};
+                  owners.empty() ? "it is being reassigned"
+                                 : "it is assigned to " + in_words(owners) + " (local scheduling)"};
   }
 
   [[nodiscard]] Finding by_refusals() const {
     if (job_.round->too_small().contains(id_)) {
-      return Reason{"refused", "it is too small: " + job_.round->too_small().at(id_)};
+      return Reason{"refused", "it has too little memory: " + job_.round->too_small().at(id_)};
     }
     std::optional<TimePoint> retry_at;
     bool has_refused = false;
@@ -222,24 +226,25 @@ class Look {
       }
     }
     if (!has_refused) {
-      return Reason{"diverged", "the loss of what waits was not finite on it"};
+      return Reason{"diverged", "the pending tasks diverged on this node"};
     }
     return Reason{"refused",
-                  "its simulated load refused what waits" +
-                      (retry_at ? "; asked again in " + milliseconds_in_words(*retry_at - now_)
+                  "it refused the pending tasks (simulated load)" +
+                      (retry_at ? "; retrying in " + milliseconds_in_words(*retry_at - now_)
                                 : std::string())};
   }
 
   [[nodiscard]] Finding by_anticipation() const {
     if (!scheduler_.job_nodes().serves(id_, job_) &&
         scheduler_.slots().kept_from_guest(job_, now_).contains(id_)) {
-      return Reason{"slots_taken", "its free slots are kept for the next round of its owner"};
+      return Reason{"slots_taken",
+                    "its free slots are reserved for the next round of the job it is assigned to"};
     }
     const SlotShares::KeptSlots kept = scheduler_.slots().kept_from(job_, now_);
-    return kept.are_at(id_)
-               ? Finding({"slots_taken",
-                          "its free slots are kept for the next round of job " + kept.for_job->id})
-               : std::nullopt;
+    return kept.are_at(id_) ? Finding({"slots_taken",
+                                       "its free slots are reserved for the next round of job " +
+                                           kept.for_job->id})
+                            : std::nullopt;
   }
 
   [[nodiscard]] Finding by_failures() const {
@@ -247,7 +252,8 @@ class Look {
       return job_.round->failed_before_at(task, id_);
     };
     return std::ranges::all_of(pending_, has_failed)
-               ? Finding({"set_aside", "it has failed at what waits; another node is preferred"})
+               ? Finding({"set_aside",
+                          "the pending tasks have already failed on it; another node is preferred"})
                : std::nullopt;
   }
 
@@ -261,8 +267,8 @@ class Look {
     }
     const JobNumber next = next_here();
     return Reason{"slots_taken",
-                  (node_.open_slots() == 1 ? "its slot holds " : "its slots hold ") +
-                      in_words(holders) + ", whose turn came first; the next free one is for " +
+                  (node_.open_slots() == 1 ? "its slot is used by " : "its slots are used by ") +
+                      in_words(holders) + ", scheduled earlier; the next free slot goes to " +
                       (next == job_.number ? "this job" : "job " + name_of_job(next))};
   }
 
@@ -283,7 +289,7 @@ class Look {
 
   [[nodiscard]] std::string name_of_job(JobNumber number) const {
     const auto job = scheduler_.jobs().running().find(number);
-    return job == scheduler_.jobs().running().end() ? "that has ended" : job->second->id;
+    return job == scheduler_.jobs().running().end() ? "(ended)" : job->second->id;
   }
 
   const Scheduler& scheduler_;
@@ -302,10 +308,10 @@ std::vector<wire::NodeExplanation> deeds(const Scheduler& scheduler, const Job& 
     node.node = address;
     node.tasks = static_cast<std::int64_t>(tally.tasks);
     if (node.tasks > 0) {
-      node.message = "did " + tasks_in_words(job, node.tasks);
+      node.message = "completed " + tasks_in_words(job, node.tasks);
     } else {
       node.reason = "ended";
-      node.message = "nothing that it did counted before the job ended";
+      node.message = "contributed no result before the job ended";
     }
   }
   return nodes;

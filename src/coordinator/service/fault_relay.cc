@@ -108,12 +108,12 @@ std::vector<wire::FaultReport> FaultRelay::set(const FaultTarget& target,
           return node.address == target.node;
         })) {
       throw Error(ErrorCode::kNotFound,
-                  "there is no node " + target.node.text() + "; see client node list");
+                  "no such node " + target.node.text() + "; see gradmill node list");
     }
     nodes = {target.node};
   }
   if (nodes.empty()) {
-    throw Error(ErrorCode::kNotFound, "there are no nodes; see client node list");
+    throw Error(ErrorCode::kNotFound, "there are no nodes; see gradmill node list");
   }
   return ask(nodes, [&](NodeLink& link, const Address& node) {
     if (is_made(call, node.text())) {
@@ -186,7 +186,7 @@ wire::FaultReport FaultRelay::ask(const Address& node, const Ask& question) cons
     report.problem = error.what();
   } catch (const std::exception& error) {  // Of a thread of ours, so none may pass.
     report.reason = wire::FaultProblem::UNREACHABLE;
-    report.problem = "the coordinator cannot ask it: " + message_for_peers();
+    report.problem = "the coordinator cannot contact it: " + message_for_peers();
     log_failure(report.server, error);
   }
   return report;

@@ -10,7 +10,7 @@ namespace gradmill::coordinator {
 namespace {
 
 constexpr const char* kDataLost = "data_lost";
-EndReason data_lost() { return {kDataLost, "its data is no longer in the state folder"}; }
+EndReason data_lost() { return {kDataLost, "its data is no longer in the state directory"}; }
 
 }  // namespace
 
@@ -20,8 +20,8 @@ void JobData::check_size(const std::vector<BlobRef>& blobs) const {
     bytes += std::min(blob.bytes, UINT64_MAX - bytes);
   }
   if (bytes > bytes_max()) {
-    throw invalid_input("the shards and initial weights of the job have " + std::to_string(bytes) +
-                        " bytes; the coordinator keeps at most " + std::to_string(bytes_max()) +
+    throw invalid_input("the job's shards and initial weights need " + std::to_string(bytes) +
+                        " bytes; the coordinator's limit is " + std::to_string(bytes_max()) +
                         " (its --cache-bytes)");
   }
 }
@@ -196,7 +196,7 @@ bool JobData::bring_next_data(Pass& pass) {
 void JobData::check_data(const std::string& job) const {
   const Job& one = scheduler_.job_at(job);
   if (has_ended(one.state) && one.end.reason == kDataLost) {
-    throw Error(ErrorCode::kFailed, "job '" + job + "' cannot go on: " + one.end.message);
+    throw Error(ErrorCode::kFailed, "job '" + job + "' cannot continue: " + one.end.message);
   }
 }
 

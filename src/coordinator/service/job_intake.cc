@@ -34,10 +34,10 @@ std::uint64_t checked_rows(const std::string& what,
     throw invalid_input(what + " has " + std::to_string(shard.features) +
                         " features; the job has " + std::to_string(rule.topology.features()));
   }
-  if (const std::uint32_t amounts = ml::amounts_of(rule.objective, rule.topology);
-      shard.amounts != amounts) {
-    throw invalid_input(what + " has " + std::to_string(shard.amounts) +
-                        " amounts a row; the job has " + std::to_string(amounts));
+  if (const std::uint32_t amounts = ml::regression_target_count(rule.objective, rule.topology);
+      shard.target_count != amounts) {
+    throw invalid_input(what + " has " + std::to_string(shard.target_count) +
+                        " regression targets per row; the job has " + std::to_string(amounts));
   }
   if (ml::has_classes(rule.objective) && shard.classes > labels) {
     throw invalid_input(what + " has label " + std::to_string(shard.classes - 1) +
@@ -64,8 +64,9 @@ std::vector<std::uint64_t> checked_rows(const PredictionPlan& plan,
       throw invalid_input(what + " has " + std::to_string(shard.features) +
                           " features; the model has " + std::to_string(plan.model.features));
     }
-    if (shard.amounts > 0) {
-      throw invalid_input(what + " has amounts, where a prediction job has labels or zeros");
+    if (shard.target_count > 0) {
+      throw invalid_input(
+          what + " has regression targets, but a prediction job expects class labels or zeros");
     }
     if (shard.classes > label_of(RowMark::kEnd, labels)) {
       throw invalid_input(what + " has label " + std::to_string(shard.classes - 1) +
@@ -85,11 +86,11 @@ Blob checked_model(const PredictionPlan& plan, const Blob& file) {
   const formats::ModelFile model = formats::decode_model(*file.bytes, "the model");
   if (model.topology.features() != plan.model.features ||
       model.topology.outputs() != plan.model.labels.size() + plan.model.layout.amounts ||
-      ml::amounts_of(formats::objective_of(model.metadata, "the model"), model.topology) !=
-          plan.model.layout.amounts) {
+      ml::regression_target_count(formats::objective_of(model.metadata, "the model"),
+                                  model.topology) != plan.model.layout.amounts) {
     throw invalid_input("the model has " + std::to_string(model.topology.features()) +
                         " features and " + std::to_string(model.topology.outputs()) +
-                        " outputs; the job says otherwise");
+                        " outputs, which does not match the job specification");
   }
   return file;
 }
@@ -155,7 +156,7 @@ JobSubmission admit_job(const std::string& id,
             ? rows.back()
             : checked_rows("shard " + std::to_string(n + 1), shards[n], plan.rule, classes, blobs));
     if (rows.back() < plan.rule.members) {
-      throw invalid_input("an ensemble needs a row for each of its members at least");
+      throw invalid_input("an ensemble needs at least one row per member");
     }
   }
   for (std::size_t n = 0; n < plan.validation.size(); ++n) {
@@ -220,14 +221,14 @@ void check_batch_bytes(std::uint32_t rows, std::uint64_t row_bytes) {
     throw invalid_input("a batch of " + std::to_string(rows) + " rows has " +
                         std::to_string(rows * row_bytes) + " bytes; at most " +
                         std::to_string(std::max<std::uint64_t>(1, kBatchBytesMax / row_bytes)) +
-                        " such rows fit in one");
+                        " rows of this size fit in a batch");
   }
 }
 
 ml::Shard pinned_shard(const BlobRef& ref, BlobCache& blobs) {
   const std::optional<Blob> blob = blobs.find(ref.digest);
   if (!blob) {
-    throw Error(ErrorCode::kUnavailable, "the shard is no longer here");
+    throw Error(ErrorCode::kUnavailable, "the shard is no longer available");
   }
   return formats::decode_shard(*blob->bytes);
 }

@@ -26,7 +26,7 @@ const PredictionProgress& JobService::prediction_at(const std::string& id) const
   const Job& job = scheduler_.job_at(id);
   const PredictionProgress* const progress = prediction_of(job);
   if (progress == nullptr) {
-    throw invalid_input("job '" + id + "' trains a model; it has no predictions");
+    throw invalid_input("job '" + id + "' is a training job and has no predictions");
   }
   return *progress;
 }
@@ -64,14 +64,15 @@ JobPredictions JobService::predictions(const std::string& id,
   const std::shared_ptr<void> turn =
       readers_.await_turn(caller, FairLine::Clock::now() + std::chrono::seconds(3));
   if (turn == nullptr) {
-    throw Error(ErrorCode::kUnavailable, "too many of your calls wait for predictions; try again");
+    throw Error(ErrorCode::kUnavailable,
+                "too many of your requests are waiting for predictions; try again");
   }
   const std::optional<Blob> blob = store_.predictions(id, range.first_row);
   if (!blob || blob->ref != range.predictions.ref) {
     throw Error(ErrorCode::kFailed,
                 "the predictions of rows " + std::to_string(range.first_row + 1) + " to " +
                     std::to_string(range.first_row + range.rows) + " of job '" + id +
-                    "' cannot be read any more; submit it again");
+                    "' are no longer readable; resubmit the job");
   }
   const std::uint64_t skipped = first_row - range.first_row;
   const std::uint64_t count =
@@ -95,10 +96,10 @@ void JobService::set_batch_rows(const std::string& id,
   calls_.check_store();
   const Job& job = scheduler_.job_at(id);
   if (has_ended(job.state) || job.move) {
-    throw invalid_input("job '" + id + "' has ended or is about to change its state");
+    throw invalid_input("job '" + id + "' has ended or is changing state");
   }
   if (batch_rows == 0 || batch_rows > kBatchRowsMax) {
-    throw invalid_input("a batch has 1 to " + std::to_string(kBatchRowsMax) + " rows");
+    throw invalid_input("the batch size must be 1 to " + std::to_string(kBatchRowsMax) + " rows");
   }
   for (std::size_t n = 0; n < job.shard_rows.size(); ++n) {
     const auto rows =

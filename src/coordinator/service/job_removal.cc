@@ -43,7 +43,7 @@ void JobRemoval::remove(const std::string& id, const std::string& call) {
                           std::string(name_of(scheduler_.job_at(id).state)) + "; cancel it first");
     }
     if (!scheduler_->is_forgettable(scheduler_.job_at(id))) {
-      throw Error(ErrorCode::kUnavailable, "a node has yet to let go of job '" + id + "'");
+      throw Error(ErrorCode::kUnavailable, "a node has not yet released job '" + id + "'");
     }
   }
   calls_.run_in_journal(call, [&] {
@@ -138,7 +138,7 @@ wire::CollectGarbageResponse JobRemoval::collect_garbage(bool dry_run,
     garbage.unfinished = true;
     log_event({.level = LogLevel::kWarning,
                .event = "garbage_left",
-               .message = "not all garbage was removed: " + error.log_message()});
+               .message = "garbage collection was incomplete: " + error.log_message()});
   }
   // The size of the folder may be some seconds old.
   garbage.folder_bytes = std::max(garbage.folder_bytes, garbage.bytes);

@@ -21,8 +21,7 @@ Blob JobResults::get_blob(const BlobRef& ref) {
     return found && found->ref == ref ? found : std::nullopt;
   });
   if (!weights) {
-    throw Error(ErrorCode::kNotFound,
-                "the blob " + ref.digest.hex() + " is not (or no longer) here");
+    throw Error(ErrorCode::kNotFound, "the blob " + ref.digest.hex() + " was not found");
   }
   return *weights;
 }

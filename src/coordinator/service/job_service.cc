@@ -106,7 +106,8 @@ wire::ControlJobResponse JobService::control(const std::string& id,
   }
   if (const std::optional<std::int64_t> made_ms = calls_.made(call)) {
     if (scheduler_.job_at(id).submitted_ms > *made_ms) {
-      throw Error(ErrorCode::kNotFound, "job '" + id + "' is gone; another one has its id now");
+      throw Error(ErrorCode::kNotFound,
+                  "job '" + id + "' was deleted, and its id now belongs to another job");
     }
   } else {
     if (command == JobCommand::kResume) {

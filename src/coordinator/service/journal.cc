@@ -106,7 +106,8 @@ void Journal::run(const std::function<void()>& work) {
     filled_.notify_one();
   }
   if (done.wait_for(kPatience) == std::future_status::timeout && withdraw(task)) {
-    throw Error(ErrorCode::kUnavailable, "the state folder is busy; this request changed nothing");
+    throw Error(ErrorCode::kUnavailable,
+                "the state directory is busy; this request changed nothing");
   }
   done.get();
   if (failure) {
@@ -139,7 +140,7 @@ void Journal::flush(const std::string& job) {
     return commits_ended_ >= last || (commits_ended_ == commits_begun_ && !is_waiting());
   };
   if (!written_.wait_for(lock, kPatience, is_done)) {
-    throw Error(ErrorCode::kUnavailable, "the state folder is busy");
+    throw Error(ErrorCode::kUnavailable, "the state directory is busy");
   }
 }
 
@@ -314,7 +315,7 @@ std::optional<Journal::Failure> Journal::with_records(Entries& entries, const Wo
   } catch (const Error& error) {
     failure = {error.what(), error.log_message()};
   } catch (const std::exception& error) {
-    failure = {"the state folder: " + message_for_peers(), error.what()};
+    failure = {"the state directory: " + message_for_peers(), error.what()};
   }
   for (std::size_t n = 0; n < entries.size(); ++n) {
     entries[n].record = std::move(records[n]);
@@ -486,7 +487,8 @@ std::uint64_t Journal::last_of_commit(const std::string& job,
 
 void Journal::hold(const std::string& job, Entries entries, const Failure& failure) {
   if (std::exchange(troubles_[job], failure.why) != failure.why) {
-    const std::string who = job.empty() ? "changes of nodes wait" : "job " + job + " waits";
+    const std::string who =
+        job.empty() ? "node membership changes are blocked" : "job " + job + " is blocked";
     log_event({.level = LogLevel::kError,
                .event = "store_failed",
                .message = failure.log_message + "; " + who});
@@ -526,7 +528,7 @@ void Journal::note_durable(const Entries& entries) {
     troubles_.erase(job_of(entry.record));
   }
   if (troubles_.empty()) {
-    log_event({.event = "store_recovered", .message = "records are durable again"});
+    log_event({.event = "store_recovered", .message = "the state directory is writable again"});
   }
 }
 

@@ -20,10 +20,12 @@ JoinAnswer Membership::join(const Address& address, const std::string& incarnati
   if (is_taken_out(address)) {
     lock.unlock();
     if (incarnation_at(address) != incarnation) {
-      return {.accepted = false,
-              .message = "another process answers at " + address.text() +
-                         ", which was taken out by hand; --advertise names the address of a node",
-              .coordinator = coordinator_};
+      return {
+          .accepted = false,
+          .message =
+              "another process responds at " + address.text() +
+              ", an address that was removed manually; set this node's address with --advertise",
+          .coordinator = coordinator_};
     }
     lock = scheduler_.lock_running();
   }
@@ -37,8 +39,8 @@ JoinAnswer Membership::join(const Address& address, const std::string& incarnati
   }
   const bool removed = scheduler_->nodes().at(node_at(address)).removed;
   return {.accepted = !removed,
-          .message = removed ? "it was taken out by hand; client node join " + address.text() +
-                                   " brings it back"
+          .message = removed ? "the node was removed manually; run gradmill node join " +
+                                   address.text() + " to add it again"
                              : "",
           .coordinator = coordinator_,
           .heartbeat_interval = sessions_.heartbeat_interval()};
@@ -93,7 +95,7 @@ void Membership::check_answers(const Address& address) {
     throw invalid_input(address.text() + ": " + refused.what() + "; start the node first");
   } catch (const Error& error) {
     throw invalid_input(address.text() + ": " + error.what() +
-                        "; give HOST:PORT of a compute node that runs");
+                        "; specify the HOST:PORT of a running compute node");
   }
 }
 
@@ -149,7 +151,7 @@ std::vector<wire::NodeStatus> Membership::nodes() {
 void Membership::check_room_for(const Address& address) const {
   if (!scheduler_->nodes().find(address) && scheduler_->nodes().members() >= kMembersMax) {
     throw Error(ErrorCode::kUnavailable,
-                "there are " + std::to_string(kMembersMax) + " nodes already");
+                "the cluster has reached its limit of " + std::to_string(kMembersMax) + " nodes");
   }
 }
 
@@ -157,7 +159,7 @@ NodeId Membership::node_at(const Address& address) const {
   const std::optional<NodeId> node = scheduler_->nodes().find(address);
   if (!node) {
     throw Error(ErrorCode::kNotFound,
-                "there is no node " + address.text() + "; see client node list");
+                "no such node " + address.text() + "; see gradmill node list");
   }
   return *node;
 }

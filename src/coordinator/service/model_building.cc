@@ -68,7 +68,7 @@ Digest digest_of(const std::string& hex) {
 ml::Activation activation_of(const Metadata& metadata, const ml::Topology& topology) {
   const std::string text = said_in(metadata, "activation");
   if (text.empty()) {
-    throw invalid_input("the model file does not say its activation");
+    throw invalid_input("the model file does not specify its activation");
   }
   const auto found = std::find(kActivationNames.begin(), kActivationNames.end(), text);
   if (found == kActivationNames.end()) {
@@ -76,7 +76,7 @@ ml::Activation activation_of(const Metadata& metadata, const ml::Topology& topol
   }
   const auto activation = static_cast<ml::Activation>(found - kActivationNames.begin());
   if (activation == ml::Activation::kMlPy && topology.layers() != 2) {
-    throw invalid_input("activation ml-py is for one hidden layer");
+    throw invalid_input("activation ml-py requires exactly one hidden layer");
   }
   return activation;
 }
@@ -85,8 +85,8 @@ ml::Activation activation_of(const Metadata& metadata, const ml::Topology& topol
 void check_agreement(const Metadata& metadata, const ml::Topology& topology) {
   const std::string said = said_in(metadata, "topology");
   if (!said.empty() && said != topology_text(topology)) {
-    throw invalid_input("the model file says that its topology is " + formats::in_quotes(said) +
-                        ", but its tensors make " + topology_text(topology));
+    throw invalid_input("the model file declares the topology " + formats::in_quotes(said) +
+                        ", but its tensors have the topology " + topology_text(topology));
   }
 }
 
@@ -97,9 +97,9 @@ ModelLineage lineage_of(const formats::ModelFile& file, ml::Objective objective)
   lineage.seed = number_said<std::uint64_t>(said_in(metadata, "seed"));
   lineage.round = static_cast<std::uint32_t>(
       std::max(0, number_said<std::int32_t>(said_in(metadata, "round"))));
-  lineage.rule = evaluation::rule_in(file);
-  lineage.metrics = evaluation::metrics_in(file);
-  lineage.metric = evaluation::metric_in(file, objective);
+  lineage.rule = evaluation::stored_hyperparameters(file);
+  lineage.metrics = evaluation::stored_metrics(file);
+  lineage.metric = evaluation::stored_selection_metric(file, objective);
   return lineage;
 }
 
@@ -126,7 +126,7 @@ bool VersionBuilder::advance() {
 
 void VersionBuilder::begin_file() {
   metrics_ = measurement_.scores().metrics();
-  const std::string header = formats::encode_model_header(evaluation::model_frame(
+  const std::string header = formats::encode_model_header(evaluation::model_without_weights(
       *job_.specification, {job_.job, job_.round, validation_error(), metrics_}));
   file_size_ = header.size() + job_.weights.bytes->size();
   file_.reserve(file_size_);
@@ -198,13 +198,13 @@ ModelAdded VersionBuilder::take() {
   if (job_.course) {
     errors.insert(errors.end(), {job_.course->least, job_.course->last});
   }
-  lineage.doubt = evaluation::doubt_about(plan, measurement_.scores(), metrics_, errors);
+  lineage.doubt = evaluation::quality_warning(plan, measurement_.scores(), metrics_, errors);
   return added;
 }
 
 ModelAdded imported_version(const std::string& model, const Blob& given, std::int64_t now_ms) {
   formats::ModelFile decoded = formats::decode_model(*given.bytes, "the model file");
-  const Blob file = formats::widen_logistic(decoded, "the model file")
+  const Blob file = formats::convert_logistic_to_softmax(decoded, "the model file")
                         ? make_blob(formats::encode_model_header(decoded) + decoded.parameters)
                         : given;
   check_agreement(decoded.metadata, decoded.topology);

@@ -62,7 +62,7 @@ std::optional<Blob> ModelKeeper::file(const BlobRef& ref) {
     throw Error(ErrorCode::kFailed,
                 "the file of version " + std::to_string((*damaged)->version) + " of the model " +
                     (*damaged)->model +
-                    " is damaged in the state folder, or missing; importing a copy of it mends it");
+                    " is damaged or missing in the state directory; import a copy to repair it");
   }
   return std::nullopt;  // They were deleted meanwhile.
 }

@@ -49,10 +49,9 @@ void require_file(JobStore& store,
                   const AliasMove& move) {
   if (const std::string to = version_reference(model, move.to);
       !is_stored_in(store, registry, to)) {
-    throw Error(
-        ErrorCode::kFailed,
-        "the file of " + quoted_name(to) +
-            " is missing in the state folder, or cut short; importing a copy of it mends it");
+    throw Error(ErrorCode::kFailed,
+                "the file of " + quoted_name(to) +
+                    " is missing or truncated in the state directory; import a copy to repair it");
   }
 }
 
@@ -82,7 +81,8 @@ ModelVersion ModelService::import_version(const std::string& model,
   check_model_name(model);
   const std::optional<Blob> blob = blobs_.find(file.digest);
   if (!blob || blob->ref != file) {
-    throw Error(ErrorCode::kUnavailable, "the model file is not (or no longer) here; put it first");
+    throw Error(ErrorCode::kUnavailable,
+                "the model file was not found on the coordinator; upload it first");
   }
   const std::int64_t now = wall_now_ms();
   ModelAdded added = imported_version(model, *blob, now);
@@ -111,7 +111,7 @@ ModelVersion ModelService::import_version(const std::string& model,
       },
       [&](const ModelRegistry& registry, std::int64_t /*made_ms*/) {
         if (!find(registry)) {
-          throw Error(ErrorCode::kNotFound, "the version was imported, and is deleted by now");
+          throw Error(ErrorCode::kNotFound, "the version was imported but has since been deleted");
         }
       });
   return added.version;

@@ -139,7 +139,7 @@ bool NodeSession::beat() {
   } catch (const Error& error) {
     events_.heartbeat_missed(node_, error.what());
   } catch (const std::exception&) {  // No thread or no memory left here, which may pass.
-    events_.heartbeat_missed(node_, "the coordinator cannot ask it: " + message_for_peers());
+    events_.heartbeat_missed(node_, "the coordinator cannot contact it: " + message_for_peers());
   }
   return false;
 }

@@ -29,10 +29,11 @@ void NodeSessions::watch(const WatchNode& action) {
     session->start();
     sessions_[action.node] = std::move(session);
   } catch (const std::exception& error) {  // No thread or descriptor left, which may pass.
-    log_event({.level = LogLevel::kWarning,
-               .event = "node_unwatched",
-               .fields = {{"node", action.address.text()}},
-               .message = "cannot be asked how it is, trying again: " + std::string(error.what())});
+    log_event(
+        {.level = LogLevel::kWarning,
+         .event = "node_unwatched",
+         .fields = {{"node", action.address.text()}},
+         .message = "cannot start monitoring the node, retrying: " + std::string(error.what())});
     unwatched_.push_back(action);
     watch_again_ = TimePoint::clock::now() + kWatchRetry;
   }

@@ -43,7 +43,7 @@ class MemberStep {
   explicit MemberStep(const AggregateRound& round)
       : weights_(*round.weights.bytes),
         member_(*round.deltas.at(0).bytes),
-        place_(ml::place_of_fit(round.specification->training().rule, round.round - 1)) {}
+        place_(ml::fit_result_range(round.specification->training().rule, round.round - 1)) {}
 
   [[nodiscard]] std::string_view advance() {
     constexpr std::size_t kAtOnce = std::size_t{1} << 20U;
@@ -69,7 +69,7 @@ class MemberStep {
  private:
   std::string_view weights_;
   std::string_view member_;
-  ml::ResultPlace place_;
+  ml::ResultRange place_;
   std::string next_;
 };
 
@@ -195,7 +195,7 @@ bool ServerWork::close_round(const std::string& job, std::uint32_t round, const 
     hooks_.answer(job, *std::move(answer));
   } catch (const std::exception& error) {
     const std::string name = "round " + std::to_string(round);
-    const std::string why = name + " could not be closed: " + message_for_peers();
+    const std::string why = name + " could not be completed: " + message_for_peers();
     log_event({.level = LogLevel::kError,
                .event = "round_failed",
                .fields = {{"job", job}},

@@ -66,7 +66,7 @@ class ServerWork {
   BlobCache& blobs_;
   ModelKeeper& models_;
   const Hooks hooks_;
-  evaluation::RowRoom row_room_;
+  evaluation::ValidationCacheBudget row_room_;
   std::map<JobNumber, std::shared_ptr<evaluation::ValidationRows>>
       rows_;  // of jobs that have not ended
   SlicedWork steps_;

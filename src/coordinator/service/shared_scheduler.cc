@@ -58,7 +58,7 @@ void SharedScheduler::check_running() const {
 const Job& SharedScheduler::job_at(const std::string& id) const {
   const Job* const job = scheduler_.find(id);
   if (job == nullptr) {
-    throw Error(ErrorCode::kNotFound, "there is no job '" + id + "'");
+    throw Error(ErrorCode::kNotFound, "no such job '" + id + "'");
   }
   return *job;
 }

@@ -29,12 +29,13 @@ void check_submit_options(const SubmitOptions& options, const JobSpecification& 
     if (plan == nullptr) {
       check_model_name(options.model);
     } else if (parse_model_reference(options.model).model != plan->model.model) {
-      throw invalid_input("a prediction job registers no model, and may name only its own");
+      throw invalid_input(
+          "a prediction job does not register a model and can only name the model that it uses");
     }
   }
   if (!is_valid(options.priority)) {
-    throw invalid_input("a priority is from -" + std::to_string(kPriorityMax) + " to " +
-                        std::to_string(kPriorityMax) + ", a weight from 1 to " +
+    throw invalid_input("the priority must be from -" + std::to_string(kPriorityMax) + " to " +
+                        std::to_string(kPriorityMax) + " and the weight from 1 to " +
                         std::to_string(kWeightMax));
   }
 }
@@ -144,10 +145,12 @@ bool Submissions::has_job(const std::string& id,
                           const SubmitOptions& options) const {
   const Job* const job = scheduler_->find(id);
   if (job != nullptr && job->digest != job_digest(specification)) {
-    throw invalid_input("job '" + id + "' exists with another specification; use another --id");
+    throw invalid_input("job '" + id +
+                        "' already exists with a different specification; use another --id");
   }
   if (job != nullptr && !has_options(*job, options)) {
-    throw invalid_input("job '" + id + "' exists with another --model, --priority or --weight; " +
+    throw invalid_input("job '" + id +
+                        "' already exists with a different --model, --priority or --weight; " +
                         "use another --id");
   }
   return job != nullptr;
@@ -157,7 +160,7 @@ std::shared_ptr<void> Submissions::await_earlier_tries(const std::string& id) {
   constexpr std::chrono::seconds kPatience{3};
   std::shared_ptr<void> turn = tries_.await_turn(id, FairLine::Clock::now() + kPatience);
   if (turn == nullptr) {
-    throw NotDurableYet("the data of job '" + id + "' are still being checked and written");
+    throw NotDurableYet("the data of job '" + id + "' is still being validated and saved");
   }
   return turn;
 }
@@ -174,7 +177,8 @@ std::shared_ptr<void> Submissions::await_turn_to_check_model(const JobSpecificat
   std::shared_ptr<void> turn = model_checks_.await_turn(
       plan->model.file.digest, FairLine::Clock::now() + kPatience, std::to_string(priority.level));
   if (turn == nullptr) {
-    throw Error(ErrorCode::kUnavailable, "many jobs by this model are being submitted; try again");
+    throw Error(ErrorCode::kUnavailable,
+                "too many jobs for this model are being submitted; try again");
   }
   return turn;
 }
@@ -206,7 +210,7 @@ void Submissions::check_room_for_predictions(const JobSubmission& submission,
     }
     throw Error(error.code(),
                 std::string(error.what()) + "; " + std::to_string(of_others) +
-                    " of those bytes are for prediction jobs that have not ended");
+                    " of those bytes are used by unfinished prediction jobs");
   }
 }
 
@@ -219,9 +223,8 @@ JobSubmission Submissions::admit(const std::string& id,
   const std::optional<Blob> file = model_keeper_.file(ref);
   if (!file) {
     throw Error(ErrorCode::kNotFound,
-                "the model of the job, " + specification->prediction()->model.model + '@' +
-                    std::to_string(specification->prediction()->model.version) +
-                    ", is not (or no longer) here");
+                "the job's model, " + specification->prediction()->model.model + '@' +
+                    std::to_string(specification->prediction()->model.version) + ", was not found");
   }
   return admit_prediction(id, specification, *file, data_.blobs());
 }
@@ -232,8 +235,8 @@ void Submissions::check_room_for_a_job(const JobSpecification& specification,
   if (const std::size_t jobs = scheduler_->jobs().all().size() - scheduler_->jobs().ended().size();
       jobs >= jobs_max_) {
     throw Error(ErrorCode::kUnavailable,
-                "the coordinator takes no more jobs: " + std::to_string(jobs) +
-                    " have not ended, and its --max-jobs is " + std::to_string(jobs_max_));
+                "the coordinator has reached its job limit: " + std::to_string(jobs) +
+                    " are unfinished, and its --max-jobs is " + std::to_string(jobs_max_));
   }
   std::set<BlobRef> models;  // Prediction jobs share them.
   const auto more_bytes = [&](const JobSpecification& job) -> std::uint64_t {
@@ -258,9 +261,10 @@ void Submissions::check_room_for_a_job(const JobSpecification& specification,
       held == 0 || more <= room / jobs_max_ || (is_most_urgent && more <= room && held / 2 <= room);
   if (!may_overdraw && more > room - std::min(held, room)) {
     throw Error(ErrorCode::kUnavailable,
-                "the coordinator has no room for the weights of the job, " + std::to_string(more) +
-                    " bytes: jobs that have not ended take " + std::to_string(held) + " of " +
-                    std::to_string(room) + "; let some end, or raise its --cache-bytes");
+                "the coordinator has too little memory for the job's weights of " +
+                    std::to_string(more) + " bytes: unfinished jobs use " + std::to_string(held) +
+                    " of " + std::to_string(room) +
+                    "; wait for jobs to finish, or raise its --cache-bytes");
   }
 }
 

@@ -31,7 +31,7 @@ class TaskRun {
     TaskAnswer answer = send_offer();
     for (;;) {
       if (answer.task != offer_.id) {
-        return TaskFailed{LossReason::kInvalidResult, "answered another offer than it was sent"};
+        return TaskFailed{LossReason::kInvalidResult, "responded for the wrong task attempt"};
       }
       switch (answer.state) {
         case TaskState::kRunning:
@@ -66,7 +66,7 @@ class TaskRun {
                             answer.message};
         case TaskState::kDiverged:
           return offer_.rows ? TaskOutcome(TaskFailed{LossReason::kInvalidResult,
-                                                      "says that a prediction diverged"})
+                                                      "reported divergence for a prediction task"})
                              : TaskDiverged{};
         case TaskState::kBusy:
           return TaskLost{answer.works_for_others ? LossReason::kWorksForOthers : LossReason::kBusy,
@@ -105,7 +105,7 @@ class TaskRun {
   /// Sends what the node lacks; false if the job has ended meanwhile.
   bool deliver(const TaskAnswer& answer) {
     if (++deliveries_ > kDeliveriesMax) {
-      throw Error(ErrorCode::kFailed, "lacks blobs that it was sent");
+      throw Error(ErrorCode::kFailed, "still reports blobs as missing after receiving them");
     }
     for (const Digest& digest : answer.missing) {
       if (!hooks_.wanted()) {
@@ -121,7 +121,7 @@ class TaskRun {
         throw OutOfResources("the shard is no longer in memory");  // The job is ending.
       }
       if (!blob) {
-        throw Error(ErrorCode::kFailed, "asked for a blob that is no part of its task");
+        throw Error(ErrorCode::kFailed, "requested a blob that does not belong to its task");
       }
       if (!sent_.put(digest, offered_at_, [&] { return put_if_wanted(*blob); })) {
         return false;
@@ -162,7 +162,7 @@ class TaskRun {
     const std::optional<Blob> fetched = fetch(answer);
     if (!fetched) {
       return TaskFailed{LossReason::kInvalidResult,
-                        "sent a delta that is not the one it announced"};
+                        "sent a delta that does not match its checksum"};
     }
     const Blob& delta = *fetched;
     if (const std::optional<std::string> defect = defect_of(answer, delta, offer_)) {
@@ -185,7 +185,7 @@ class TaskRun {
       shard_ = hooks_.blob(offer_.shard.digest);
     }
     if (!shard_) {
-      throw std::runtime_error("the rows are no longer here");  // The job is ending.
+      throw std::runtime_error("the rows are no longer available");  // The job is ending.
     }
     return formats::view_shard(*shard_->bytes);
   }

@@ -38,8 +38,8 @@ class AccountFile final : public AccountStore {
     const std::optional<Sealed> sealed = unseal(bytes, FileKind::kAccounts, 1);
     if (!sealed) {
       throw invalid_input(path_ +
-                          " is damaged, so that nobody knows who may sign in; put a copy back, or "
-                          "remove it and add the users again");
+                          " is damaged, so users cannot be authenticated; restore it from a "
+                          "backup, or remove it and add the users again");
     }
     return std::string(sealed->sections.front());
   }
@@ -64,7 +64,7 @@ class AccountFile final : public AccountStore {
     RoomReserve(reserve).grow();
   } catch (const std::system_error& error) {
     throw Error(ErrorCode::kFailed,
-                "the state folder cannot take the users: " + error.code().message());
+                "cannot save the users in the state directory: " + error.code().message());
   }
 
  private:
@@ -151,7 +151,7 @@ class AuditFiles final : public AuditStore {
   void require_own(const std::string& path) const {
     if (is_there(path) && !is_log(path)) {
       throw Error(ErrorCode::kFailed,
-                  "the audit log cannot be written: " + path + " is not gradmill's");
+                  "the audit log cannot be written: " + path + " was not created by gradmill");
     }
   }
 

@@ -20,7 +20,7 @@ std::optional<FinishedFit> parse_fit(std::string_view bytes, const JobSpecificat
   const std::vector<TaskReport> tasks = tasks_of(sealed->sections[0].substr(owner.size()));
   const ml::TrainingRule& rule = job.training().rule;
   if (tasks.size() != 1 || tasks[0].shard >= ml::fit_count(rule) ||
-      sealed->sections[1].size() != ml::place_of_fit(rule, tasks[0].shard).bytes) {
+      sealed->sections[1].size() != ml::fit_result_range(rule, tasks[0].shard).bytes) {
     return std::nullopt;
   }
   return FinishedFit{tasks[0], make_blob(std::string(sealed->sections[1]))};

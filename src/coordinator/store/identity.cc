@@ -32,7 +32,7 @@ Identity identity_of(std::string_view text) {
   try {
     const json object = json::parse(text);
     if (!object.is_object()) {
-      throw Damage("no object");
+      throw Damage("expected an object");
     }
     const auto get = [&](const char* key, auto& value) {
       if (const auto found = object.find(key); found != object.end()) {

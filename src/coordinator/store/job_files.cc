@@ -199,7 +199,7 @@ std::string numbered(std::uint64_t number, const StoredProgress& progress) {
 StoredProgress progress_of_job(std::uint64_t number, std::string_view text) {
   const std::string start = std::to_string(number) + "\n";
   if (!text.starts_with(start)) {
-    throw Damage("of another job");
+    throw Damage("belongs to another job");
   }
   return progress_of(text.substr(start.size()));
 }

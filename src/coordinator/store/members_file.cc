@@ -23,7 +23,7 @@ StoredMembers members_of(std::string_view text) {
     StoredMembers members;
     const auto scheduling = scheduling_mode(object.at("scheduling").get_ref<const std::string&>());
     if (!scheduling) {
-      throw Damage("no mode of scheduling");
+      throw Damage("invalid scheduling mode");
     }
     members.scheduling = *scheduling;
     for (const json& item : object.at("nodes")) {
@@ -64,7 +64,7 @@ StoredNode node_of(const Address& address, std::string_view standing) {
       return {.address = address, .source = source, .incarnation = incarnation};
     }
   }
-  throw Damage("no standing of a node");
+  throw Damage("invalid node membership state");
 }
 
 std::string text_of(const StoredMembers& members) {

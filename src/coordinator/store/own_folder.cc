@@ -40,7 +40,7 @@ bool has(const Names& names, const std::string& name) {
 }
 
 Error refusal(const StatePaths& paths, const std::string& why) {
-  return invalid_input("the state folder " + paths.root() + " " + why);
+  return invalid_input("the state directory " + paths.root() + " " + why);
 }
 
 bool is_database(std::string_view name) {
@@ -115,14 +115,14 @@ bool is_state_folder(const StatePaths& paths) {
 void require_no_links(const StatePaths& paths) {
   const auto require = [&](std::string_view name, const char* type, bool is_one) {
     if (!is_one && is_there(paths.at(name))) {
-      throw refusal(paths,
-                    "cannot be used: " + std::string(name) + " in it is no " + type +
-                        ", and links are not followed; put one there, or give --state-dir another "
-                        "folder");
+      throw refusal(
+          paths,
+          "cannot be used: " + std::string(name) + " in it is not a " + type +
+              " (symbolic links are not followed); replace it, or use another --state-dir");
     }
   };
   for (const std::string_view name : kFolders) {
-    require(name, "folder", is_real_folder(paths.at(name)));
+    require(name, "directory", is_real_folder(paths.at(name)));
   }
   for (const std::string_view name : kFiles) {
     require(name, "file", is_real_file(paths.at(name)));
@@ -168,14 +168,13 @@ void require_own_folder(const StatePaths& paths) {
     // Looked at again, since another coordinator may just have made the folder its own.
     if (foreign && !is_state_folder(paths)) {
       throw refusal(paths,
-                    "has files that gradmill did not write, such as " + *foreign +
-                        ", and no identity or gradmill.db of gradmill's; give --state-dir a new "
-                        "folder or an empty one");
+                    "contains files that gradmill did not write, such as " + *foreign +
+                        ", and no valid identity or gradmill.db file; use a new or empty directory "
+                        "as --state-dir");
     }
     require_no_links(paths);
   } catch (const std::system_error& error) {
-    throw refusal(paths,
-                  "cannot be read: " + error.code().message() + "; give --state-dir another one");
+    throw refusal(paths, "cannot be read: " + error.code().message() + "; use another --state-dir");
   }
 }
 

@@ -98,8 +98,8 @@ class StateFolderStore final : public JobStore {
       reserve_.grow();
       if (is_there(paths_.reserve()) && !is_reserve_file(paths_.reserve())) {
         loaded.state.notes.emplace_back(
-            "the file reserve is none of gradmill's and is left alone: until it is moved away, no "
-            "room is kept for a full disk");
+            "the file 'reserve' was not created by gradmill and was ignored: no emergency disk "
+            "space is reserved until you move it away");
       }
       lock_.hold_also({"jobs", "models", "shards"});  // A first start has only now made them.
       places_ = identify_places();
@@ -173,8 +173,8 @@ class StateFolderStore final : public JobStore {
     }
     if (const auto disk = find_shortage(
             {{paths_.root(), 0}, {paths_.shards(), bytes}, {paths_.jobs(), more}}, kBesideBlobs)) {
-      throw errors_.no_room("it needs " + std::to_string(disk->needed) + " bytes, and there are " +
-                            std::to_string(disk->available));
+      throw errors_.no_room("it needs " + std::to_string(disk->needed) +
+                            " bytes; available: " + std::to_string(disk->available));
     }
   }
 
@@ -359,7 +359,7 @@ class StateFolderStore final : public JobStore {
     const std::array folders = {paths_.jobs(), paths_.shards(), paths_.models()};
     if (!lock_.is_in_place() || identify_places() != places_ ||
         !errors_.translated([&] { return std::ranges::all_of(folders, is_real_folder); })) {
-      throw errors_.failed(" is gone, or was replaced: restart the coordinator");
+      throw errors_.failed(" was removed or replaced: restart the coordinator");
     }
   }
 

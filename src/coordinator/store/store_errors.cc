@@ -8,14 +8,14 @@
 namespace gradmill::coordinator {
 
 Error StoreErrors::refusal(const std::string& why) const {
-  return invalid_input("the state folder " + paths_.root() + " cannot be used: " + why +
-                       "; put that right, or give --state-dir another one");
+  return invalid_input("the state directory " + paths_.root() + " cannot be used: " + why +
+                       "; fix the problem, or use another --state-dir");
 }
 
 Error StoreErrors::refusal(const std::system_error& error) const {
   const std::string why = error.code().message();
   if (is_no_room(error.code())) {
-    return refusal("there is no room (" + why + ")");
+    return refusal("it is out of disk space (" + why + ")");
   }
   const auto* const of_file = dynamic_cast<const std::filesystem::filesystem_error*>(&error);
   const bool has_name = of_file != nullptr && !of_file->path1().empty();
@@ -23,18 +23,20 @@ Error StoreErrors::refusal(const std::system_error& error) const {
 }
 
 Error StoreErrors::failed(const std::string& rest) const {
-  return {
-      ErrorCode::kFailed, "the state folder" + rest, "the state folder " + paths_.root() + rest};
+  return {ErrorCode::kFailed,
+          "the state directory" + rest,
+          "the state directory " + paths_.root() + rest};
 }
 
 Error StoreErrors::no_room(const std::string& why) const {
-  return failed(" has no room (" + why + "): free some space, or delete ended jobs with client gc");
+  return failed(" is out of disk space (" + why +
+                "): free some space, or delete finished jobs with gradmill gc");
 }
 
 Error StoreErrors::no_room(const std::error_code& why) const {
-  return why == std::errc::file_too_large
-             ? failed(" has no room (" + why.message() + "): raise the limit of ulimit -f")
-             : no_room(why.message());
+  return why == std::errc::file_too_large ? failed(" is out of disk space (" + why.message() +
+                                                   "): raise the file size limit (ulimit -f)")
+                                          : no_room(why.message());
 }
 
 void StoreErrors::rethrow_translated() const {
@@ -45,8 +47,8 @@ void StoreErrors::rethrow_translated() const {
       throw;
     }
     throw Error(ErrorCode::kFailed,
-                "the state folder: a file cannot be used",
-                "the state folder " + paths_.root() + ": " + error.log_message());
+                "the state directory: a file cannot be used",
+                "the state directory " + paths_.root() + ": " + error.log_message());
   } catch (const std::system_error& error) {
     throw is_no_room(error.code()) ? no_room(error.code())
                                    : failed(" cannot be used: " + error.code().message());
@@ -55,9 +57,9 @@ void StoreErrors::rethrow_translated() const {
   } catch (const Damage& damage) {
     mark_suspect();
     throw Error(ErrorCode::kFailed,
-                "the state folder is damaged: restart the coordinator, which mends it",
-                "the state folder " + paths_.root() + " is damaged (" + damage.what() +
-                    "): restart the coordinator, which mends it");
+                "the state directory is damaged: restart the coordinator to repair it",
+                "the state directory " + paths_.root() + " is damaged (" + damage.what() +
+                    "): restart the coordinator to repair it");
   }
 }
 

@@ -60,14 +60,14 @@ class TableFiles final : public TableStore {
     try {
       files_.make_folder(folder_);
       if (names_below(folder_).size() >= kTablesMax) {
-        throw invalid_input("the coordinator keeps no more than " + std::to_string(kTablesMax) +
-                            " tables; delete some");
+        throw invalid_input("the coordinator has reached its limit of " +
+                            std::to_string(kTablesMax) + " tables; delete some");
       }
       const std::string id = receive(temporary, name, fill).hex();
       check(open_own_table(temporary).value());
       if (is_there(path_of(id)) && !find(id)) {
         throw Error(ErrorCode::kFailed,
-                    "the state folder has a file tables/" + id +
+                    "the state directory contains a file tables/" + id +
                         " that gradmill did not write; move it away");
       }
       files_.sync({&temporary, 1});
@@ -76,7 +76,7 @@ class TableFiles final : public TableStore {
     } catch (const std::system_error& error) {
       try_remove(files_, temporary);
       throw Error(ErrorCode::kFailed,
-                  "the state folder cannot take the table: " + error.code().message());
+                  "cannot save the table in the state directory: " + error.code().message());
     } catch (...) {
       try_remove(files_, temporary);
       throw;
@@ -98,7 +98,7 @@ class TableFiles final : public TableStore {
     if (!is_called_by_content(path_of(id))) {
       throw Error(ErrorCode::kFailed,
                   quoted_value(at(id).about.name, 255) +
-                      " is damaged in the state folder; upload it again");
+                      " is damaged in the state directory; upload it again");
     }
     return table;
   }
@@ -139,7 +139,7 @@ class TableFiles final : public TableStore {
     state_.require_in_place();
     std::optional<OpenTable> table = find(id);
     if (!table) {
-      throw Error(ErrorCode::kNotFound, "there is no uploaded table " + quoted_value(id, 64));
+      throw Error(ErrorCode::kNotFound, "no such uploaded table " + quoted_value(id, 64));
     }
     return *std::move(table);
   }
@@ -154,7 +154,7 @@ class TableFiles final : public TableStore {
     const Write write = [&](std::string_view piece) {
       if (std::filesystem::space(folder_).available < kRoomForJobs) {
         throw invalid_input(
-            "the disk of the coordinator has too little room for the table; delete tables, jobs or "
+            "the coordinator has too little disk space for the table; delete tables, jobs or "
             "models");
       }
       write_all(file.get(), piece);

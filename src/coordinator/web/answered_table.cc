@@ -16,7 +16,7 @@ void append_row(std::string& to, const table::Fields& fields, char delimiter) {
     const bool is_quoted =
         field.find_first_of(std::string("\"\r\n") + delimiter) != std::string::npos;
     to += is_quoted ? "\"" : "";
-    for (const char byte : table::in_utf8(field)) {
+    for (const char byte : table::to_utf8(field)) {
       to.append(byte == '"' ? 2 : 1, byte);
     }
     to.append(is_quoted ? "\"" : "") += delimiter;
@@ -38,7 +38,7 @@ void add_answer(table::Fields& fields,
   if (!said) {
     fields.insert(fields.end(), amounts > 0 ? amounts : 2, "NA");
   } else if (amounts == 0) {
-    fields.push_back(table::for_spreadsheets(model.served->labels.at(said->index)));
+    fields.push_back(table::escape_for_spreadsheet(model.served->labels.at(said->index)));
     fields.push_back(with_sign(number_text(said->probability), decimal));
   } else {
     for (const double amount : said->amounts) {
@@ -67,7 +67,7 @@ table::Fields names_of(table::Fields names, const TableModel& model) {
 
 }  // namespace
 
-std::string answered_table(const table::WrittenRows& rows,
+std::string answered_table(const table::RawRows& rows,
                            const TableModel& model,
                            const PredictionsView& said) {
   const char delimiter = rows.dialect.delimiter == ' ' ? ',' : rows.dialect.delimiter;

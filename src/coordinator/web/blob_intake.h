@@ -28,7 +28,7 @@ class BlobIntake {
     deadline_ = std::min(deadline_, Clock::now() + patience_);
     if (std::exchange(is_last_try_, Clock::now() > deadline_)) {
       throw Error(ErrorCode::kUnavailable,
-                  "there is no room for the data (--cache-bytes); try again");
+                  "the coordinator's data cache is full; try again or raise --cache-bytes");
     }
     try {
       for (const Blob& blob : blobs) {

@@ -27,21 +27,21 @@ bool Gate::is_own_name(const std::string& host) const {
   }
   std::array<char, 256> machine{};
   ::gethostname(machine.data(), machine.size() - 1);
-  return !is_loopback(options_.address.host) &&
-         (is_ip_address(host) || is_it(machine.data()) || (tls_ != nullptr && tls_->is_for(host)));
+  return !is_loopback(options_.address.host) && (is_ip_address(host) || is_it(machine.data()) ||
+                                                 (tls_ != nullptr && tls_->matches_host(host)));
 }
 
 void Gate::check_source(const http::Request& request) const {
   const std::string authority = http::lower_case(request.header("host"));
   if (authority.empty()) {
-    throw http::Refusal(400, "the header Host is missing");
+    throw http::HttpError(400, "the Host header is missing");
   }
   const std::optional<Address> address = parse_address(authority);
   const std::string host = address ? address->host : std::string(without_brackets(authority));
   if (!is_own_name(host)) {
-    throw http::Refusal(403,
-                        "the coordinator is not called " + quoted_value(host, 100) +
-                            "; its --http-hosts can give it that name");
+    throw http::HttpError(403,
+                          "unrecognised host name " + quoted_value(host, 100) +
+                              "; add it to the coordinator's --http-hosts");
   }
   const std::string_view origin = request.header("origin");
   const std::string_view site = request.header("sec-fetch-site");
@@ -50,7 +50,7 @@ void Gate::check_source(const http::Request& request) const {
   if ((!origin.empty() && origin != "https://" + authority &&
        (tls_ != nullptr || origin != "http://" + authority)) ||
       (site.ends_with("-site") && !is_link_to_page)) {
-    throw http::Refusal(403, "the request comes from a page of another site");
+    throw http::HttpError(403, "cross-site requests are not allowed");
   }
 }
 
@@ -67,12 +67,11 @@ Principal Gate::identify(const http::Request& request) const {
 
 void Gate::check_right(const Principal& principal, Right right) const {
   if (principal.role == Role::UNKNOWN && right != Right::kNone) {
-    throw http::Refusal(
+    throw http::HttpError(
         401,
         accounts_.has_users()
-            ? "sign in, or give a token that is neither expired nor revoked: Authorization: Bearer "
-              "TOKEN"
-            : "the coordinator has no user yet; gradmill user add NAME makes the first");
+            ? "authentication required: sign in or send a valid token (Authorization: Bearer TOKEN)"
+            : "no users exist yet; create one with gradmill user add NAME");
   }
   check_role(principal.user, principal.role, right);
 }
@@ -84,15 +83,15 @@ Principal Gate::sign_in(const http::Request& request,
   ByteShare turn(attempts_[std::hash<std::string>()(request.peer) % attempts_.size()]);
   const auto deadline = ByteBudget::Clock::now() + std::chrono::seconds(30);
   if (!place.take(1, deadline) || !turn.take(1, deadline)) {
-    throw http::Refusal(503, "too many sign in at a time; try again");
+    throw http::HttpError(503, "too many concurrent sign-in attempts; try again");
   }
   std::unique_lock lock(mutex_);
   if (const auto wait = limit_.attempt(name, request.peer, LoginLimit::Clock::now());
       wait.count() > 0) {
     const std::string seconds = std::to_string(wait.count());
-    throw http::Refusal(429,
-                        "too many wrong passwords; try again in " + seconds + " s",
-                        {{"Retry-After", seconds}});
+    throw http::HttpError(429,
+                          "too many failed sign-in attempts; try again in " + seconds + " s",
+                          {{"Retry-After", seconds}});
   }
   lock.unlock();
   const auto forgive = [&] {
@@ -107,7 +106,7 @@ Principal Gate::sign_in(const http::Request& request,
     throw;
   }
   if (!principal) {
-    throw http::Refusal(401, std::string(kWrongPassword));
+    throw http::HttpError(401, std::string(kWrongPassword));
   }
   forgive();
   return *principal;
@@ -129,7 +128,8 @@ wire::LoginRequest basic_credentials(const http::Request& request) {
   both.resize(size);
   const std::size_t colon = both.find(':');
   if (!is_read || colon == std::string::npos) {
-    throw http::Refusal(400, "Authorization is not Basic with NAME:PASSWORD in base64");
+    throw http::HttpError(
+        400, "invalid Authorization header: expected Basic with base64-encoded NAME:PASSWORD");
   }
   wire::LoginRequest given;
   given.name = both.substr(0, colon);

@@ -14,9 +14,9 @@
 
 namespace gradmill::coordinator::web {
 
-inline constexpr std::string_view kWrongPassword = "the name or the password is wrong";
+inline constexpr std::string_view kWrongPassword = "incorrect user name or password";
 
-/// Thread-safe. Throws http::Refusal.
+/// Thread-safe. Throws http::HttpError.
 class Gate {
  public:
   /// `accounts` must outlive it; `tls` may be null.
@@ -56,7 +56,7 @@ class Gate {
   LoginLimit limit_;  // guarded by mutex_
 };
 
-/// Of the header Authorization of RFC 7617. Throws http::Refusal if it is no such.
+/// Of the header Authorization of RFC 7617. Throws http::HttpError if it is no such.
 [[nodiscard]] wire::LoginRequest basic_credentials(const http::Request& request);
 
 }  // namespace gradmill::coordinator::web

@@ -55,7 +55,7 @@ constexpr std::array<Nesting, 11> kNestings = {{
 }};
 
 std::string lacks(const std::string& member, const std::string& type) {
-  return "'" + member + "' is missing, or no " + type;
+  return "'" + member + "' is missing or is not a JSON " + type;
 }
 
 class InferenceReader final : public JsonListener {
@@ -93,7 +93,8 @@ class InferenceReader final : public JsonListener {
         return;
       case Place::kInputs:
       case Place::kOutputs:
-        throw invalid_input("each of 'inputs' and 'outputs' is an object with a 'name'");
+        throw invalid_input(
+            "each element of 'inputs' and 'outputs' must be an object with a 'name'");
       case Place::kOutside:
       case Place::kUnknown:
         return;
@@ -168,7 +169,7 @@ class InferenceReader final : public JsonListener {
     if (key == "id" && value.is_string()) {
       take_text(value, request_.id.emplace());
     } else if (key == "outputs" && !value.is_null()) {
-      throw invalid_input("'outputs' is no array");
+      throw invalid_input("'outputs' must be an array");
     }
   }
 
@@ -183,7 +184,7 @@ class InferenceReader final : public JsonListener {
   void parameter_of_input(std::string_view key, const json& value) {
     if (key == "binary_data_size") {
       if (!value.is_number_unsigned()) {
-        throw invalid_input("'binary_data_size' is no number of bytes");
+        throw invalid_input("'binary_data_size' must be a non-negative integer");
       }
       has_.data = true;
       input().binary_bytes = value.get<std::uint64_t>();

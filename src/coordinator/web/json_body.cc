@@ -43,12 +43,14 @@ class BoundedEvents {
                           const std::string& token,
                           const json::exception& error) {
     if (dynamic_cast<const json::out_of_range*>(&error) != nullptr) {
-      throw invalid_input("the body has " + quoted_value(token, 40) + " at byte " +
-                          std::to_string(byte) + ", which no double holds; null is a gap");
+      throw invalid_input("the number " + quoted_value(token, 40) + " at byte " +
+                          std::to_string(byte) +
+                          " is out of range for a double; use null for a missing value");
     }
     const bool is_no_number = token.ends_with('N') || token.ends_with('I');
-    throw invalid_input("the body is not JSON from byte " + std::to_string(byte) +
-                        (is_no_number ? "; it has no NaN or Infinity, and null is a gap" : ""));
+    throw invalid_input(
+        "the request body is not valid JSON at byte " + std::to_string(byte) +
+        (is_no_number ? "; JSON has no NaN or Infinity, so use null for a missing value" : ""));
   }
   [[nodiscard]] bool is_object() const { return is_object_; }
 
@@ -61,7 +63,7 @@ class BoundedEvents {
 
   bool begin(json::value_t type) {
     if (++depth_ > rpc::kRecursionMax) {
-      throw invalid_input("the body is nested too deeply");
+      throw invalid_input("the request body is nested too deeply");
     }
     is_object_ = depth_ == 1 ? type == json::value_t::object : is_object_;
     listener_.begin(key_, type);
@@ -165,7 +167,7 @@ void read_object(std::string_view text, JsonListener& listener) {
       {text.data(), text.data() + text.size()})
       .sax_parse(&events);
   if (!events.is_object()) {
-    throw invalid_input("the body is no object of JSON");
+    throw invalid_input("the request body must be a JSON object");
   }
 }
 

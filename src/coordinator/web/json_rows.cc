@@ -12,7 +12,7 @@ using nlohmann::json;
 
 /// True or false as the column has it: pandas, R and spreadsheets each spell them in their own way.
 std::string spelling_of(bool truth, const table::EncodedColumn& column) {
-  if (const auto* const category = std::get_if<table::CategoryInput>(&column.input)) {
+  if (const auto* const category = std::get_if<table::CategoricalInput>(&column.input)) {
     for (const std::string& value : category->values) {
       if (http::lower_case(value) == (truth ? "true" : "false")) {
         return value;
@@ -25,35 +25,36 @@ std::string spelling_of(bool truth, const table::EncodedColumn& column) {
 table::Cell cell_of_text(std::string_view text,
                          const table::EncodedColumn& column,
                          table::TextPool& texts) {
-  const table::Cell cell = table::cell_of(text, '.', texts);
+  const table::Cell cell = table::parse_cell(text, '.', texts);
   // In a file the other rows tell which sign is the decimal one.
-  if (cell.is_number() && text.find(',') != std::string_view::npos && table::number_in(text, ',')) {
+  if (cell.is_number() && text.find(',') != std::string_view::npos &&
+      table::parse_formatted_number(text, ',')) {
     throw invalid_input("column " + formats::in_quotes(column.name) + " has " +
                         formats::in_quotes(text) +
-                        ", which is another number with each decimal sign; send it as a number");
+                        ", whose decimal separator is ambiguous; send it as a JSON number");
   }
   return cell;
 }
 
 /// 20240517 would be taken for seconds since 1970, which only tensors mean.
 void check_date(table::Cell cell, const table::EncodedColumn& column) {
-  const auto* const number = std::get_if<table::NumberInput>(&column.input);
+  const auto* const number = std::get_if<table::NumericInput>(&column.input);
   if (cell.is_number() && number != nullptr && !number->date_format.empty()) {
     throw invalid_input("column " + formats::in_quotes(column.name) +
-                        " has a number; the model takes dates as " + number->date_format +
-                        " there");
+                        " contains a number, but the model expects dates in the format " +
+                        number->date_format);
   }
 }
 
 void check_shape(const json& rows, const std::vector<table::EncodedColumn>& columns) {
   if (!rows.is_array() || rows.empty() || rows.front().is_primitive()) {
-    throw invalid_input("'rows' is a list of one or more rows, each an object or a list");
+    throw invalid_input("'rows' must be a non-empty array of objects or arrays");
   }
   for (std::size_t n = 0; n < rows.size(); ++n) {
     const json& row = rows[n];
     if (!row.is_object() && (!row.is_array() || row.size() != columns.size())) {
       throw invalid_input("row " + std::to_string(n + 1) + " has " + std::to_string(row.size()) +
-                          " columns; the model takes " + std::to_string(columns.size()));
+                          " columns; the model expects " + std::to_string(columns.size()));
     }
   }
 }
@@ -66,7 +67,7 @@ void add_cells(const json& row,
     if (row.is_object() && !row.contains(columns[k].name)) {
       throw invalid_input("row " + std::to_string(place + 1) + " has no column " +
                           formats::in_quotes(columns[k].name) +
-                          ", which the model takes; null is a gap");
+                          ", which the model requires; use null for a missing value");
     }
     to.cells.push_back(
         cell_in(row.is_object() ? row[columns[k].name] : row[k], columns[k], to.texts));
@@ -84,11 +85,12 @@ table::Cell cell_in(const json& value, const table::EncodedColumn& column, table
     return cell_of_text(formats::trimmed(value.get_ref<const std::string&>()), column, texts);
   }
   if (value.is_boolean()) {
-    return table::cell_of(spelling_of(value.get<bool>(), column), '.', texts);
+    return table::parse_cell(spelling_of(value.get<bool>(), column), '.', texts);
   }
   if (!value.is_null()) {
-    throw invalid_input("column " + formats::in_quotes(column.name) +
-                        " has a list or an object; a cell is a number, a text or null");
+    throw invalid_input(
+        "column " + formats::in_quotes(column.name) +
+        " contains an array or an object; a cell must be a number, a string or null");
   }
   return {};
 }
@@ -104,8 +106,8 @@ table::CellRows rows_in(const json& rows, const table::Encoder& encoder) {
 }
 
 json sound_value(const table::EncodedColumn& column) {
-  const auto* const number = std::get_if<table::NumberInput>(&column.input);
-  return number == nullptr || number->middle ? json() : json(0);
+  const auto* const number = std::get_if<table::NumericInput>(&column.input);
+  return number == nullptr || number->median ? json() : json(0);
 }
 
 std::vector<std::uint32_t> replace_odd_rows(json& rows, const table::Encoder& encoder) {

@@ -13,14 +13,14 @@ using Kind = wire::TypeDescription::Kind;
 
 const std::map<int, const char*>& meanings() {
   static const std::map<int, const char*> all = {
-      {400, "The request is wrong, and will be so again."},
-      {401, "A session or a token is needed."},
-      {403, "The caller's role is too low, or the request comes from another site."},
-      {404, "What it names is not there."},
-      {413, "The body, or its answer, is too large."},
-      {415, "The body is of another type."},
-      {429, "Too many wrong passwords; Retry-After says how long to wait."},
-      {503, "Not now; Retry-After says when to try again."}};
+      {400, "The request is invalid. Retrying it will not help."},
+      {401, "Authentication is required: sign in or send an API token."},
+      {403, "The caller lacks the required role, or the request is cross-site."},
+      {404, "The resource was not found."},
+      {413, "The request body or the response is too large."},
+      {415, "The Content-Type is not supported."},
+      {429, "Too many failed sign-in attempts. See the Retry-After header."},
+      {503, "The service is temporarily unavailable. See the Retry-After header."}};
   return all;
 }
 
@@ -167,7 +167,7 @@ Json operation_of(const Route& route, Json& schemas) {
     operation["security"][0]["password"] = Json::array();
   }
   Json& responses = operation["responses"];
-  responses["200"] = {{"description", "Done."}, {"content", content_of(route.gives)}};
+  responses["200"] = {{"description", "Success."}, {"content", content_of(route.gives)}};
   if (route.response != nullptr) {
     responses["200"]["content"][std::string(kJson)]["schema"] =
         answer_schema(*route.response, schemas);
@@ -184,7 +184,8 @@ Json operation_of(const Route& route, Json& schemas) {
         content_of(route.gives);  // A probe of health lists its checks either way.
   }
   responses["default"] = {
-      {"description", "503 with Retry-After if it may work later; 500 if the coordinator failed."},
+      {"description",
+       "503 with Retry-After for a temporary failure, or 500 for an internal error."},
       {"content", problem}};
   return operation;
 }

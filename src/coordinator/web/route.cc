@@ -47,7 +47,7 @@ std::shared_ptr<void> Call::await_turn() const {
   std::shared_ptr<void> turn = backend.questions.await_turn(
       {caller(), route->path}, FairLine::Clock::now() + std::chrono::seconds(30));
   if (turn == nullptr) {
-    throw http::Refusal(503, "too many requests of yours wait for this operation; try again");
+    throw http::HttpError(503, "you have too many requests queued for this operation; try again");
   }
   return turn;
 }
@@ -139,9 +139,9 @@ nlohmann::ordered_json fields_of(Call& call, const wire::StructDescription& stru
   const http::Request& request = call.request();
   // What is given in the wrong place must not be overlooked: it may say to delete less.
   if (has_query(request.method) ? request.has_body : !request.query.empty()) {
-    throw invalid_input(request.method + " takes its fields " +
-                        (has_query(request.method) ? "in the query, and no body"
-                                                   : "in a body of JSON, and no query"));
+    throw invalid_input(request.method + " expects its parameters " +
+                        (has_query(request.method) ? "in the query string and accepts no body"
+                                                   : "in a JSON body and accepts no query string"));
   }
   nlohmann::ordered_json fields = fields_in_address(call, structure);
   if (!request.has_body) {
@@ -153,7 +153,7 @@ nlohmann::ordered_json fields_of(Call& call, const wire::StructDescription& stru
   const nlohmann::json body = parse_object(call.read_change(bytes_max));
   for (const auto& [name, value] : body.items()) {
     if (fields.contains(name)) {
-      throw invalid_input(quoted_value(name, 100) + " is in the path already");
+      throw invalid_input(quoted_value(name, 100) + " is already given in the path");
     }
     fields[name] = value;
   }
@@ -175,15 +175,15 @@ http::Response json_response(const nlohmann::ordered_json& json) {
   return {.type = kJson, .body = json_line(json) + '\n'};
 }
 
-http::Refusal wrong_type(const http::Request& request, std::string_view wanted) {
+http::HttpError wrong_type(const http::Request& request, std::string_view wanted) {
   return {415,
-          "Content-Type is " + quoted_value(request.media_type(), 100) + "; this takes " +
+          "unsupported Content-Type " + quoted_value(request.media_type(), 100) + "; expected " +
               std::string(wanted)};
 }
 
 std::size_t limit_of(std::int32_t limit) {
   if (limit < 1 || limit > 1000) {
-    throw invalid_input("'limit' is from 1 to 1000");
+    throw invalid_input("'limit' must be from 1 to 1000");
   }
   return static_cast<std::size_t>(limit);
 }

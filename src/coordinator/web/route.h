@@ -69,7 +69,8 @@ struct Call {
 
   /// A caller's GETs of one operation are answered one after the other, so that a crowd of them
   /// takes one processor, and the memory of one. Null for other requests, and for those that
-  /// strangers may make, which cost next to nothing. Throws http::Refusal if the wait is too long.
+  /// strangers may make, which cost next to nothing. Throws http::HttpError if the wait is too
+  /// long.
   [[nodiscard]] std::shared_ptr<void> await_turn() const;
 
   /// Refuses a caller who has lost the right while the body was held back.
@@ -150,7 +151,7 @@ using Routes = std::vector<Route>;
 [[nodiscard]] nlohmann::ordered_json fields_in_address(const Call& call,
                                                        const wire::StructDescription& structure);
 /// As fields_in_address(), but with the body in place of the query if the method has one. Also
-/// throws http::Refusal.
+/// throws http::HttpError.
 [[nodiscard]] nlohmann::ordered_json fields_of(Call& call,
                                                const wire::StructDescription& structure);
 /// People choose a `call_id`, and cannot know those of others. So it is replaced by one that is the
@@ -159,7 +160,7 @@ using Routes = std::vector<Route>;
                                                       nlohmann::ordered_json fields);
 [[nodiscard]] http::Response json_response(const nlohmann::ordered_json& json);
 /// The 415 of a request that should have had `wanted`.
-[[nodiscard]] http::Refusal wrong_type(const http::Request& request, std::string_view wanted);
+[[nodiscard]] http::HttpError wrong_type(const http::Request& request, std::string_view wanted);
 /// Throws Error(kInvalidInput) unless it is from 1 to 1000.
 [[nodiscard]] std::size_t limit_of(std::int32_t limit);
 

@@ -21,7 +21,7 @@ bool suits(std::string_view segment, std::string_view pattern, http::Fields& val
     return false;
   }
   values.emplace_back(pattern.substr(1, brace - 1),
-                      http::unescaped(segment.substr(0, segment.size() - verb.size())));
+                      http::percent_decode(segment.substr(0, segment.size() - verb.size())));
   return true;
 }
 
@@ -62,18 +62,19 @@ const Route& find_route(const http::Request& request, http::Fields& values) {
     }
   }
   if (!others.empty()) {
-    throw http::Refusal(
-        405, quoted_value(request.path, 200) + " takes " + others, {{"Allow", others}});
+    throw http::HttpError(
+        405, quoted_value(request.path, 200) + " supports only " + others, {{"Allow", others}});
   }
-  throw http::Refusal(
-      404, "there is nothing at " + quoted_value(request.path, 200) + "; /docs says what there is");
+  throw http::HttpError(
+      404,
+      "no such endpoint: " + quoted_value(request.path, 200) + "; see /docs for the API reference");
 }
 
 /// Only in a catch block. What sockets throw passes.
-http::Refusal as_refusal() {
+http::HttpError as_refusal() {
   try {
     throw;
-  } catch (const http::Refusal& refusal) {
+  } catch (const http::HttpError& refusal) {
     return refusal;
   } catch (const Error& error) {
     return {status_of(error.code()), error.what()};
@@ -82,7 +83,7 @@ http::Refusal as_refusal() {
   } catch (const apache::thrift::transport::TTransportException&) {
     throw;
   } catch (const std::exception& error) {
-    rpc::warn_at_a_limited_rate(std::string("a request failed: ") + error.what());
+    rpc::warn_rate_limited(std::string("a request failed: ") + error.what());
     return {500, "internal error"};
   }
 }
@@ -95,7 +96,7 @@ class Site final : public http::Handler {
        std::unique_ptr<TableStore> tables)
       : backend_{parts,
                  WaitPlaces(options.clients_max / 8),
-                 FairPlaces(rpc::waiting_calls_max(options.clients_max)),
+                 FairPlaces(rpc::long_polls_max(options.clients_max)),
                  Gate(options, std::move(tls), parts.accounts),
                  Uploads(std::move(tables), options.table_bytes_max),
                  TableModels(parts.coordinator, parts.predictor),
@@ -106,12 +107,13 @@ class Site final : public http::Handler {
     parts.predictor.tell(backend_.metrics);
   }
 
-  http::Response answer(http::Exchange& exchange) override {
+  http::Response handle(http::Exchange& exchange) override {
     const http::Request& request = exchange.request();
     backend_.gate.check_source(request);
     if (request.method != "GET" && !request.header("if-match").empty()) {
-      throw http::Refusal(
-          412, "If-Match is not known here, so nothing was changed; a rollback takes from_version");
+      throw http::HttpError(
+          412,
+          "If-Match is not supported, so nothing was changed; for a rollback, use from_version");
     }
     Call call{exchange, backend_};
     const Route& route = find_route(request, call.path_values);
@@ -134,7 +136,7 @@ class Site final : public http::Handler {
       audit(route, call, "");
       return response;
     } catch (...) {
-      const http::Refusal refusal = as_refusal();
+      const http::HttpError refusal = as_refusal();
       if (call.asked_model != nullptr && (refusal.status == 400 || refusal.status == 413)) {
         backend_.metrics.refused(*call.asked_model,
                                  refusal.status);  // The predictor counts all else.
@@ -144,14 +146,14 @@ class Site final : public http::Handler {
       if (call.principal.role != Role::UNKNOWN || refusal.what() == kWrongPassword) {
         audit(route, call, refusal.what());
       }
-      return explain(request, refusal);
+      return error_response(request, refusal);
     }
   }
 
-  [[nodiscard]] http::Response explain(const http::Request& request,
-                                       const http::Refusal& refusal) const override {
+  [[nodiscard]] http::Response error_response(const http::Request& request,
+                                              const http::HttpError& refusal) const override {
     wire::Problem problem;
-    problem.title = http::phrase_of(refusal.status);
+    problem.title = http::reason_phrase(refusal.status);
     problem.status = refusal.status;
     problem.detail = plain_line(refusal.what());
     const bool is_inference = is_open_inference(request.path);
@@ -177,9 +179,9 @@ class Site final : public http::Handler {
     }
     std::shared_ptr<void> place = requests_.take(call.caller());
     if (place == nullptr) {
-      throw http::Refusal(503,
-                          "too many requests of yours are under way (the coordinator's "
-                          "--max-http-clients); try again");
+      throw http::HttpError(503,
+                            "you have too many requests in flight; try again or raise the "
+                            "coordinator's --max-http-clients");
     }
     return place;
   }

@@ -29,9 +29,9 @@ TableModel spelled(std::shared_ptr<const ServedModel> served) {
 void check_answer_size(std::uint64_t row_bytes, std::size_t rows) {
   if (const std::uint64_t most = std::max<std::uint64_t>(1, kAnswerBytesMax / row_bytes);
       rows > most) {
-    throw http::Refusal(413,
-                        "the answer would be too large: ask for " + std::to_string(most) +
-                            " rows at most, or submit a prediction job");
+    throw http::HttpError(413,
+                          "the response would be too large; send at most " + std::to_string(most) +
+                              " rows or submit a prediction job");
   }
 }
 
@@ -58,7 +58,7 @@ std::shared_ptr<const TableModel> TableModels::find(const std::string& reference
     const Blob blob = coordinator_.results().get_blob(served->file);
     const formats::ModelFile file = formats::decode_model(*blob.bytes, reference);
     model->signature = engine::Signature::of(file, reference);
-    bytes += file.metadata.contains("encoder") ? file.said("encoder").size() : 0;
+    bytes += file.metadata.contains("encoder") ? file.metadata_value("encoder").size() : 0;
   } else {
     model->signature = engine::Signature::plain(*served);
   }
@@ -73,7 +73,7 @@ std::vector<std::string> TableModels::notes_on(const std::string& reference,
   if (reference != model.served->model || coordinator_.models().champion_of(reference) > 0) {
     return {};
   }
-  return {reference + " has no champion, and stands for its newest version"};
+  return {reference + " has no champion; using its newest version"};
 }
 
 Predictions TableModels::predict(const TableModel& model,
@@ -86,12 +86,12 @@ Predictions TableModels::predict(const TableModel& model,
   // The body, its rows as they were written, and its texts; cells, where rows start, and results.
   const std::size_t of_row = (model.signature.encoder.columns().size() + 1) * sizeof(table::Cell) +
                              2 * model.served->layout.value_bytes();
-  asker.exchange.keep_room(3 * asker.body_bytes + rows * of_row +
-                           std::min(rows, at_once) * row_bytes);
+  asker.exchange.resize_reservation(3 * asker.body_bytes + rows * of_row +
+                                    std::min(rows, at_once) * row_bytes);
   const PredictionCaller caller = {asker.caller, [&] { return asker.exchange.has_hung_up(); }};
   Predictions all;
   for (std::size_t first = 0; first < rows; first += at_once) {
-    asker.exchange.give_way_if_abandoned();
+    asker.exchange.abort_if_abandoned();
     const std::size_t count = std::min(at_once, rows - first);
     const std::vector<float> features = encode(first, count);
     const RawRows raw = {ElementType::kFloat,
@@ -103,7 +103,7 @@ Predictions TableModels::predict(const TableModel& model,
     all.classes += part.classes;
     all.values += part.values;
   }
-  asker.exchange.take_room(rows * asker.answer_bytes);
+  asker.exchange.reserve_memory(rows * asker.answer_bytes);
   return all;
 }
 

@@ -29,7 +29,7 @@ struct TableModel {
 /// Without signature and inputs: enough to write what it has said.
 [[nodiscard]] TableModel spelled(std::shared_ptr<const ServedModel> served);
 
-/// Throws http::Refusal(413) if the answer to so many rows may have more than kAnswerBytesMax.
+/// Throws http::HttpError(413) if the answer to so many rows may have more than kAnswerBytesMax.
 void check_answer_size(std::uint64_t row_bytes, std::size_t rows);
 
 /// Thread-safe. Throws as RemotePredictor::predict().
@@ -56,7 +56,7 @@ class TableModels {
                                                   const TableModel& model) const;
   /// In as many calls as it takes. That may be minutes, in which the request keeps room for its
   /// body and its cells alone: what parsing took must be gone. Then it takes room for the answer.
-  /// Throws http::Refusal(413) if that would be too large.
+  /// Throws http::HttpError(413) if that would be too large.
   [[nodiscard]] Predictions predict(const TableModel& model,
                                     std::size_t rows,
                                     const Encode& encode,

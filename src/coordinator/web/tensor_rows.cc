@@ -20,7 +20,7 @@ using nlohmann::json;
 
 std::string_view take_bytes(std::string_view& bytes, std::size_t count) {
   if (count > bytes.size()) {
-    throw invalid_input("the binary data end too early");
+    throw invalid_input("the binary data is truncated");
   }
   return std::exchange(bytes, bytes.substr(count)).substr(0, count);
 }
@@ -40,7 +40,7 @@ json take_float(std::string_view& bytes) {
   if (wide.is_null() || wide == std::floor(wide.get<double>())) {
     return wide;
   }
-  return table::number_in(number_text(wide.get<float>()), '.').value();
+  return table::parse_formatted_number(number_text(wide.get<float>()), '.').value();
 }
 
 json take_truth(std::string_view& bytes) { return take_number<std::uint8_t>(bytes) != 0; }
@@ -71,7 +71,7 @@ ElementReader reader_of(std::string_view datatype) {
     }
   }
   throw invalid_input(
-      "'datatype' is none of FP32, FP64, BOOL, INT8 to INT64, UINT8 to UINT64, and BYTES");
+      "'datatype' must be FP32, FP64, BOOL, INT8 to INT64, UINT8 to UINT64, or BYTES");
 }
 
 bool is_shape(const json::array_t& shape, std::initializer_list<std::size_t> sizes) {
@@ -94,7 +94,7 @@ void complete_input(InputTensor& input, std::size_t columns, std::string_view& b
       (!is_vector && !is_shape(input.shape, {rows, columns}))) {
     throw invalid_input("has " + std::to_string(elements.size()) + " values and the shape " +
                         formats::in_quotes(json(std::move(input.shape)).dump()) +
-                        "; the model takes [rows, " + std::to_string(columns) + "]");
+                        "; the model expects [rows, " + std::to_string(columns) + "]");
   }
 }
 
@@ -124,7 +124,8 @@ TensorRows::TensorRows(std::vector<InputTensor> inputs,
     tensors_.push_back(std::move(*found->second));
     if (tensors_.back().size() != tensors_.front().size()) {
       throw invalid_input("the input " + formats::in_quotes(input.name) +
-                          " has not as many rows as " + formats::in_quotes(wanted.front().name));
+                          " does not have the same number of rows as " +
+                          formats::in_quotes(wanted.front().name));
     }
   }
   rows_ = tensors_.front().size() / width_;

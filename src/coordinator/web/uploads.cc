@@ -70,7 +70,7 @@ wire::DataFile Uploads::add(const std::string& name,
   if (name.empty() || name.size() > 255 || has_controls(name) ||
       name.find('/') != std::string::npos) {
     throw invalid_input(
-        "'name' is that of a file: 1 to 255 bytes without '/' and control characters");
+        "'name' must be a file name of 1 to 255 bytes, without '/' or control characters");
   }
   const auto fill = [&](const TableStore::Write& write) {
     exchange.read(bytes_max_, write);
@@ -92,8 +92,8 @@ std::vector<wire::DataFile> Uploads::list() const {
 
 table::Table Uploads::read(const OpenTable& file,
                            std::span<const std::string> wanted,
-                           table::DecimalSign sign) const {
-  return table::read_received_table(
+                           table::DecimalSeparator sign) const {
+  return table::read_untrusted_table(
       {from_its_start(file), file.about.name, bytes_max_}, wanted, sign);
 }
 

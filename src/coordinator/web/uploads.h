@@ -66,9 +66,10 @@ class Uploads {
   /// too many.
   [[nodiscard]] std::uint64_t bytes_for_turn(const OpenTable& file) const;
   /// In a turn, any number of times. `wanted` and `sign` are as in table::read_table().
-  [[nodiscard]] table::Table read(const OpenTable& file,
-                                  std::span<const std::string> wanted = {},
-                                  table::DecimalSign sign = table::DecimalSign::kVoted) const;
+  [[nodiscard]] table::Table read(
+      const OpenTable& file,
+      std::span<const std::string> wanted = {},
+      table::DecimalSeparator sign = table::DecimalSeparator::kDetect) const;
   void remove(const std::string& id) { store_->remove(id); }
 
  private:

@@ -10,7 +10,7 @@
 
 namespace gradmill::ml {
 
-/// Vectors of the kernels are this long whatever the processor's registers are.
+/// The size of the kernels' logical SIMD vector in bytes, independent of the CPU's register width.
 inline constexpr std::size_t kLaneBytes = 64;
 
 }  // namespace gradmill::ml

@@ -12,24 +12,24 @@ namespace gradmill::ml {
 inline namespace GRADMILL_ISA {
 namespace {
 
-/// Calls f with an object of the function's class.
+/// Calls f with an instance of the activation class that corresponds to `function`.
 template <class F>
-[[gnu::always_inline]] inline void with_hidden_function(UnitFunction function, const F& f) {
+[[gnu::always_inline]] inline void with_activation(KernelActivation function, const F& f) {
   switch (function) {
-    case UnitFunction::kRelu:
+    case KernelActivation::kRelu:
       return f(Relu{});
-    case UnitFunction::kTanh:
+    case KernelActivation::kTanh:
       return f(Tanh{});
-    case UnitFunction::kSigmoid:
+    case KernelActivation::kSigmoid:
       return f(Sigmoid{});
-    case UnitFunction::kMlPy:
-    case UnitFunction::kIdentity:
+    case KernelActivation::kMlPy:
+    case KernelActivation::kIdentity:
       return f(MlPy{});
   }
 }
 
 template <class T>
-void dense_forward_by(UnitFunction function,
+void dense_forward_by(KernelActivation function,
                       T* target,
                       const T* source,
                       const T* packed,
@@ -38,13 +38,13 @@ void dense_forward_by(UnitFunction function,
                       std::size_t in,
                       std::size_t samples,
                       std::size_t ld) {
-  with_hidden_function(function, [&]<class Unit>(Unit) {
+  with_activation(function, [&]<class Unit>(Unit) {
     dense_forward<Unit>(target, source, packed, bias, out, in, samples, ld);
   });
 }
 
 template <class T>
-void dense_backward_by(UnitFunction function,
+void dense_backward_by(KernelActivation function,
                        T* outputs,
                        const T* source,
                        const T* packed,
@@ -52,30 +52,30 @@ void dense_backward_by(UnitFunction function,
                        std::size_t in,
                        std::size_t samples,
                        std::size_t ld) {
-  with_hidden_function(function, [&]<class Unit>(Unit) {
+  with_activation(function, [&]<class Unit>(Unit) {
     dense_backward<Unit>(outputs, source, packed, out, in, samples, ld);
   });
 }
 
 template <class T>
-void unit_forward_by(UnitFunction function,
+void unit_forward_by(KernelActivation function,
                      const UnitPanels<T>& target,
                      const UnitPanels<const T>& source,
                      const T* weights,
                      const T* bias,
                      const LayerSize& size) {
-  with_hidden_function(
+  with_activation(
       function, [&]<class Unit>(Unit) { unit_forward<Unit>(target, source, weights, bias, size); });
 }
 
 template <class T>
-void unit_backward_by(UnitFunction function,
+void unit_backward_by(KernelActivation function,
                       const UnitPanels<T>& outputs,
                       T* scratch,
                       const UnitPanels<const T>& source,
                       const T* weights,
                       const LayerSize& size) {
-  with_hidden_function(function, [&]<class Unit>(Unit) {
+  with_activation(function, [&]<class Unit>(Unit) {
     unit_backward<Unit>(outputs, scratch, source, weights, size);
   });
 }
@@ -104,7 +104,7 @@ constexpr KernelTable<T> table_of() {
       .unit_largest_classes = unit_largest_classes<T>,
       .unit_most_probable = unit_most_probable<T>,
       .find_nonzeros = find_nonzeros<T>,
-      .running_sums = running_sums<T>,
+      .prefix_sums = prefix_sums<T>,
       .sgd_step = sgd_step<T>,
       .momentum_step = momentum_step<T>,
       .adam_step = adam_step<T>,

@@ -1,8 +1,7 @@
-// The kernels as a table of functions on plain pointers: the border between code that is compiled
-// for each instruction set and code that is compiled once.
+// The dispatch table between code compiled once and the kernels compiled per instruction set.
 //
-// T is float or double. Arrays start on 64 bytes, and leading dimensions (ld...) are whole vectors.
-// The functions themselves are described where they are defined.
+// T is float or double. Arrays are aligned to 64 bytes, and leading dimensions (ld...) are
+// multiples of the SIMD width. Each function is documented at its definition.
 #pragma once
 
 #include <cstddef>
@@ -10,34 +9,34 @@
 
 namespace gradmill::ml {
 
-/// The function of a layer's units.
-enum class UnitFunction { kIdentity, kRelu, kTanh, kSigmoid, kMlPy };
+/// The activation function that a kernel applies to a layer's outputs.
+enum class KernelActivation { kIdentity, kRelu, kTanh, kSigmoid, kMlPy };
 
-/// Where the output layer is trained towards: `on` at the label and `off` elsewhere.
+/// Target probabilities for cross-entropy: `on` for the true class and `off` for every other class.
 template <class T>
 struct Targets {
   T on = 1;
   T off = 0;
 };
 
-/// Adam's constants of one step.
+/// The coefficients of one Adam update.
 template <class T>
 struct AdamStep {
-  T scale;  ///< From the summed to the mean gradient.
-  T keep;   ///< What decoupled weight decay leaves of a parameter.
+  T scale;  ///< 1 / batch size, which converts the summed gradient to the mean.
+  T keep;   ///< The weight decay multiplier, 1 - learning_rate * weight_decay.
   T beta1;
   T beta2;
-  T rate;   ///< eta with both bias corrections.
-  T floor;  ///< Added to the second moment under the root: epsilon squared with its correction.
+  T rate;   ///< The learning rate, including both bias corrections.
+  T floor;  ///< Bias-corrected epsilon squared, added to the second moment under the square root.
 };
 
-/// Units of a panel of weights or activations; see unit_tiles.h.
+/// The width of a panel: a group of adjacent matrix columns (units) that is stored contiguously.
 template <class T>
 inline constexpr std::size_t kPanelUnits = 256 / sizeof(T);
 
-/// A matrix of samples by units in panels: unit u of row r is
-/// at[u / kPanelUnits * panel + r * row + u % kPanelUnits]. With panel = kPanelUnits it is
-/// row-major.
+/// A view of a [samples][units] matrix stored in column panels. `row` and `panel` are strides: unit
+/// u of row r is at[u / kPanelUnits * panel + r * row + u % kPanelUnits]. A row-major matrix is the
+/// special case panel = kPanelUnits.
 template <class T>
 struct UnitPanels {
   T* at;
@@ -45,28 +44,29 @@ struct UnitPanels {
   std::size_t panel;
 };
 
-/// A bit for each unit of a panel, or for each of so many rows.
+/// A bit mask of the non-zero elements among up to 64 consecutive columns or rows of a matrix.
 using Mask = std::uint64_t;
 inline constexpr std::size_t kMaskBits = 64;
 
-/// A product of `rows` samples with a layer from `in` inputs to `vectors` vectors of units.
+/// The dimensions of a layer's matrix product: `rows` samples, `in` inputs, and an output width of
+/// `vectors` SIMD vectors.
 struct LayerSize {
   std::size_t vectors = 0;
   std::size_t in = 0;
   std::size_t rows = 0;
-  /// [rows][panels of inputs]: the inputs that are not zero. Null: the product takes them all.
+  /// Masks of the non-zero inputs, [rows][input panels]. Null selects the dense product.
   const Mask* nonzeros = nullptr;
 };
 
 template <class T>
 struct KernelTable {
-  // Samples in lanes; see sample_tiles.h and sample_softmax.h.
+  // Vectorised across samples; see sample_tiles.h and sample_softmax.h.
   void (*dense_order)(std::uint32_t* order,
                       std::size_t out,
                       std::size_t in,
                       std::size_t out_stride,
                       std::size_t in_stride);
-  void (*dense_forward)(UnitFunction function,
+  void (*dense_forward)(KernelActivation function,
                         T* target,
                         const T* source,
                         const T* packed,
@@ -75,7 +75,7 @@ struct KernelTable {
                         std::size_t in,
                         std::size_t samples,
                         std::size_t ld);
-  void (*dense_backward)(UnitFunction function,
+  void (*dense_backward)(KernelActivation function,
                          T* outputs,
                          const T* source,
                          const T* packed,
@@ -112,14 +112,14 @@ struct KernelTable {
                         std::size_t samples,
                         std::size_t ld);
 
-  // Units in lanes; see unit_tiles.h.
-  void (*unit_forward)(UnitFunction function,
+  // Vectorised across units; see unit_tiles.h.
+  void (*unit_forward)(KernelActivation function,
                        const UnitPanels<T>& target,
                        const UnitPanels<const T>& source,
                        const T* weights,
                        const T* bias,
                        const LayerSize& size);
-  void (*unit_backward)(UnitFunction function,
+  void (*unit_backward)(KernelActivation function,
                         const UnitPanels<T>& outputs,
                         T* scratch,
                         const UnitPanels<const T>& source,
@@ -133,13 +133,13 @@ struct KernelTable {
                         std::size_t lds,
                         std::size_t inputs,
                         std::size_t rows,
-                        bool resume,
+                        bool accumulate,
                         const Mask* nonzeros);
   void (*unit_bias_gradient)(T* gradient,
                              const UnitPanels<const T>& delta,
                              std::size_t vectors,
                              std::size_t rows,
-                             bool resume);
+                             bool accumulate);
   void (*transpose)(T* to,
                     std::size_t ldt,
                     const T* from,
@@ -167,28 +167,37 @@ struct KernelTable {
                              std::size_t classes,
                              std::size_t rows);
 
-  // Without zeros; see sparse_tiles.h.
+  // Support for sparse products; see sparse_tiles.h.
   std::size_t (*find_nonzeros)(Mask* masks,
                                const UnitPanels<const T>& matrix,
                                std::size_t units,
                                std::size_t rows);
-  void (*running_sums)(
-      T* to, const T* from, std::ptrdiff_t ld, std::size_t units, std::size_t rows);
+  void (*prefix_sums)(T* to, const T* from, std::ptrdiff_t ld, std::size_t units, std::size_t rows);
 
   // Optimisers; see optimizer_steps.h.
-  void (*sgd_step)(T* p, const T* descent, std::size_t size, T step, T keep);
-  void (*momentum_step)(
-      T* p, T* velocity, const T* descent, std::size_t size, T scale, T eta, T keep, T momentum);
-  void (*adam_step)(
-      T* p, T* first, T* second, const T* descent, std::size_t size, const AdamStep<T>& step);
+  void (*sgd_step)(T* p, const T* negative_gradient, std::size_t size, T step, T keep);
+  void (*momentum_step)(T* p,
+                        T* velocity,
+                        const T* negative_gradient,
+                        std::size_t size,
+                        T scale,
+                        T learning_rate,
+                        T keep,
+                        T momentum);
+  void (*adam_step)(T* p,
+                    T* first,
+                    T* second,
+                    const T* negative_gradient,
+                    std::size_t size,
+                    const AdamStep<T>& step);
 };
 
-/// Elements of `scratch` that unit_softmax() and what finds the largest classes need for each
-/// padded class.
+/// The scratch elements per class that unit_softmax(), unit_largest_classes() and
+/// unit_most_probable() need. The class count must first be padded to the SIMD width.
 template <class T>
 inline constexpr std::size_t kSoftmaxColumns = 256 / sizeof(T);
 
-/// The kernels of one instruction set.
+/// The float and double kernels compiled for one instruction set.
 struct Kernels {
   const char* name;
   KernelTable<float> in_float;

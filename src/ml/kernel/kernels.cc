@@ -11,7 +11,7 @@
 
 namespace gradmill::ml {
 
-// One each of kernel_table.cc, compiled for that set. CMakeLists.txt says which the build has.
+// kernel_table.cc is compiled once per namespace. CMakeLists.txt selects the instruction sets.
 namespace isa_native {
 const Kernels& all();
 }
@@ -28,7 +28,7 @@ const Kernels& all();
 namespace {
 
 #ifndef GRADMILL_HAS_NATIVE
-// x86-64-v3 and -v4 by the features that came last; compilers do not all know the levels' names.
+// Detect x86-64-v3 and v4 by their features, because not all compilers know the level names.
 [[maybe_unused]] bool has_avx2() {
   return __builtin_cpu_supports("avx2") != 0 && __builtin_cpu_supports("fma") != 0 &&
          __builtin_cpu_supports("bmi2") != 0;
@@ -40,8 +40,8 @@ namespace {
 }
 #endif
 
-/// The plainest first. That one is never asked about, since all other code of the build needs it
-/// too.
+/// Lists the supported kernel sets, narrowest first. The first set needs no CPU check, because the
+/// rest of the binary already requires its instructions.
 std::vector<const Kernels*> found_kernels() {
   std::vector<const Kernels*> found;
 #ifdef GRADMILL_HAS_NATIVE
@@ -87,7 +87,7 @@ const Kernels& kernels() {
   return chosen;
 }
 
-KernelChoice kernel_called(std::string_view name) {
+KernelChoice kernel_from_name(std::string_view name) {
   const auto found = std::find(kKernelNames.begin(), kKernelNames.end(), name);
   GRADMILL_CHECK(found != kKernelNames.end());
   return static_cast<KernelChoice>(found - kKernelNames.begin());

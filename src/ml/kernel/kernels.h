@@ -1,4 +1,4 @@
-// The kernels that this process runs.
+// Run-time selection of the kernel implementation and instruction set.
 #pragma once
 
 #include <array>
@@ -10,32 +10,33 @@
 
 namespace gradmill::ml {
 
-/// The kernels for the best instruction set that the processor has; all give the same bits. The
-/// environment variable GRADMILL_KERNEL names another one of the build, if the processor has it.
-/// Chosen at the first call; thread-safe.
+/// Returns the kernels for the best instruction set that the CPU supports. All sets give
+/// bit-identical results. The environment variable GRADMILL_KERNEL can select another supported
+/// set. The choice is made on the first call. Thread-safe.
 [[nodiscard]] const Kernels& kernels();
 
-/// Every set of kernels in this build that the processor can run, the plainest first.
+/// Returns every kernel set in this build that the CPU supports, from narrowest to widest SIMD.
 [[nodiscard]] std::span<const Kernels* const> runnable_kernels();
 
-/// Whose arithmetic a process trains, validates and predicts with: that of kernels(), or Eigen's.
+/// The implementation used for training, validation and prediction: hand-tuned or Eigen.
 enum class KernelChoice { kGradmill, kEigen };
 
-/// In the order of the enumeration.
+/// The name of each kernel implementation, indexed by KernelChoice.
 inline constexpr std::array<std::string_view, 2> kKernelNames = {"gradmill", "eigen"};
 
 [[nodiscard]] constexpr std::string_view name_of(KernelChoice choice) {
   return kKernelNames[static_cast<std::size_t>(choice)];
 }
-/// `name` is one of kKernelNames.
-[[nodiscard]] KernelChoice kernel_called(std::string_view name);
+/// Returns the implementation with the given name, which must be in kKernelNames.
+[[nodiscard]] KernelChoice kernel_from_name(std::string_view name);
 
-/// For a program to call before all else: what is laid out for one choice is of no use to the
-/// other. Not thread-safe.
+/// Selects the implementation for the whole process. Call it at start-up, before preparing samples
+/// or networks, because their memory layout depends on the choice. Not thread-safe.
 void choose_kernel(KernelChoice choice);
 [[nodiscard]] KernelChoice chosen_kernel();
 
-/// Names the chosen arithmetic: equal ids give equal bits.
+/// Returns an identifier of the selected implementation. Processes with equal identifiers compute
+/// bit-identical results.
 [[nodiscard]] const char* kernel_id();
 
 }  // namespace gradmill::ml

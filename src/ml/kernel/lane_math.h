@@ -1,5 +1,5 @@
-// Elementary functions of lanes, by our own polynomials, so that the bits do not depend on a C
-// library.
+// Vectorised elementary functions. They avoid the C library so that results are bit-identical on
+// every platform.
 #pragma once
 
 #include "ml/kernel/lanes.h"
@@ -7,15 +7,15 @@
 namespace gradmill::ml {
 inline namespace GRADMILL_ISA {
 
-/// Constants of the argument reductions, by precision. kExp2 are the coefficients of 2^r on
-/// [-1/2, 1/2] from r^1 on: interpolation of (2^r - 1) / r at Chebyshev's nodes; the relative error
-/// is 2e-7 for float and 1e-17 for double.
+/// Range-reduction constants for each precision. kExp2 holds the polynomial coefficients of 2^r on
+/// [-1/2, 1/2], starting at r^1, from interpolating (2^r - 1) / r at Chebyshev nodes. The relative
+/// error is 2e-7 for float and 1e-17 for double.
 template <class T>
 struct LaneMathConstants;
 template <>
 struct LaneMathConstants<float> {
   static constexpr float kRounding = 12582912.0F;  ///< 1.5 * 2^23: adding it rounds to an integer.
-  static constexpr float kExpMin = -86.0F;         ///< exp of less would be subnormal.
+  static constexpr float kExpMin = -86.0F;         ///< Inputs are clamped here to keep exp normal.
   static constexpr float kLn2High = 0.693359375F;
   static constexpr float kLn2Low = -2.12194440e-4F;
   static constexpr float kExp2[] = {
@@ -51,10 +51,11 @@ struct LaneMathConstants<double> {
   static constexpr int kRootSteps = 4;
 };
 
-/// exp(x) for x <= 0; values below kExpMin count as kExpMin, NaN gives NaN. With x = n ln 2 + r ln
-/// 2 and |r| <= 1/2, 2^r by its polynomial, times 2^n through the exponent bits. The relative error
-/// grows with |x|, since log2(e) is rounded: to 20 units in the last place in float and 90 in
-/// double.
+/// Returns exp(x) for x <= 0. Clamps x to at least kExpMin and propagates NaN.
+///
+/// With x = (n + r) ln 2 and |r| <= 1/2, it evaluates a polynomial for 2^r and adds n to the
+/// exponent. Because log2(e) is rounded, the error grows with |x|, up to 20 ULP in float and 90 ULP
+/// in double.
 template <class T>
 [[gnu::always_inline]] inline Lanes<T> exp_not_positive(Lanes<T> x) {
   using C = LaneMathConstants<T>;
@@ -83,8 +84,8 @@ template <class T>
   return sum;
 }
 
-/// log(y) for normal y > 0, to a few units in the last place; NaN gives NaN. y = 2^e m with m in
-/// [sqrt(1/2), sqrt(2)), log(m) = 2 atanh(s) with s = (m - 1) / (m + 1), by its series.
+/// Returns log(y) for positive normal y, accurate to a few ULP, and propagates NaN. With y = 2^e m
+/// and m in [sqrt(1/2), sqrt(2)), it sums the series of log(m) = 2 atanh((m - 1) / (m + 1)).
 template <class T>
 [[gnu::always_inline]] inline Lanes<T> log_positive(Lanes<T> y) {
   using C = LaneMathConstants<T>;
@@ -108,12 +109,12 @@ template <class T>
     series = fma(series, square, splat(T(1) / T(2 * k + 1)));
   }
   const Lanes<T> log_m = (s + s) * series;
-  // m and e are numbers even if y is not; y * 0 is zero, or NaN.
+  // m and e are finite even if y is NaN, so add y * 0 to propagate the NaN.
   return fma(e, splat(C::kLn2High), fma(e, splat(C::kLn2Low), log_m)) + y * splat(0);
 }
 
-/// 1 / sqrt(y) for normal y > 0, to a few units in the last place: a guess from the exponent bits,
-/// then Newton's steps. Cheaper than the instructions of division and root.
+/// Returns 1 / sqrt(y) for positive normal y, accurate to a few ULP. Newton iterations from a
+/// bit-level estimate are faster than the hardware division and square root.
 template <class T>
 [[gnu::always_inline]] inline Lanes<T> reciprocal_root(Lanes<T> y) {
   using C = LaneMathConstants<T>;
@@ -132,7 +133,7 @@ template <class T>
   return root;
 }
 
-/// tanh(x), to a few units in the last place of the larger of |tanh x| and 1e-3; NaN gives NaN.
+/// Returns tanh(x), accurate to a few ULP of max(|tanh x|, 1e-3), and propagates NaN.
 template <class T>
 [[gnu::always_inline]] inline Lanes<T> tanh_of(Lanes<T> x) {
   // tanh |x| = (1 - e) / (1 + e) with e = exp(-2 |x|), with the sign of x.
@@ -144,7 +145,7 @@ template <class T>
   return where_greater(Lanes<T>::zero(), x, Lanes<T>::zero() - value, value);
 }
 
-/// 1 / (1 + exp(-x)); NaN gives NaN.
+/// Returns the logistic function 1 / (1 + exp(-x)) and propagates NaN.
 template <class T>
 [[gnu::always_inline]] inline Lanes<T> sigmoid_of(Lanes<T> x) {
   const Lanes<T> minus = Lanes<T>::zero() - x;

@@ -1,11 +1,11 @@
-// Samples in SIMD lanes: 64 bytes of float (16 lanes) or double (8), whatever the machine has.
+// A portable 64-byte SIMD vector: 16 floats or 8 doubles, whatever the CPU's register width.
 //
-// Every operation is one IEEE operation a lane, and sums across lanes have one fixed order, so that
-// AVX-512, AVX2 and plain builds give the same bits.
+// Every operation is a single IEEE 754 operation per lane, and horizontal sums have a fixed order,
+// so the AVX-512, AVX2 and baseline builds give bit-identical results.
 //
-// Files that include this are compiled once for each instruction set, so all that they define lies
-// in a namespace of that set, and they use nothing of std that could become a function of its own:
-// the linker may keep any one copy of such a function for the whole program.
+// Files that include this header are compiled once per instruction set. They must define everything
+// in that set's namespace and avoid standard library functions that may be emitted out of line.
+// Otherwise the linker could pick, say, the AVX-512 copy of a function for the whole program.
 #pragma once
 
 #include <cmath>
@@ -49,7 +49,7 @@ struct RegisterOf<double> {
   static constexpr std::int64_t kExponentBias = 1023;
 };
 
-/// x * y + z with one rounding.
+/// Returns x * y + z with a single rounding.
 template <class R>
 [[gnu::always_inline]] inline R fused_multiply_add(R x, R y, R z) {
   using T = std::remove_cvref_t<decltype(x[0])>;
@@ -73,7 +73,7 @@ template <class R>
 #endif
 }
 
-/// 64 bytes of lanes. A value type; every operator works lane by lane.
+/// A 64-byte SIMD vector made of one or more machine registers. All operators are element-wise.
 template <class T>
 struct Lanes {
   using Register = typename RegisterOf<T>::Value;
@@ -84,7 +84,7 @@ struct Lanes {
 
   Register part[kParts];
 
-  /// `from` and `to` are aligned to 64 bytes.
+  /// Loads a vector from memory. Both load() and store() require 64-byte alignment.
   static Lanes load(const T* from) {
     Lanes lanes{};
     for (std::size_t p = 0; p < kParts; ++p) {
@@ -99,7 +99,7 @@ struct Lanes {
   }
   static Lanes splat(T value) {
     Lanes lanes{};
-    // Minus keeps the sign of a zero: -0 + 0 would be +0.
+    // Subtraction preserves the sign of zero, whereas -0 + 0 would be +0.
     for (Register& p : lanes.part) {
       p = value - Register{};
     }
@@ -131,15 +131,15 @@ struct Lanes {
     }
     return c;
   }
-  /// a where a > b, else b: b if either is NaN.
+  /// Returns the element-wise maximum, or `b` in lanes where either operand is NaN.
   friend Lanes max(Lanes a, Lanes b) {
     return each([](Register x, Register y) { return x > y ? x : y; }, a, b);
   }
-  /// `value` where x >= 0, else 0.
+  /// Returns `value` in lanes where x >= 0, and 0 elsewhere.
   friend Lanes where_not_negative(Lanes x, Lanes value) {
     return each([](Register c, Register v) { return c >= Register{} ? v : Register{}; }, x, value);
   }
-  /// `value` where the sign bit of x is clear, else 0.
+  /// Returns `value` in lanes where the sign bit of x is clear, and 0 elsewhere.
   friend Lanes where_sign_clear(Lanes x, Lanes value) {
     for (std::size_t p = 0; p < kParts; ++p) {
       const Integer bits = reinterpret_cast<Integer>(x.part[p]);
@@ -147,14 +147,14 @@ struct Lanes {
     }
     return value;
   }
-  /// `yes` where a > b, else `no`.
+  /// Returns `yes` in lanes where a > b, and `no` elsewhere.
   friend Lanes where_greater(Lanes a, Lanes b, Lanes yes, Lanes no) {
     for (std::size_t p = 0; p < kParts; ++p) {
       no.part[p] = a.part[p] > b.part[p] ? yes.part[p] : no.part[p];
     }
     return no;
   }
-  /// Sum over the lanes as a balanced tree: lane i with lane i + n/2, and so on.
+  /// Returns the sum of all lanes by pairwise reduction: lane i plus lane i + n/2, and so on.
   friend T tree_sum(Lanes a) {
     alignas(kLaneBytes) T values[kCount];
     a.store(values);
@@ -176,8 +176,8 @@ struct Lanes {
   }
 };
 
-/// One level of tree_sum for two vectors at once. Takes groups of 2 * Half lanes, those of `a` and
-/// then those of `b`, and adds the two halves of each.
+/// Performs one level of pairwise reduction on two vectors at once. Splits the lanes of `a`, then
+/// `b`, into groups of 2 * Half and adds the two halves of each group.
 template <std::size_t Half, class T>
 [[gnu::always_inline]] inline Lanes<T> add_halves(const Lanes<T>& a, const Lanes<T>& b) {
   constexpr std::size_t kParts = Lanes<T>::kParts;
@@ -207,9 +207,8 @@ template <std::size_t Half, class T>
   return sums;
 }
 
-/// totals[k] = tree_sum(sums[k]) for N vectors, N a power of two and at least their lanes, in the
-/// same order of additions. Each level halves the number of vectors; at Half = 1 they are totals.
-/// `totals` is aligned to 64 bytes.
+/// Computes totals[k] = tree_sum(sums[k]) for N vectors at once, with bit-identical results. N must
+/// be a power of two and at least the SIMD width. `totals` must be aligned to 64 bytes.
 template <class T, std::size_t N, std::size_t Half = Lanes<T>::kCount / 2>
 [[gnu::always_inline]] inline void tree_sums(const Lanes<T> (&sums)[N], T* totals) {
   Lanes<T> halves[N / 2];

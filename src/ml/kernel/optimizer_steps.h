@@ -1,5 +1,6 @@
-// The optimisers' steps over flat blocks. `descent` is minus the gradient of the summed loss, and
-// `scale` makes it the mean; sizes are whole vectors.
+// Vectorised optimiser updates of the parameters `p`. `negative_gradient` is summed over the batch,
+// `scale` converts it to the mean, and `keep` is the weight decay multiplier. Sizes are multiples
+// of the SIMD width.
 #pragma once
 
 #include "ml/kernel/kernel_table.h"
@@ -8,42 +9,55 @@
 namespace gradmill::ml {
 inline namespace GRADMILL_ISA {
 
-/// p = keep * p + step * descent.
+/// Applies an SGD update with weight decay to the parameters: p = keep * p + step *
+/// negative_gradient.
 template <class T>
-void sgd_step(T* p, const T* descent, std::size_t size, T step, T keep) {
+void sgd_step(T* p, const T* negative_gradient, std::size_t size, T step, T keep) {
   using V = Lanes<T>;
   for (std::size_t k = 0; k < size; k += V::kCount) {
     const V old = V::load(p + k) * V::splat(keep);
-    fma(V::splat(step), V::load(descent + k), old).store(p + k);
+    fma(V::splat(step), V::load(negative_gradient + k), old).store(p + k);
   }
 }
 
-/// Nesterov's momentum: v = momentum * v + d; p = keep * p + eta * (d + momentum * v).
+/// Applies a Nesterov momentum update. With d the negative mean gradient and v the velocity,
+/// v = momentum * v + d and p = keep * p + learning_rate * (d + momentum * v).
 template <class T>
-void momentum_step(
-    T* p, T* velocity, const T* descent, std::size_t size, T scale, T eta, T keep, T momentum) {
+void momentum_step(T* p,
+                   T* velocity,
+                   const T* negative_gradient,
+                   std::size_t size,
+                   T scale,
+                   T learning_rate,
+                   T keep,
+                   T momentum) {
   using V = Lanes<T>;
   const V factor = V::splat(momentum);
   for (std::size_t k = 0; k < size; k += V::kCount) {
-    const V d = V::load(descent + k) * V::splat(scale);
+    const V d = V::load(negative_gradient + k) * V::splat(scale);
     const V v = fma(factor, V::load(velocity + k), d);
     v.store(velocity + k);
     const V old = V::load(p + k) * V::splat(keep);
-    fma(V::splat(eta), fma(factor, v, d), old).store(p + k);
+    fma(V::splat(learning_rate), fma(factor, v, d), old).store(p + k);
   }
 }
 
-/// Adam: m and v are the moving averages of d and d * d; p = keep * p + rate * m / sqrt(v + floor).
+/// Applies an AdamW update, p = keep * p + rate * m / sqrt(v + floor). The moments m (`first`) and
+/// v (`second`) are moving averages of the negative mean gradient and of its square.
 template <class T>
-void adam_step(
-    T* p, T* first, T* second, const T* descent, std::size_t size, const AdamStep<T>& step) {
+void adam_step(T* p,
+               T* first,
+               T* second,
+               const T* negative_gradient,
+               std::size_t size,
+               const AdamStep<T>& step) {
   using V = Lanes<T>;
   const V b1 = V::splat(step.beta1);
   const V b2 = V::splat(step.beta2);
   const V rest1 = V::splat(1 - step.beta1);
   const V rest2 = V::splat(1 - step.beta2);
   for (std::size_t k = 0; k < size; k += V::kCount) {
-    const V d = V::load(descent + k) * V::splat(step.scale);
+    const V d = V::load(negative_gradient + k) * V::splat(step.scale);
     const V m = fma(b1, V::load(first + k), rest1 * d);
     const V v = fma(b2, V::load(second + k), rest2 * (d * d));
     m.store(first + k);

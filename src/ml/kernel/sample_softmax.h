@@ -1,4 +1,4 @@
-// Softmax and cross-entropy with samples in lanes.
+// Softmax, cross-entropy and argmax, vectorised across samples.
 #pragma once
 
 #include "ml/kernel/kernel_table.h"
@@ -7,14 +7,15 @@
 namespace gradmill::ml {
 inline namespace GRADMILL_ISA {
 
-/// Added to the probability before the logarithm, as the course's rule has it.
+/// Added to a probability before taking its logarithm, which keeps the loss finite.
 inline constexpr double kLossFloor = 1e-6;
 
-/// Vectors of samples that softmax_loss() and largest_classes() interleave, since sums and maxima
-/// are chains of dependent instructions.
+/// The number of SIMD vectors that the softmax and argmax loops interleave to hide the latency of
+/// dependent instructions.
 inline constexpr std::size_t kSoftmaxVectors = 4;
 
-/// softmax_loss() for the `Vectors` vectors of samples at `logits`; `valid` counts from there.
+/// Computes softmax_loss() for a strip of `Vectors` SIMD vectors of samples and returns the loss
+/// per lane. Samples after the first `valid` are padding.
 template <std::size_t Vectors, class T>
 [[gnu::always_inline]] inline Lanes<T> softmax_strip(T* logits,
                                                      const std::int32_t* labels,
@@ -65,12 +66,12 @@ template <std::size_t Vectors, class T>
       fma(V::load(at), scale[v], off[v]).store(at);
     }
   }
-  // The label's own target, sample by sample: cheaper than a comparison for each class.
-  alignas(kLaneBytes) T of_label[kSamples] = {};
+  // Adding the true class's target per sample is cheaper than a vector comparison per class.
+  alignas(kLaneBytes) T label_probability[kSamples] = {};
   const T rise = targets.on - targets.off;
   for (std::size_t k = 0; k < kSamples && k < valid; ++k) {
     T* const delta = logits + static_cast<std::size_t>(labels[k]) * ld + k;
-    of_label[k] = targets.off - *delta;
+    label_probability[k] = targets.off - *delta;
     *delta += rise;
   }
   V loss = V::zero();
@@ -78,13 +79,14 @@ template <std::size_t Vectors, class T>
   for (std::size_t v = 0; v < Vectors; ++v) {
     const V floor = V::splat(T(kLossFloor));
     const V used = V::load(mask + v * V::kCount);
-    loss = loss - log_positive(V::load(of_label + v * V::kCount) + floor) * used;
+    loss = loss - log_positive(V::load(label_probability + v * V::kCount) + floor) * used;
   }
   return loss;
 }
 
-/// Turns logits [classes][S] into targets - softmax, and returns the sum of -log(probability of the
-/// label + 1e-6). Samples from `valid` on are padding, and their deltas become 0.
+/// Returns the cross-entropy, the sum of -log(probability of the label + 1e-6), and overwrites
+/// `logits`, [classes][samples], with the negative gradient, targets - softmax. Samples after the
+/// first `valid` are padding and get a zero gradient.
 template <class T>
 double softmax_loss(T* logits,
                     const std::int32_t* labels,
@@ -107,8 +109,8 @@ double softmax_loss(T* logits,
   return static_cast<double>(tree_sum(losses));
 }
 
-/// The largest logit of each of the `Vectors` vectors of samples at `logits`, and its index, the
-/// lowest on ties.
+/// Writes each sample's largest logit to `top` and its class index to `chosen`, for `Vectors` SIMD
+/// vectors of samples. Ties go to the lowest index.
 template <std::size_t Vectors, class T>
 [[gnu::always_inline]] inline void find_largest(Lanes<T> (&top)[Vectors],
                                                 Lanes<T> (&chosen)[Vectors],
@@ -132,7 +134,7 @@ template <std::size_t Vectors, class T>
   }
 }
 
-/// Writes whole numbers as such.
+/// Converts class indices held in floating-point lanes to integers and stores them.
 template <std::size_t Vectors, class T>
 [[gnu::always_inline]] inline void store_indices(std::int32_t* to,
                                                  const Lanes<T> (&chosen)[Vectors]) {
@@ -147,7 +149,7 @@ template <std::size_t Vectors, class T>
   }
 }
 
-/// largest_classes() for the `Vectors` vectors of samples at `logits`.
+/// Computes largest_classes() for a strip of `Vectors` SIMD vectors of samples.
 template <std::size_t Vectors, class T>
 [[gnu::always_inline]] inline void largest_of_strip(std::int32_t* best,
                                                     const T* logits,
@@ -162,7 +164,7 @@ template <std::size_t Vectors, class T>
   for (std::size_t v = 0; v < Vectors; ++v) {
     below[v] = V::zero();
   }
-  // Sums of what is at most 0: NaN just where softmax has no probabilities.
+  // Every term is at most 0, so the sum is NaN exactly when softmax is undefined.
   for (std::size_t c = 0; c < classes; ++c) {
 #pragma GCC unroll 4
     for (std::size_t v = 0; v < Vectors; ++v) {
@@ -176,7 +178,7 @@ template <std::size_t Vectors, class T>
   store_indices(best, chosen);
 }
 
-/// most_probable() for the `Vectors` vectors of samples at `logits`.
+/// Computes most_probable() for a strip of `Vectors` SIMD vectors of samples.
 template <std::size_t Vectors, class T>
 [[gnu::always_inline]] inline void most_probable_of_strip(
     std::int32_t* best, T* probability, const T* logits, std::size_t classes, std::size_t ld) {
@@ -202,8 +204,8 @@ template <std::size_t Vectors, class T>
   }
 }
 
-/// The index of the largest logit of each sample, the lowest on ties; -1 where most_probable()
-/// would give no probability.
+/// Writes the index of each sample's largest logit to `best`. Ties go to the lowest index. Writes
+/// -1 if a logit is NaN or the largest logit is infinite.
 template <class T>
 void largest_classes(
     std::int32_t* best, const T* logits, std::size_t classes, std::size_t samples, std::size_t ld) {
@@ -217,8 +219,8 @@ void largest_classes(
   }
 }
 
-/// The index of the largest logit of each sample, the lowest on ties, and its probability by
-/// softmax: NaN where the logits have one, or where the largest is infinite.
+/// Writes the index of each sample's largest logit and its softmax probability. Ties go to the
+/// lowest index. The probability is NaN if a logit is NaN or the largest logit is infinite.
 template <class T>
 void most_probable(std::int32_t* best,
                    T* probability,

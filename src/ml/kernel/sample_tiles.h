@@ -1,14 +1,13 @@
-// Samples in lanes: register-tiled products over a chunk of samples, for narrow layers.
+// Register-tiled matrix products for narrow layers, vectorised across samples.
 //
-// A chunk is a matrix [units][ld], feature-major: samples run along the lanes, and ld is the same
-// for all matrices of a network. Letters: S is the number of samples to work on, a multiple of the
-// lanes of a vector.
+// Matrices are feature-major, [units][ld], and all matrices of a network share the leading
+// dimension ld. The number of samples must be a multiple of the SIMD width.
 #pragma once
 
+#include "ml/kernel/activations.h"
 #include "ml/kernel/tile_loops.h"
-#include "ml/kernel/unit_function.h"
 
-// With a sanitizer the compiler would take minutes for them.
+// Unrolled loops take minutes to compile with a sanitizer.
 #if defined(__SANITIZE_ADDRESS__) || defined(__SANITIZE_THREAD__)
 #define GRADMILL_UNROLL_STEPS
 #else
@@ -18,15 +17,15 @@
 namespace gradmill::ml {
 inline namespace GRADMILL_ISA {
 
-/// Tile sizes fill the registers: accumulators, inputs and a weight. The bits do not depend on
-/// them. 13 outputs, since 26 classes are two tiles.
+/// Tile sizes, chosen so that the accumulators, inputs and one weight fill the registers. They do
+/// not affect results. With AVX-512, the 26 classes of the letters dataset take exactly two tiles.
 inline constexpr std::size_t kDenseOuts = kRegisterBytes == 64 ? 13 : kRegisterBytes == 32 ? 6 : 3;
 inline constexpr std::size_t kDenseVectors = kRegisterBytes == 64 ? 2 : 1;
 inline constexpr std::size_t kOuterOuts = kRegisterBytes == 64 ? 6 : kRegisterBytes == 32 ? 3 : 2;
 inline constexpr std::size_t kOuterIns = kRegisterBytes == 64 ? 4 : kRegisterBytes == 32 ? 2 : 1;
 
-/// acc[o][v] = bias[o] + sum over i of weights[i][o] * source[i][v], for the `Vectors` vectors of
-/// samples at `source`. `bias` may be null for zero.
+/// Computes one register tile of a dense layer: acc[o][v] = bias[o] + sum over i of weights[i][o] *
+/// source[i][v], where v indexes SIMD vectors of samples. A null `bias` means zero.
 template <std::size_t Outs, std::size_t Vectors, class T>
 [[gnu::always_inline]] inline void accumulate_dense(Lanes<T> (&acc)[Outs][Vectors],
                                                     const T* source,
@@ -42,7 +41,7 @@ template <std::size_t Outs, std::size_t Vectors, class T>
       acc[o][v] = bias != nullptr ? V::splat(bias[o]) : V::zero();
     }
   }
-  GRADMILL_UNROLL_STEPS  // Depths are short, and each end of a loop is mispredicted.
+  GRADMILL_UNROLL_STEPS  // The loop is short, and its exit branch is mispredicted.
       for (std::size_t i = 0; i < in; ++i, weights += Outs, source += ld) {
     V x[Vectors];
 #pragma GCC unroll 2
@@ -60,9 +59,9 @@ template <std::size_t Outs, std::size_t Vectors, class T>
   }
 }
 
-/// Calls finish(sums, place) for each vector of bias + matrix * source [in][S], with its place in
-/// target [out][S]. `packed` is the matrix in the order of dense_order(); `bias` may be null for
-/// zero.
+/// Computes bias + matrix * source, where `source` is [in][samples]. Calls finish(value, address)
+/// for each SIMD vector of the result, with its address in `target`, [out][samples]. `packed` is
+/// the matrix in the order given by dense_order(). A null `bias` means zero.
 template <class T, class Finish>
 [[gnu::always_inline]] inline void dense_tiles(T* target,
                                                const T* source,
@@ -99,7 +98,8 @@ template <class T, class Finish>
   });
 }
 
-/// target [out][S] = Unit(bias [out] + matrix * source [in][S]); see dense_tiles().
+/// Computes a layer's forward pass, target = f(bias + matrix * source), where f is the
+/// activation function `Unit`. `source` is [in][samples] and `target` is [out][samples].
 template <class Unit, class T>
 void dense_forward(T* target,
                    const T* source,
@@ -115,8 +115,8 @@ void dense_forward(T* target,
   dense_tiles(target, source, packed, bias, out, in, samples, ld, finish);
 }
 
-/// Turns outputs [out][S] into deltas in place: the derivative of Unit at them, times matrix *
-/// source [in][S].
+/// Backpropagates the deltas `source`, [in][samples], through a layer. Overwrites the activations
+/// `outputs`, [out][samples], with (matrix * source) times the derivative of the activation.
 template <class Unit, class T>
 void dense_backward(T* outputs,
                     const T* source,
@@ -132,8 +132,8 @@ void dense_backward(T* outputs,
   dense_tiles(outputs, source, packed, no_bias, out, in, samples, ld, finish);
 }
 
-/// Where dense_forward and dense_backward want the element (o, i) of a matrix [out][in]: order[k]
-/// becomes o * out_stride + i * in_stride for the k-th element of `packed`.
+/// Computes the packing order of an [out][in] matrix for dense_forward() and dense_backward(). If
+/// the k-th packed element is (o, i), then order[k] = o * out_stride + i * in_stride.
 inline void dense_order(std::uint32_t* order,
                         std::size_t out,
                         std::size_t in,
@@ -148,8 +148,8 @@ inline void dense_order(std::uint32_t* order,
   });
 }
 
-/// acc[a][b] += left[a] * right[b], for one vector of samples. A register of it at a time: beside
-/// the accumulators AVX2 has no room for whole vectors.
+/// Adds left[a] * right[b] to acc[a][b] for one SIMD vector of samples. It loads one register at a
+/// time, because AVX2 has too few registers for the accumulators plus full 64-byte operands.
 template <std::size_t Outs, std::size_t Ins, class T>
 [[gnu::always_inline]] inline void accumulate_outer(Lanes<T> (&acc)[Outs][Ins],
                                                     const T* left,
@@ -175,8 +175,8 @@ template <std::size_t Outs, std::size_t Ins, class T>
   }
 }
 
-/// `sums` becomes, lane by lane, the products of left [out][S] and right [in][S] over the samples:
-/// one vector of partial sums for each (o, i), in the order of outer_order().
+/// Accumulates the outer products of `left`, [out][samples], and `right`, [in][samples], over the
+/// samples. Writes one SIMD vector of partial sums per (o, i), in the order given by outer_order().
 template <class T>
 void outer_product(T* sums,
                    const T* left,
@@ -218,7 +218,8 @@ void outer_product(T* sums,
   });
 }
 
-/// Which element o * in + i of a matrix [out][in] the k-th vector of outer_product() belongs to.
+/// Computes the output order of outer_product(): if its k-th vector belongs to element (o, i) of
+/// the [out][in] result, then order[k] = o * in + i.
 inline void outer_order(std::uint32_t* order, std::size_t out, std::size_t in) {
   for_each_tile(out, kOuterOuts, [&](std::size_t first_out, std::size_t outs) {
     for_each_tile(in, kOuterIns, [&](std::size_t first_in, std::size_t ins) {
@@ -231,11 +232,11 @@ inline void outer_order(std::uint32_t* order, std::size_t out, std::size_t in) {
   });
 }
 
-/// As outer_product with a right side of ones: one vector of partial sums for each row of left.
+/// Sums each row of `left`, [out][samples], writing one SIMD vector of partial sums per row.
 template <class T>
 void row_sums(T* sums, const T* left, std::size_t out, std::size_t samples, std::size_t ld) {
   using V = Lanes<T>;
-  // Some rows at a time, since each sum is a chain of dependent additions.
+  // Interleave several rows to hide the latency of dependent additions.
   constexpr std::size_t kRows = 8;
   for_each_tile(out, kRows, [&](std::size_t first, std::size_t count) {
     with_constant<kRows>(count, [&]<std::size_t Rows>(Index<Rows>) {
@@ -258,8 +259,8 @@ void row_sums(T* sums, const T* left, std::size_t out, std::size_t samples, std:
   });
 }
 
-/// totals[k] = the sum over the lanes of the k-th vector of `sums`. `count` is a multiple of the
-/// lanes of a vector.
+/// Sets totals[k] to the horizontal sum of the k-th SIMD vector in `sums`. `count` must be a
+/// multiple of the SIMD width.
 template <class T>
 void reduce_sums(T* totals, const T* sums, std::size_t count) {
   using V = Lanes<T>;

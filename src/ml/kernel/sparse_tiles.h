@@ -1,8 +1,8 @@
-// Products that skip the zeros of their left matrix, in the layout of unit_tiles.h.
+// Sparse-dense matrix products in the panel layout of unit_tiles.h.
 //
-// After some steps of training, most outputs of ReLU units and most of their deltas are zero. Each
-// element stays the chain of fused multiply-adds that the dense tiles make, without the links that
-// add zero: for finite operands at most the sign of a zero differs.
+// After a few training steps, most ReLU activations and their deltas are zero. These products
+// perform the same fused multiply-adds in the same order as the dense products, but omit the zero
+// terms. For finite operands, results differ at most in the sign of a zero.
 #pragma once
 
 #include "ml/kernel/kernel_table.h"
@@ -12,7 +12,7 @@
 namespace gradmill::ml {
 inline namespace GRADMILL_ISA {
 
-/// Bit i is set where element i is not zero; NaN is not.
+/// Returns a mask in which bit i is set if element i of `x` is non-zero. NaN counts as non-zero.
 template <class R>
 [[gnu::always_inline]] inline Mask nonzero_bits(R x) {
   using T = std::remove_cvref_t<decltype(x[0])>;
@@ -37,8 +37,8 @@ template <class R>
 #endif
 }
 
-/// masks [rows][panels] of a matrix [rows][units]: which of its elements are not zero. Returns
-/// their number.
+/// Writes bit masks, [rows][panels], of the non-zero elements of a [rows][units] matrix. Returns
+/// the number of non-zero elements.
 template <class T>
 std::size_t find_nonzeros(Mask* masks,
                           const UnitPanels<const T>& matrix,
@@ -66,20 +66,20 @@ std::size_t find_nonzeros(Mask* masks,
   return count;
 }
 
-/// A left matrix of up to kMaskBits columns: a(r, k) is at[r * row + k * column] where bit k of
-/// masks[r * masks_apart] is set, and zero elsewhere.
+/// The sparse left operand of a product, with up to kMaskBits columns. Element (r, k) is
+/// at[r * row + k * column] if bit k of masks[r * mask_stride] is set, and zero otherwise.
 template <class T>
 struct SparseBlock {
   const T* at;
   std::size_t row;
   std::size_t column;
   const Mask* masks;
-  std::size_t masks_apart;
+  std::size_t mask_stride;
 };
 
-/// c [rows][Vectors] = start + sum over k of a(r, k) * w[k][v]; `start` is c itself if `resume`,
-/// else the vector `bias`, or zero where that is null. `w` is 16 KiB at most, and stays in the
-/// first-level cache: each multiply-add needs a load of its own.
+/// Computes c = bias + a * w for a sparse `a`, or c += a * w if `accumulate` is set. `c` has `rows`
+/// rows of `Vectors` SIMD vectors. A null `bias` means zero. Every multiply-add loads from `w`,
+/// which is at most 16 KiB so that it stays in the L1 cache.
 template <std::size_t Vectors, class T>
 [[gnu::noinline]] void sparse_rows(T* c,
                                    std::size_t ldc,
@@ -88,17 +88,17 @@ template <std::size_t Vectors, class T>
                                    const T* w,
                                    std::size_t ldw,
                                    const T* bias,
-                                   bool resume) {
+                                   bool accumulate) {
   using V = Lanes<T>;
   for (std::size_t r = 0; r < rows; ++r, c += ldc) {
-    const T* const start = resume ? c : bias;
+    const T* const start = accumulate ? c : bias;
     const T* const values = a.at + r * a.row;
     V acc[Vectors];
 #pragma GCC unroll 4
     for (std::size_t v = 0; v < Vectors; ++v) {
       acc[v] = start != nullptr ? V::load(start + v * V::kCount) : V::zero();
     }
-    for (Mask left = a.masks[r * a.masks_apart]; left != 0; left &= left - 1) {
+    for (Mask left = a.masks[r * a.mask_stride]; left != 0; left &= left - 1) {
       const auto k = static_cast<unsigned>(__builtin_ctzll(left));
       const V x = V::splat(values[k * a.column]);
 #pragma GCC unroll 4
@@ -113,10 +113,11 @@ template <std::size_t Vectors, class T>
   }
 }
 
-/// Vectors of a panel.
+/// The width of a matrix panel in SIMD vectors.
 inline constexpr std::size_t kPanelVectors = 4;
 
-/// one_panel_product() of unit_tiles.h, for a source with `size.nonzeros`.
+/// Computes panel = bias + source * weights for one output panel of `width` SIMD vectors, reading
+/// only the elements of `source` that `size.nonzeros` marks.
 template <class T>
 [[gnu::noinline]] void sparse_panel_product(T* panel,
                                             std::size_t ld,
@@ -137,10 +138,10 @@ template <class T>
   }
 }
 
-/// Row n of `to` is the sum of the rows up to n of `from`, which may be the same. Rows have `units`
-/// elements, and each lies `ld` after the one before, or before it if that is negative.
+/// Computes prefix sums down the columns: row n of `to` is the sum of rows 0 to n of `from`. Rows
+/// have `units` elements and the stride `ld`, which may be negative. `to` may equal `from`.
 template <class T>
-void running_sums(T* to, const T* from, std::ptrdiff_t ld, std::size_t units, std::size_t rows) {
+void prefix_sums(T* to, const T* from, std::ptrdiff_t ld, std::size_t units, std::size_t rows) {
   using V = Lanes<T>;
   with_constant<kPanelVectors>(units / V::kCount, [&]<std::size_t Vectors>(Index<Vectors>) {
     V sums[Vectors] = {};

@@ -1,4 +1,4 @@
-// Loops over tiles whose sizes the compiler knows.
+// Loops over tiles with compile-time sizes.
 #pragma once
 
 #include <cstddef>
@@ -8,8 +8,8 @@
 namespace gradmill::ml {
 inline namespace GRADMILL_ISA {
 
-/// Calls f(first, count) for `size` cut into the fewest pieces of at most `most`, as equal as can
-/// be.
+/// Splits [0, size) as evenly as possible into the fewest tiles of at most `most` elements, and
+/// calls f(first, count) for each tile.
 template <class F>
 [[gnu::always_inline]] inline void for_each_tile(std::size_t size, std::size_t most, const F& f) {
   if (size == 0) {
@@ -25,9 +25,10 @@ template <class F>
   }
 }
 
-/// A functor called with an index known at compile time: f(Index<n>{}) for the run-time n, 1..Most.
+/// A tag type that carries a compile-time integer.
 template <std::size_t N>
 struct Index {};
+/// Turns the run-time value `n`, in [1, Most], into a compile-time constant: calls f(Index<n>{}).
 template <std::size_t Most, class F>
 [[gnu::always_inline]] inline void with_constant(std::size_t n, const F& f) {
   if constexpr (Most > 1) {

@@ -1,4 +1,4 @@
-// Transposes squares of elements in registers.
+// Matrix transposition with in-register shuffles.
 #pragma once
 
 #include "ml/kernel/lanes.h"
@@ -18,7 +18,7 @@ template <std::size_t Half, class R, int... I>
   b = high;
 }
 
-/// to[j][i] = from[i][j] for a square of as many elements as a register has.
+/// Transposes a square tile whose rows are each one machine register wide.
 template <class T>
 [[gnu::always_inline]] inline void transpose_tile(T* to,
                                                   std::size_t ldt,
@@ -52,7 +52,7 @@ template <class T>
   }
 }
 
-/// Transposes from [rows][columns] to [columns][rows]; both are whole vectors.
+/// Transposes a [rows][columns] matrix. Both dimensions must be multiples of the SIMD width.
 template <class T>
 void transpose(
     T* to, std::size_t ldt, const T* from, std::size_t ldf, std::size_t rows, std::size_t columns) {
@@ -64,11 +64,11 @@ void transpose(
   }
 }
 
-/// Rows and columns of a square of bytes.
+/// The side length of the square tile that transpose_bytes() handles.
 inline constexpr std::size_t kByteSide = 16;
 
-/// to[j][i] = from[i][j] for a square of bytes; `to` is aligned to 16. Four rounds of interleaving
-/// the upper half of the rows with the lower one.
+/// Transposes a 16 x 16 tile of bytes by interleaving the upper and lower halves of its rows four
+/// times. `to` must be aligned to 16 bytes.
 [[gnu::always_inline]] inline void transpose_bytes(std::uint8_t* to,
                                                    const std::uint8_t* from,
                                                    std::size_t ldf) {
@@ -102,8 +102,8 @@ inline constexpr std::size_t kByteSide = 16;
   }
 }
 
-/// to[j][i] = from[i][j] as a number, for `rows` up to kByteSide rows of `columns` bytes one after
-/// another. Columns of `to` from `rows` to kByteSide become 0.
+/// Transposes a contiguous [rows][columns] byte matrix and converts it to T. `rows` is at most
+/// kByteSide, and each output row is zero-padded to kByteSide elements.
 template <class T>
 void transpose_from_bytes(
     T* to, std::size_t ldt, const std::uint8_t* from, std::size_t rows, std::size_t columns) {

@@ -1,54 +1,57 @@
-// Units in lanes: register-tiled products over a batch of samples, for wide layers.
+// Register-tiled matrix products for wide layers, vectorised across units.
 //
-// Matrices of samples lie in panels of kPanelUnits units (UnitPanels), units in lanes and padded
-// with zeros to whole vectors: so does a gradient, which walks down a few columns of them, stay on
-// few pages. A weight matrix of a layer lies in panels of kPanelUnits outputs: [panel][in][width],
-// the last panel as wide as the vectors that are left. `vectors` counts the vectors of a layer's
-// outputs. Each element is one chain of fused multiply-adds in the order of its inputs, or of the
-// samples for gradients, so neither tiles nor threads can change its bits.
+// Activations are stored in panels of kPanelUnits columns (see UnitPanels), zero-padded to the SIMD
+// width. The gradient reads down a few columns at a time, and panels keep those reads on few memory
+// pages. Weights are stored as [panel][in][width], where the last panel may be narrower. `vectors`
+// is a layer's output width in SIMD vectors, and a delta is the negative gradient of the loss with
+// respect to a pre-activation.
+//
+// Each result element is accumulated sequentially with fused multiply-adds, in input order (sample
+// order for gradients). Results are therefore bit-identical for any tile size and thread count.
 #pragma once
 
+#include "ml/kernel/activations.h"
 #include "ml/kernel/sample_softmax.h"
 #include "ml/kernel/sparse_tiles.h"
 #include "ml/kernel/tile_loops.h"
 #include "ml/kernel/transpose.h"
-#include "ml/kernel/unit_function.h"
 
 namespace gradmill::ml {
 inline namespace GRADMILL_ISA {
 
-/// Vectors of a tile. Accumulators, a row of weights and an input fill the registers.
+/// The tile width in SIMD vectors, chosen so that the accumulators, one row of weights and one
+/// input fill the registers.
 inline constexpr std::size_t kTileVectors = kRegisterBytes == 64 ? 4 : 1;
 inline constexpr std::size_t kTileAccumulators = kRegisterBytes == 64   ? 24
                                                  : kRegisterBytes == 32 ? 6
                                                                         : 3;
-/// Inputs taken at a time, in whole panels, and samples of a gradient: that part of a panel of
-/// weights, or of deltas, stays in the second-level cache while the tiles stream through it.
+/// Cache-blocking sizes for the inner dimension: inputs for layer products, and samples for
+/// gradients. They keep the active block of the right operand in the L2 cache.
 inline constexpr std::size_t kProductDepth = 1024;
 inline constexpr std::size_t kGradientDepth = 256;
-/// Rows of the right side that are fetched ahead: the hardware starts anew at each tile.
-inline constexpr std::size_t kRowsAhead = 8;
+/// The software prefetch distance in rows. The hardware prefetcher restarts at every tile.
+inline constexpr std::size_t kPrefetchRows = 8;
 
-/// The order in which a tile walks through its left matrix.
+/// Selects whether a tile reads its left operand as stored or transposed.
 enum class Walk {
-  kRows,     ///< Row r of the tile is row r of the matrix; the depth runs along it.
-  kColumns,  ///< Row r of the tile is column r, all in one panel; the depth runs down the rows.
+  kRows,     ///< As stored: row r of the tile comes from row r of the matrix.
+  kColumns,  ///< Transposed: row r comes from column r. All columns must be in one panel.
 };
 
-/// The right side: [depth][ld] from `at` on.
+/// The right operand of a matrix product: row-major data at `at` with the leading dimension `ld`.
 template <class T>
-struct RightSide {
+struct RightOperand {
   const T* at;
   std::size_t ld;
 };
 
-/// acc[r][v] += sum over k < depth of a(r, k) * w[k][v], with a(r, k) = a[r * lda + k], or
-/// a[k * lda + r] by columns.
+/// Adds the product a * w, with inner dimension `depth`, to the register tile `acc`. Element (r, k)
+/// of `a` is a[r * lda + k], or a[k * lda + r] if `a` is read by columns.
 template <Walk walk, std::size_t Rows, std::size_t Vectors, class T>
 [[gnu::always_inline]] inline void accumulate_panel(Lanes<T> (&acc)[Rows][Vectors],
                                                     const T* a,
                                                     std::size_t lda,
-                                                    const RightSide<T>& w,
+                                                    const RightOperand<T>& w,
                                                     std::size_t depth) {
   using V = Lanes<T>;
   for (std::size_t k = 0; k < depth; ++k) {
@@ -57,7 +60,7 @@ template <Walk walk, std::size_t Rows, std::size_t Vectors, class T>
 #pragma GCC unroll 4
     for (std::size_t v = 0; v < Vectors; ++v) {
       if constexpr (Vectors == kTileVectors) {
-        __builtin_prefetch(from + kRowsAhead * w.ld + v * V::kCount);
+        __builtin_prefetch(from + kPrefetchRows * w.ld + v * V::kCount);
       }
       row[v] = V::load(from + v * V::kCount);
     }
@@ -72,23 +75,23 @@ template <Walk walk, std::size_t Rows, std::size_t Vectors, class T>
   }
 }
 
-/// c [Rows][Vectors] = start + sum over k < depth of a(r, k) * w[k][v]; `start` is c itself if
-/// `resume`, else the vector `bias`, or zero where that is null.
+/// Computes one register tile of c = bias + a * w, or of c += a * w if `accumulate` is set. `depth`
+/// is the inner dimension. A null `bias` means zero.
 template <std::size_t Rows, std::size_t Vectors, Walk walk, class T>
 [[gnu::always_inline]] inline void panel_tile(T* c,
                                               std::size_t ldc,
                                               const UnitPanels<const T>& a,
-                                              RightSide<T> w,
+                                              RightOperand<T> w,
                                               std::size_t depth,
                                               const T* bias,
-                                              bool resume) {
+                                              bool accumulate) {
   using V = Lanes<T>;
   V acc[Rows][Vectors];
 #pragma GCC unroll 24
   for (std::size_t r = 0; r < Rows; ++r) {
 #pragma GCC unroll 4
     for (std::size_t v = 0; v < Vectors; ++v) {
-      if (resume) {
+      if (accumulate) {
         acc[r][v] = V::load(c + r * ldc + v * V::kCount);
       } else {
         acc[r][v] = bias != nullptr ? V::load(bias + v * V::kCount) : V::zero();
@@ -115,17 +118,18 @@ template <std::size_t Rows, std::size_t Vectors, Walk walk, class T>
   }
 }
 
-/// panel_tile() over all `rows` of a panel of `vectors` vectors, at most kPanelVectors.
+/// Computes c = bias + a * w, or c += a * w if `accumulate` is set, tile by tile. `c` has `rows`
+/// rows of `vectors` SIMD vectors, at most kPanelVectors.
 template <Walk walk, class T>
 void panel_product(T* c,
                    std::size_t ldc,
                    std::size_t rows,
                    const UnitPanels<const T>& a,
-                   const RightSide<T>& w,
+                   const RightOperand<T>& w,
                    std::size_t vectors,
                    std::size_t depth,
                    const T* bias,
-                   bool resume) {
+                   bool accumulate) {
   using V = Lanes<T>;
   for_each_tile(vectors, kTileVectors, [&](std::size_t first_vector, std::size_t count) {
     with_constant<kTileVectors>(count, [&]<std::size_t Vectors>(Index<Vectors>) {
@@ -139,17 +143,18 @@ void panel_product(T* c,
           panel_tile<Rows, Vectors, walk>(c + first * ldc + lane,
                                           ldc,
                                           UnitPanels<const T>{a.at + offset, a.row, a.panel},
-                                          RightSide<T>{w.at + lane, w.ld},
+                                          RightOperand<T>{w.at + lane, w.ld},
                                           depth,
                                           bias != nullptr ? bias + lane : nullptr,
-                                          resume);
+                                          accumulate);
         });
       });
     });
   });
 }
 
-/// Calls f(first unit, vectors) for each panel of a layer with `vectors` vectors of outputs.
+/// Splits a layer that is `vectors` SIMD vectors wide into column panels. Calls f(first_unit,
+/// width_in_vectors) for each panel.
 template <class T, class F>
 [[gnu::always_inline]] inline void for_each_panel(std::size_t vectors, const F& f) {
   for (std::size_t first = 0; first < vectors; first += kPanelVectors) {
@@ -158,8 +163,8 @@ template <class T, class F>
   }
 }
 
-/// panel [rows][width] = bias + source [rows][in] * weights [in][width], for one panel of `width`
-/// vectors. `bias` may be null for zero.
+/// Computes panel = bias + source * weights for one output panel of `width` SIMD vectors. `source`
+/// is [rows][in] and `weights` is [in][width]. A null `bias` means zero.
 template <class T>
 [[gnu::noinline]] void one_panel_product(T* panel,
                                          std::size_t ld,
@@ -179,7 +184,7 @@ template <class T>
         rows,
         UnitPanels<const T>{
             source.at + first / kPanelUnits<T> * source.panel, source.row, source.panel},
-        RightSide<T>{weights + first * units, units},
+        RightOperand<T>{weights + first * units, units},
         width,
         left < kProductDepth ? left : kProductDepth,
         bias,
@@ -187,8 +192,8 @@ template <class T>
   }
 }
 
-/// target [rows][vectors] = bias + source [rows][in] * weights, in panels; then calls
-/// finish(panel, width), while it is still in the cache.
+/// Computes target = bias + source * weights one column panel at a time. Calls finish(panel, width)
+/// on each completed panel while it is still in the cache.
 template <class T, class Finish>
 [[gnu::always_inline]] inline void panels_product(const UnitPanels<T>& target,
                                                   const UnitPanels<const T>& source,
@@ -198,18 +203,19 @@ template <class T, class Finish>
                                                   const Finish& finish) {
   for_each_panel<T>(size.vectors, [&](std::size_t unit, std::size_t width) {
     T* const panel = target.at + unit / kPanelUnits<T> * target.panel;
-    const T* const of_panel = weights + unit * size.in;
+    const T* const panel_weights = weights + unit * size.in;
     const T* const start = bias != nullptr ? bias + unit : nullptr;
     if (size.nonzeros != nullptr) {
-      sparse_panel_product(panel, target.row, source, of_panel, start, width, size);
+      sparse_panel_product(panel, target.row, source, panel_weights, start, width, size);
     } else {
-      one_panel_product(panel, target.row, source, of_panel, start, width, size.in, size.rows);
+      one_panel_product(panel, target.row, source, panel_weights, start, width, size.in, size.rows);
     }
     finish(panel, width);
   });
 }
 
-/// target [rows][vectors] = Unit(bias + source [rows][in] * weights).
+/// Computes a layer's forward pass, target = f(bias + source * weights), where f is the
+/// activation function `Unit`.
 template <class Unit, class T>
 void unit_forward(const UnitPanels<T>& target,
                   const UnitPanels<const T>& source,
@@ -231,8 +237,9 @@ void unit_forward(const UnitPanels<T>& target,
   panels_product(target, source, weights, bias, size, apply);
 }
 
-/// outputs [rows][vectors] = the derivative of Unit at them, times source [rows][in] * weights.
-/// `scratch` has room for one panel of the rows.
+/// Backpropagates the deltas `source`, [rows][in], through a layer. Overwrites the activations
+/// `outputs` with (source * weights) times the derivative of the activation. `scratch` must be
+/// as large as one panel of `outputs`.
 template <class Unit, class T>
 void unit_backward(const UnitPanels<T>& outputs,
                    T* scratch,
@@ -255,10 +262,11 @@ void unit_backward(const UnitPanels<T>& outputs,
   panels_product(same_panel, source, weights, no_bias, size, apply);
 }
 
-/// The gradient of `inputs` rows of one panel of weights, [inputs][units]: the sum over the samples
-/// of source(sample, input) * delta(sample, unit), added to what is there if `resume`. The inputs
-/// are in one panel, as the units are; `lds` and `ldd` are from row to row of these.
-/// `nonzeros` [rows / kMaskBits][kMaskBits], if any, tell for each input the rows that count.
+/// Computes an [inputs][units] block of a weight gradient, transpose(source) * delta, over `rows`
+/// samples. Adds to `gradient` if `accumulate` is set, and overwrites it otherwise.
+///
+/// `source` and `delta` each lie within one panel and have the row strides `lds` and `ldd`. The
+/// optional masks `nonzeros`, [rows / kMaskBits][kMaskBits], mark each input's non-zero rows.
 template <class T>
 void unit_gradient(T* gradient,
                    std::size_t units,
@@ -268,7 +276,7 @@ void unit_gradient(T* gradient,
                    std::size_t lds,
                    std::size_t inputs,
                    std::size_t rows,
-                   bool resume,
+                   bool accumulate,
                    const Mask* nonzeros = nullptr) {
   if (nonzeros != nullptr) {
     with_constant<kPanelVectors>(
@@ -282,7 +290,7 @@ void unit_gradient(T* gradient,
                                     delta + first * ldd,
                                     ldd,
                                     nullptr,
-                                    resume || first > 0);
+                                    accumulate || first > 0);
           }
         });
     return;
@@ -293,28 +301,28 @@ void unit_gradient(T* gradient,
                                   units,
                                   inputs,
                                   UnitPanels<const T>{source + first * lds, lds, 0},
-                                  RightSide<T>{delta + first * ldd, ldd},
+                                  RightOperand<T>{delta + first * ldd, ldd},
                                   units / Lanes<T>::kCount,
                                   depth,
                                   no_bias,
-                                  resume || first > 0);
+                                  accumulate || first > 0);
   });
 }
 
-/// The gradient of the biases: the sum of delta [rows][vectors] over the samples, added to what is
-/// there if `resume`.
+/// Computes the bias gradient, the sum of `delta` over its rows. Adds to `gradient` if `accumulate`
+/// is set, and overwrites it otherwise.
 template <class T>
 void unit_bias_gradient(T* gradient,
                         const UnitPanels<const T>& delta,
                         std::size_t vectors,
                         std::size_t rows,
-                        bool resume) {
+                        bool accumulate) {
   using V = Lanes<T>;
   for_each_panel<T>(vectors, [&](std::size_t unit, std::size_t width) {
     const T* const panel = delta.at + unit / kPanelUnits<T> * delta.panel;
     for (std::size_t v = 0; v < width; ++v) {
       T* const at = gradient + unit + v * V::kCount;
-      V sum = resume ? V::load(at) : V::zero();
+      V sum = accumulate ? V::load(at) : V::zero();
       for (std::size_t row = 0; row < rows; ++row) {
         sum = sum + V::load(panel + row * delta.row + v * V::kCount);
       }
@@ -323,9 +331,8 @@ void unit_bias_gradient(T* gradient,
   });
 }
 
-/// The weights of a layer for the way back: from panels over the outputs, [panel][in][width], to
-/// panels over the inputs, [panel][out][width]. Writes up to a vector of rows beyond the last
-/// panel.
+/// Transposes a layer's weights for backpropagation, from [output panel][in][width] to
+/// [input panel][out][width]. `to` needs up to one SIMD width of spare rows after its last panel.
 template <class T>
 void transpose_panels(T* to, const T* from, std::size_t out, std::size_t in) {
   constexpr std::size_t kCount = Lanes<T>::kCount;
@@ -352,8 +359,9 @@ void transpose_panels(T* to, const T* from, std::size_t out, std::size_t in) {
 static_assert(kPanelUnits<float> == kPanelVectors * Lanes<float>::kCount);
 static_assert(kSoftmaxColumns<float> == kSoftmaxVectors * Lanes<float>::kCount);
 
-/// softmax_loss() for logits [rows][vectors]. Rows up to the next whole vector are there and count
-/// as padding. `scratch` has kSoftmaxColumns elements for each padded class.
+/// Returns the summed cross-entropy of `logits`, [rows][classes] in panel layout, and overwrites
+/// them with the negative gradient. Rows and classes must be padded to the SIMD width. `scratch`
+/// needs kSoftmaxColumns elements per padded class.
 template <class T>
 double unit_softmax(const UnitPanels<T>& logits,
                     T* scratch,
@@ -384,8 +392,8 @@ double unit_softmax(const UnitPanels<T>& logits,
   return loss;
 }
 
-/// Calls f(strip, first) for each vector of rows of logits [rows][vectors], transposed in `scratch`
-/// to [classes][a vector of rows].
+/// Transposes `logits` into `scratch`, [classes][SIMD width], one strip of rows at a time. Calls
+/// f(scratch, first_row) for each strip.
 template <class T, class F>
 [[gnu::always_inline]] inline void for_each_strip_of_rows(const UnitPanels<const T>& logits,
                                                           T* scratch,
@@ -403,8 +411,8 @@ template <class T, class F>
   }
 }
 
-/// largest_classes() for logits [rows][vectors]; see unit_softmax(). `best` has room for whole
-/// vectors of rows.
+/// Writes the index of each row's largest logit to `best`, which must hold `rows` rounded up to the
+/// SIMD width. `logits` and `scratch` have the same layout as in unit_softmax().
 template <class T>
 void unit_largest_classes(std::int32_t* best,
                           const UnitPanels<const T>& logits,
@@ -417,8 +425,8 @@ void unit_largest_classes(std::int32_t* best,
   });
 }
 
-/// most_probable() for logits [rows][vectors]; see unit_softmax(). `best` and `probability` have
-/// room for whole vectors of rows.
+/// Writes each row's most probable class and its probability. Both outputs must hold `rows` rounded
+/// up to the SIMD width. `logits` and `scratch` have the same layout as in unit_softmax().
 template <class T>
 void unit_most_probable(std::int32_t* best,
                         T* probability,

@@ -25,23 +25,25 @@ TEST(AccessList, AnOperatorMayDoWhateverClientsDo) {
     EXPECT_EQ(refusal("oscar", right), "");
   }
   EXPECT_EQ(refusal("oscar", Right::kJoin),
-            "'oscar' may not announce a node: --tls-nodes of the coordinator lacks it");
+            "'oscar' may not join as a node; add it to the coordinator's --tls-nodes");
 }
 
 TEST(AccessList, AViewerMayLook) {
   EXPECT_EQ(refusal("eve", Right::kConnect), "");
   EXPECT_EQ(refusal("eve", Right::kView), "");
   EXPECT_EQ(refusal("eve", Right::kOperate),
-            "'eve' has the role viewer; this takes the role operator");
+            "'eve' has the role viewer; this operation requires the role operator");
   EXPECT_EQ(refusal("eve", Right::kJoin),
-            "'eve' may not announce a node: --tls-nodes of the coordinator lacks it");
+            "'eve' may not join as a node; add it to the coordinator's --tls-nodes");
 }
 
 TEST(AccessList, ANodeMayJoin) {
   EXPECT_EQ(refusal("n1", Right::kConnect), "");
   EXPECT_EQ(refusal("n1", Right::kJoin), "");
-  EXPECT_EQ(refusal("n1", Right::kView), "'n1' is a node; this takes the role viewer or operator");
-  EXPECT_EQ(refusal("n1", Right::kOperate), "'n1' is a node; this takes the role operator");
+  EXPECT_EQ(refusal("n1", Right::kView),
+            "'n1' is a node; this operation requires the role viewer or operator");
+  EXPECT_EQ(refusal("n1", Right::kOperate),
+            "'n1' is a node; this operation requires the role operator");
 }
 
 TEST(AccessList, ANameMayBeOnBothLists) {

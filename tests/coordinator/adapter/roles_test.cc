@@ -265,8 +265,8 @@ TEST_F(Roles, AViewerGetsModelsAndResultsAndNoData) {
   }
   const BlobRef nothing = make_blob("not here").ref;
   const std::string refusal = fetch(viewer, nothing);
-  EXPECT_THAT(refusal, HasSubstr("takes the role operator"));
-  EXPECT_THAT(fetch(operator_of_it, nothing), HasSubstr("not (or no longer) here"));
+  EXPECT_THAT(refusal, HasSubstr("requires the role operator"));
+  EXPECT_THAT(fetch(operator_of_it, nothing), HasSubstr("was not found"));
   for (const BlobRef& ref :
        {specification_.shards[1], specification_.training().validation[0], rows.ref}) {
     EXPECT_EQ(fetch(viewer, ref), refusal) << "nor is a viewer told what is here";

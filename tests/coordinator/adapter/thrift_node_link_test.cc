@@ -114,20 +114,20 @@ class ThriftNodeLinkTest : public testing::Test {
 TEST_F(ThriftNodeLinkTest, AHeartbeatHasTheTimeThatTheLinkIsGiven) {
   EXPECT_EQ(trouble(), "");
   script_.silent = true;
-  EXPECT_EQ(trouble(), "no answer within 150 ms") << "without the address";
+  EXPECT_EQ(trouble(), "no response within 150 ms") << "without the address";
 }
 
 TEST_F(ThriftNodeLinkTest, RefusesAnUptimeThatNoClientWouldRead) {
   for (const std::int64_t wrong : {std::int64_t{-1}, std::numeric_limits<std::int64_t>::max()}) {
     script_.uptime_ms = wrong;
-    EXPECT_EQ(trouble(), "its uptime cannot be");
+    EXPECT_EQ(trouble(), "reported an invalid uptime");
   }
 }
 
 TEST_F(ThriftNodeLinkTest, RefusesAnIncarnationThatCouldNotBeStored) {
   for (const std::string& wrong : {std::string("a\0b", 3), std::string("\xff")}) {
     script_.incarnation = wrong;
-    EXPECT_EQ(trouble(), "names itself by something that is no text");
+    EXPECT_EQ(trouble(), "sent an identifier that contains control characters");
   }
 }
 

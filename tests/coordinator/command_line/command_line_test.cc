@@ -32,7 +32,7 @@ TEST(CoordinatorCommandLine, SaysWhatIsServed) {
   EXPECT_EQ(request->listen, (Address{"127.0.0.2", 7070}));
   EXPECT_EQ(request->node_list, "list");
   EXPECT_TRUE(request->node_list_given);
-  EXPECT_EQ(request->state_folder, "state");
+  EXPECT_EQ(request->state_directory, "state");
   EXPECT_EQ(request->options.scheduler.detection.suspect_after, std::chrono::seconds(2));
 }
 
@@ -43,9 +43,8 @@ TEST(CoordinatorCommandLine, EveryPolicyHasItsNames) {
 }
 
 TEST(CoordinatorCommandLine, APolicyCannotGarbleItsMessage) {
-  EXPECT_EQ(
-      refusal({"0", "\x1b[2J\n"}),
-      "<policy>: '\\x1b[2J\\x0a' is not 1 or random or 2 or load-balancing or 3 or round-robin");
+  EXPECT_EQ(refusal({"0", "\x1b[2J\n"}),
+            "<policy>: '\\x1b[2J\\x0a' is not 1, random, 2, load-balancing, 3 or round-robin");
 }
 
 }  // namespace

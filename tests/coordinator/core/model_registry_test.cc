@@ -74,9 +74,9 @@ TEST_F(ModelRegistryTest, NamesWhatThereIs) {
   const auto resolve = [&](const char* text) {
     return refusal(ErrorCode::kNotFound, [&] { return registry_.resolve(text).version; });
   };
-  EXPECT_EQ(resolve("letterz"), "there is no model 'letterz'; there are 'digits', 'letters'");
-  EXPECT_EQ(resolve("letters@9"), "the model 'letters' has no version 9; there are 1, 2, 3");
-  EXPECT_EQ(resolve("digits@best"), "the model 'digits' has no alias 'best'; there is champion");
+  EXPECT_EQ(resolve("letterz"), "no such model 'letterz'; available: 'digits', 'letters'");
+  EXPECT_EQ(resolve("letters@9"), "the model 'letters' has no version 9; available: 1, 2, 3");
+  EXPECT_EQ(resolve("digits@best"), "the model 'digits' has no alias 'best'; available: champion");
 }
 
 // All clients of the name send rows of its features, and know its classes.
@@ -86,8 +86,8 @@ TEST_F(ModelRegistryTest, PromotesAModelOfOtherDataByForceAlone) {
   registry_.add(other);
   EXPECT_EQ(refusal(ErrorCode::kInvalidInput,
                     [&] { return registry_.promote("letters@4", "champion", false, 9); }),
-            "letters@4 has other features or outputs than letters@1, which is champion; --force "
-            "promotes it all the same");
+            "letters@4 differs in its features or outputs from letters@1, which is champion; use "
+            "--force to promote it anyway");
   EXPECT_EQ(registry_.promote("letters@4", "champion", true, 9).to, 4U);
 }
 
@@ -95,7 +95,7 @@ TEST_F(ModelRegistryTest, PromotesOnlyWhatIsBetter) {
   EXPECT_EQ(refusal(ErrorCode::kInvalidInput,
                     [&] { return registry_.promote("letters@3", "champion", false, 9); }),
             "the validation error of letters@3 (0.4) is not lower than that of letters@1 (0.3), "
-            "which is champion; --force promotes it all the same");
+            "which is champion; use --force to promote it anyway");
   EXPECT_EQ(champion(), 1U);
   EXPECT_EQ(registry_.promote("letters@2", "champion", false, 9).change, AliasChange::kPromoted);
   EXPECT_EQ(champion(), 2U);
@@ -143,12 +143,12 @@ TEST_F(ModelRegistryTest, AVersionDoesNotWinByChangingTheMetric) {
   add_with("", 0.1, 0.85);
   add_with("balanced_accuracy", 0.3, 0.9);
   EXPECT_EQ(refusal_of("fraud@2"),
-            "fraud@1, which is champion, goes by its balanced_accuracy (0.85), and that of fraud@2 "
-            "is lower (0.6); --force promotes it all the same");
+            "fraud@1, which is champion, is ranked by balanced_accuracy (0.85), and the value for "
+            "fraud@2 is lower (0.6); use --force to promote it anyway");
   EXPECT_EQ(refusal_of("fraud@3"), "") << "as good by the one, and better by the other";
   EXPECT_EQ(refusal_of("fraud@4"),
-            "fraud@3, which is champion, goes by its error (0.1), and that of fraud@4 is higher "
-            "(0.3); --force promotes it all the same");
+            "fraud@3, which is champion, is ranked by error (0.1), and the value for fraud@4 is "
+            "higher (0.3); use --force to promote it anyway");
 
   ModelVersion guessing = version_of("fraud", 0.05);
   guessing.lineage.metrics = {{"balanced_accuracy", 0.5}};
@@ -181,7 +181,7 @@ TEST_F(ModelRegistryTest, ASecondCallDoesNotRollBackFurther) {
   registry_.roll_back("letters", "champion", 3, 9);
   EXPECT_EQ(refusal(ErrorCode::kInvalidInput,
                     [&] { return registry_.roll_back("letters", "champion", 3, 9); }),
-            "the alias champion of the model 'letters' stands for version 2 now, and not for 3");
+            "the alias champion of the model 'letters' now points to version 2, not 3");
 }
 
 TEST_F(ModelRegistryTest, FindsTheVersionOfAModelThatHasAFile) {
@@ -238,7 +238,7 @@ TEST_F(ModelRegistryTest, RollsBackPastWhatIsGone) {
 TEST_F(ModelRegistryTest, KeepsWhatAnAliasStandsFor) {
   EXPECT_EQ(
       refusal(ErrorCode::kInvalidInput, [&] { return registry_.remove_version("letters", 1, 9); }),
-      "version 1 of the model 'letters' is its champion; promote another version to that "
+      "version 1 of the model 'letters' has the alias champion; promote another version to that "
       "alias first, or delete the whole model");
   EXPECT_EQ(registry_.at("letters").versions.size(), 3U);
 }

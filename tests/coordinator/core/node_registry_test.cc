@@ -47,10 +47,10 @@ TEST_F(NodeRegistryTest, ASlotOfAnotherCoordinatorIsNotFree) {
 
 TEST_F(NodeRegistryTest, ANewNodeIsNotUsedBeforeItAnswers) {
   EXPECT_FALSE(nodes_.usable(node_, now_));
-  EXPECT_EQ(nodes_.in_words({}), "10.0.0.1:4100 has not answered yet");
+  EXPECT_EQ(nodes_.in_words({}), "10.0.0.1:4100 has not responded yet");
   nodes_.up(node_, {.hello = hello("a")}, now_);
   EXPECT_TRUE(nodes_.usable(node_, now_));
-  EXPECT_EQ(nodes_.in_words({}), "10.0.0.1:4100 took no task");
+  EXPECT_EQ(nodes_.in_words({}), "10.0.0.1:4100 accepted no task");
   EXPECT_EQ(NodeRegistry().in_words({}), "there are no nodes");
 }
 
@@ -101,7 +101,7 @@ TEST_F(NodeRegistryTest, ANodeWithAnotherKernelIsNotUsedAndSaysWhy) {
   nodes_.up(node_, {.hello = other}, now_);
   EXPECT_FALSE(nodes_.usable(node_, now_));
   EXPECT_TRUE(nodes_.alive().empty());
-  EXPECT_THAT(nodes_.in_words({}), HasSubstr("its kernel 'abacus' may give other bits"));
+  EXPECT_THAT(nodes_.in_words({}), HasSubstr("its kernel 'abacus' may not be bit-identical"));
 }
 
 TEST_F(NodeRegistryTest, ANodeHasAtLeastOneSlot) {
@@ -182,7 +182,7 @@ TEST_F(NodeRegistryTest, AGoodResultForgivesFaults) {
   nodes_.fault(node_, "sent garbage", now_);
   nodes_.fault(node_, "sent garbage", now_ + 1s);
   nodes_.finished(node_, 100ms, 1, now_ + 2s);
-  EXPECT_EQ(nodes_.in_words({}), "10.0.0.1:4100 took no task");
+  EXPECT_EQ(nodes_.in_words({}), "10.0.0.1:4100 accepted no task");
   nodes_.fault(node_, "sent garbage", now_ + 3s);
   EXPECT_TRUE(nodes_.usable(node_, now_ + 3100ms));
 }
@@ -193,7 +193,7 @@ TEST_F(NodeRegistryTest, AHeartbeatDoesNotHideWhatANodeDidWrong) {
   nodes_.up(node_, {.hello = hello("a")}, now_);
   EXPECT_FALSE(nodes_.usable(node_, now_));
   EXPECT_THAT(nodes_.in_words({{node_, {.refused = 1}}}),
-              HasSubstr("refused 1 offer (simulated load), sent garbage"));
+              HasSubstr("refused 1 task attempt (simulated load), sent garbage"));
 }
 
 TEST_F(NodeRegistryTest, ABusyNodeIsLeftAloneUntilThenOrUntilItStartsAnew) {
@@ -201,7 +201,7 @@ TEST_F(NodeRegistryTest, ABusyNodeIsLeftAloneUntilThenOrUntilItStartsAnew) {
   nodes_.busy(node_, now_ + 80ms);
   EXPECT_FALSE(nodes_.usable(node_, now_));
   EXPECT_EQ(nodes_.usable_from(node_), now_ + 80ms);
-  EXPECT_THAT(nodes_.in_words({}), HasSubstr("had no room"));
+  EXPECT_THAT(nodes_.in_words({}), HasSubstr("was at capacity"));
   nodes_.up(node_, {.hello = hello("a")}, now_);
   EXPECT_FALSE(nodes_.usable(node_, now_));
   nodes_.up(node_, {.hello = hello("b")}, now_);

@@ -126,11 +126,11 @@ TEST_F(ResultCheckTest, EveryFlippedBitIsSeen) {
     std::string bad = good;
     bad[bit / 8] = static_cast<char>(bad[bit / 8] ^ (1 << (bit % 8)));
     delta_.bytes = std::make_shared<const std::string>(bad);
-    EXPECT_THAT(defect(), Optional(HasSubstr("not the one it announced"))) << bit;
+    EXPECT_THAT(defect(), Optional(HasSubstr("does not match its checksum"))) << bit;
   }
   send_as_blob({0, 1, -1, 0.5F});
   delta_ = make_blob(bytes_of<float>({0, 1, -1, 0.25F}));
-  EXPECT_THAT(defect(), Optional(HasSubstr("not the one it announced")));
+  EXPECT_THAT(defect(), Optional(HasSubstr("does not match its checksum")));
 }
 
 TEST_F(ResultCheckTest, PredictionsMayLackARowAndNothingElse) {
@@ -149,7 +149,7 @@ TEST_F(ResultCheckTest, PredictionsMayLackARowAndNothingElse) {
   EXPECT_EQ(defect(), std::nullopt);
   for (const std::uint32_t wrong : {0xFFFFFFFFU, 0x7F800000U}) {
     send(wrong);
-    EXPECT_THAT(defect(), Optional(HasSubstr("predictions that cannot be"))) << wrong;
+    EXPECT_THAT(defect(), Optional(HasSubstr("invalid predictions"))) << wrong;
   }
 }
 
@@ -159,13 +159,13 @@ TEST_F(ResultCheckTest, AnAnswerToAnotherOfferIsRefused) {
                               TaskId{"job", 2, 0, 7},
                               TaskId{"job", 2, 1, 6}}) {
     answer_.task = other;
-    EXPECT_THAT(defect(), Optional(HasSubstr("another offer")));
+    EXPECT_THAT(defect(), Optional(HasSubstr("wrong task attempt")));
   }
 }
 
 TEST_F(ResultCheckTest, ADeltaFromOtherWeightsIsRefused) {
   answer_.weights = make_blob("those of the round before").ref.digest;
-  EXPECT_THAT(defect(), Optional(HasSubstr("other weights")));
+  EXPECT_THAT(defect(), Optional(HasSubstr("wrong weights")));
 }
 
 TEST_F(ResultCheckTest, TimesAndEpochsThatCannotBeAreRefused) {
@@ -174,14 +174,14 @@ TEST_F(ResultCheckTest, TimesAndEpochsThatCannotBeAreRefused) {
                              std::numeric_limits<double>::quiet_NaN(),
                              std::numeric_limits<double>::infinity()}) {
     answer_.compute_seconds = wrong;
-    EXPECT_THAT(defect(), Optional(HasSubstr("cannot be"))) << wrong;
+    EXPECT_THAT(defect(), Optional(HasSubstr("invalid timings"))) << wrong;
     answer_.compute_seconds = 0;
     answer_.delay_seconds = wrong;
-    EXPECT_THAT(defect(), Optional(HasSubstr("cannot be"))) << wrong;
+    EXPECT_THAT(defect(), Optional(HasSubstr("invalid timings"))) << wrong;
     answer_.delay_seconds = 0;
   }
   answer_.epochs = 4;
-  EXPECT_THAT(defect(), Optional(HasSubstr("cannot be")));
+  EXPECT_THAT(defect(), Optional(HasSubstr("invalid number of epochs")));
 }
 
 }  // namespace

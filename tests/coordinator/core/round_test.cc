@@ -240,7 +240,7 @@ TEST_F(RoundTest, FourFailuresAreHopelessOnceEveryNodeAliveHasTried) {
   const auto end = round_.hopeless(0, "it", nodes_.alive(), nodes_);
   ASSERT_TRUE(end.has_value());
   EXPECT_EQ(end->reason, "shard_failed");
-  EXPECT_EQ(end->message, "it failed 4 times, last on node:4100: sent garbage");
+  EXPECT_EQ(end->message, "it failed 4 times, most recently on node:4100: sent garbage");
 }
 
 TEST_F(RoundTest, SixteenFailuresAreHopelessWhateverTheNodes) {
@@ -261,8 +261,7 @@ TEST_F(RoundTest, AShardThatEndsProcessesOnTwoNodesIsPoison) {
   ASSERT_TRUE(end.has_value());
   EXPECT_EQ(end->reason, "poison_shard");
   EXPECT_EQ(end->message,
-            "it ended 4 processes that had begun it, on 2 nodes, last on node:4101; "
-            "see the nodes' logs");
+            "it crashed 4 processes on 2 nodes, most recently on node:4101; see the nodes' logs");
   EXPECT_FALSE(round_.hopeless(0, "it", nodes_.alive(), nodes_).has_value());
 }
 
@@ -273,7 +272,7 @@ TEST_F(RoundTest, OneNodeThatKeepsDyingIsNoPoisonButHopelessInTheEnd) {
   }
   const auto end = round_.hopeless(0, "it", nodes_.alive(), nodes_);
   EXPECT_EQ(end->reason, "shard_failed");
-  EXPECT_EQ(end->message, "it was begun 16 times for nothing, last on node:4100");
+  EXPECT_EQ(end->message, "it was started 16 times without a result, most recently on node:4100");
 }
 
 TEST_F(RoundTest, NodesThatAcceptAndTakeItBackAreHopelessInTheEnd) {

@@ -155,7 +155,7 @@ TEST(SchedulerDeaths, FourOnTwoNodesFailTheJobByTheNameOfTheShard) {
     EXPECT_EQ(cluster.offers_made(), 4U);
     EXPECT_EQ(cluster.job("job").end.reason, "poison_shard");
     EXPECT_THAT(cluster.job("job").end.message,
-                HasSubstr("shard 1 of round 1 ended 4 processes that had begun it, on 2 nodes"));
+                HasSubstr("shard 1 of round 1 crashed 4 processes on 2 nodes"));
   }
 }
 
@@ -292,7 +292,8 @@ TEST(SchedulerDeaths, OnlyTheDeadlyShardIsBlamedWhereManyRunAtATime) {
       }
     });
     EXPECT_EQ(cluster.job("job").end.reason, "poison_shard");
-    EXPECT_THAT(cluster.job("job").end.message, HasSubstr("shard 6 of round 1 ended 4 processes"));
+    EXPECT_THAT(cluster.job("job").end.message,
+                HasSubstr("shard 6 of round 1 crashed 4 processes"));
   }
 }
 

@@ -186,7 +186,7 @@ TEST(SchedulerFaults, WithDeadNodesTheJobFailsAndSaysWhyEachIsDead) {
   cluster.pass(2s);
   EXPECT_EQ(cluster.job("job").end.reason, "no_capacity");
   EXPECT_EQ(cluster.job("job").end.message,
-            "no node accepted a task for 1500 ms: node:4100 has not answered yet; node:4101 does "
+            "no node accepted a task for 1500 ms: node:4100 has not responded yet; node:4101 does "
             "not answer within 5 s");
 }
 
@@ -291,7 +291,7 @@ TEST(SchedulerFaults, WithOnlyGarbageNodesTheJobFailsAfterFourAttempts) {
   EXPECT_EQ(cluster.offers_made(), 4U);
   EXPECT_EQ(cluster.job("job").end.reason, "shard_failed");
   EXPECT_THAT(cluster.job("job").end.message,
-              AllOf(HasSubstr("shard 1 of round 1 failed 4 times, last on node:410"),
+              AllOf(HasSubstr("shard 1 of round 1 failed 4 times, most recently on node:410"),
                     HasSubstr("sent a delta that is not finite")));
 }
 
@@ -366,7 +366,7 @@ TEST(SchedulerFaults, ABusyNodeIsNotAskedForOneShardAfterTheOther) {
         cluster, "job", [&](const TaskId& task) { cluster.lose(task, std::nullopt); });
     EXPECT_EQ(taken, 60s);
     EXPECT_EQ(cluster.tally("job", node).failed, 0U);
-    EXPECT_THAT(cluster.job("job").end.message, HasSubstr("node:4100 had no room"));
+    EXPECT_THAT(cluster.job("job").end.message, HasSubstr("node:4100 was at capacity"));
     EXPECT_LT(cluster.offers_made(), 110U) << "a pause of 50 ms to 1 s between offers";
   }
 }
@@ -404,7 +404,7 @@ TEST(SchedulerFaults, SaysWhatHoldsTheJobUp) {
   EXPECT_EQ(why_waiting("a"), "") << "an offer is out";
   EXPECT_EQ(why_waiting("b"), "") << "it only waits its turn";
   cluster.refuse(cluster.only());
-  EXPECT_THAT(why_waiting("a"), HasSubstr("node:4100 refused 1 offer (simulated load)"));
+  EXPECT_THAT(why_waiting("a"), HasSubstr("node:4100 refused 1 task attempt (simulated load)"));
   cluster.down(node, "connection refused");
   EXPECT_THAT(why_waiting("a"), HasSubstr("node:4100 connection refused"));
   cluster.cancel("a");

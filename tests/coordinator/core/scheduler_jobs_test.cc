@@ -116,7 +116,7 @@ TEST(SchedulerJobs, TheNextJobWaitsUntilTheCancelledOneHasLeftTheNodes) {
   EXPECT_EQ(cluster.state("b"), JobState::kPending);
   EXPECT_THAT(cluster.wanted(), IsEmpty());
   EXPECT_THAT(cluster.scheduler().why_waiting(cluster.job("a"), cluster.now()),
-              testing::HasSubstr("waits for node:4100"));
+              testing::HasSubstr("is waiting for node:4100"));
   cluster.lose(old, std::nullopt);
   EXPECT_EQ(cluster.state("a"), JobState::kCancelled);
   EXPECT_EQ(cluster.only().job, "b");

@@ -305,8 +305,9 @@ TEST_F(TwoNames, AreOneNodeAndTheSecondIsTold) {
   EXPECT_EQ(at(0).state, NodeState::kAlive);
   EXPECT_EQ(at(1).state, NodeState::kLeft);
   EXPECT_EQ(scheduler_.nodes().alive(), std::set<NodeId>{0});
-  EXPECT_EQ(notes_.back(),
-            "name:1 node_named_twice: is node:1 by another name, and gets its tasks by that one");
+  EXPECT_EQ(
+      notes_.back(),
+      "name:1 node_named_twice: is the same node as node:1 and receives its tasks at that address");
   const std::size_t told = notes_.size();
   beat(0);
   beat(1);
@@ -339,8 +340,8 @@ TEST_F(TwoNames, WhoIsTakenOutByEitherIsOutByBothAlsoAsANewProcess) {
     notes_.clear();
     note(scheduler_.remove_node(by, now_));
     EXPECT_THAT(notes_,
-                testing::ElementsAre("node:1 node_left: was taken out by hand",
-                                     "name:1 node_left: was taken out by hand"));
+                testing::ElementsAre("node:1 node_left: was removed manually",
+                                     "name:1 node_left: was removed manually"));
     for (const char* const process : {"a", "b"}) {
       beat(0, process);
       beat(1, process);
@@ -409,8 +410,8 @@ TEST_F(TwoNames, SomethingElseThatAnswersIsNoNode) {
     note(scheduler_.found_no_node(2, "is a coordinator, not a compute node", {}, now_));
   }
   EXPECT_THAT(notes_,
-              testing::ElementsAre("node:2 no_node: is a coordinator, not a compute node; it does "
-                                   "not count until a node answers there"));
+              testing::ElementsAre("node:2 no_node: is a coordinator, not a compute node; the "
+                                   "address is ignored until a compute node responds there"));
   EXPECT_FALSE(at(2).counts());
   EXPECT_THAT(scheduler_.nodes().in_words({}), testing::Not(testing::HasSubstr("node:2")));
   note(scheduler_.node_gone(2, "connection refused", {}, now_));

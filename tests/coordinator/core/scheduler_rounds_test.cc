@@ -164,8 +164,8 @@ TEST(SchedulerEarlyStop, ARoundThatLeavesOutMoreRowsIsNeverBetter) {
     EXPECT_EQ(job.end.reason, "rows_left_out");
     EXPECT_EQ(
         job.end.message,
-        "stopped early: 2 rounds without a lower validation error than that of round 4 over "
-        "as many rows; validation rows left out: 1; their values are too large for the model");
+        "stopped early: 2 rounds without a lower validation error than in round 4 on the same "
+        "number of rows; validation rows skipped: 1; their values are too large for the model");
   }
 }
 
@@ -183,8 +183,9 @@ TEST_F(SchedulerRounds, AnErrorOverFewerRowsIsNotCalledTheLowest) {
   run(cluster_, false);
   EXPECT_EQ(training_of(job())->durable().best_round, 2U);
   EXPECT_EQ(job().end.reason, "succeeded") << "nothing is left out of the error of the result";
-  EXPECT_EQ(job().end.message,
-            "all rounds are done; round 2 has the lowest validation error over as many rows");
+  EXPECT_EQ(
+      job().end.message,
+      "all rounds completed; round 2 has the lowest validation error on the same number of rows");
 }
 
 TEST_F(SchedulerRounds, EarlyStopNamesTheBestRoundWhileItRunsAndWhenAllAreDone) {
@@ -202,7 +203,7 @@ TEST_F(SchedulerRounds, EarlyStopNamesTheBestRoundWhileItRunsAndWhenAllAreDone) 
   cluster_.validate_round();
   EXPECT_EQ(job().state, JobState::kSucceeded);
   EXPECT_EQ(training_of(job())->durable().result().ref, weights_after(2));
-  EXPECT_EQ(job().end.message, "all rounds are done; round 2 has the lowest validation error");
+  EXPECT_EQ(job().end.message, "all rounds completed; round 2 has the lowest validation error");
 }
 
 TEST_F(SchedulerRounds, TheOnlyNodeIsBelievedWhenItDiverges) {
@@ -213,7 +214,7 @@ TEST_F(SchedulerRounds, TheOnlyNodeIsBelievedWhenItDiverges) {
   EXPECT_EQ(job().state, JobState::kFailed);
   EXPECT_EQ(job().end.reason, "diverged");
   EXPECT_THAT(job().end.message, HasSubstr("shard 1 is no longer finite in round 2"));
-  EXPECT_THAT(job().end.message, HasSubstr("smaller eta"));
+  EXPECT_THAT(job().end.message, HasSubstr("smaller learning rate"));
   EXPECT_THAT(job().end.message, HasSubstr("weights of round 1 are kept"));
   EXPECT_EQ(training_of(job())->durable().result().ref, weights_after(1));
 }

@@ -85,7 +85,7 @@ TEST(SchedulerSharing, ToWaitForOnesTurnIsNoHindrance) {
   EXPECT_EQ(cluster.scheduler().why_waiting(cluster.job("b"), cluster.now()), "");
   cluster.down(0);
   EXPECT_THAT(cluster.scheduler().why_waiting(cluster.job("b"), cluster.now()),
-              testing::StartsWith("no node can take a task: "));
+              testing::StartsWith("no node can accept a task: "));
 }
 
 TEST(SchedulerSharing, ANewJobGetsTheNextSlotThatFallsFree) {

@@ -24,7 +24,8 @@ TEST(SmallNode, WorksForOthersWhileTheJobThatIsTooLargeFails) {
   cluster.accept(cluster.only());
   cluster.pass(2min);
   EXPECT_EQ(cluster.state("large"), JobState::kFailed);
-  EXPECT_THAT(cluster.job("large").end.message, testing::EndsWith("is too small: its limit"));
+  EXPECT_THAT(cluster.job("large").end.message,
+              testing::EndsWith("has too little memory: its limit"));
 }
 
 TEST(SmallNode, IsAskedOnceMoreWhenTheLargeOneDiesHoweverOftenThatIsFoundDead) {

@@ -220,7 +220,7 @@ TEST_F(QueueBehindAStraggler, GoesToAnIdleNodeOnceItsNodeIsLate) {
   EXPECT_EQ(cluster_.in_flight(late_), 3U);
   const JobEvent& event = cluster_.notes().back().event;
   EXPECT_EQ(event.event, "task_moved");
-  EXPECT_EQ(event.message, "takes it over, since node:4101 takes long");
+  EXPECT_EQ(event.message, "takes over the task because node:4101 is slow");
   work_off_the_others();
   EXPECT_EQ(cluster_.in_flight(late_), 1U);
   EXPECT_TRUE(cluster_.is_cancelled(hung)) << "it was copied, once the others were done";

@@ -143,7 +143,7 @@ TEST(SchedulerRoom, IsForTheJobThatHasAPlaceBeforeLaterOnesStart) {
   cluster.submit("urgent", 1);
   EXPECT_EQ(cluster.state("small"), JobState::kPending);
   EXPECT_EQ(cluster.scheduler().why_waiting(cluster.job("small"), cluster.now()),
-            "waits until job 'large' has room for its data in the coordinator's memory "
+            "is queued behind job 'large', which needs coordinator memory to load its data "
             "(--cache-bytes)");
   EXPECT_EQ(cluster.state("less urgent"), JobState::kPending);
   EXPECT_EQ(cluster.state("urgent"), JobState::kRunning);
@@ -228,7 +228,7 @@ TEST(SchedulerRoom, IsMadeForANewcomerByWhoIsLessUrgentOrHasHadHisTurn) {
     answer_cancelled(cluster);
     EXPECT_EQ(cluster.state("runs"), JobState::kPending);
     EXPECT_THAT(cluster.scheduler().why_waiting(cluster.job("runs"), cluster.now()),
-                testing::StartsWith("waits until a job that is being submitted has its data"));
+                testing::StartsWith("is waiting for a newly submitted job to load its data"));
     cluster.take_data("runs");
     cluster.set_priority({.level = priority});
     cluster.submit("new", 1);
@@ -617,7 +617,7 @@ TEST_F(SchedulerRetention, WarnsOfEachResultThatGoesUnfetched) {
       warnings.push_back(note.event.message);
     }
   }
-  EXPECT_THAT(warnings, testing::ElementsAre(testing::StartsWith("job unread is removed")));
+  EXPECT_THAT(warnings, testing::ElementsAre(testing::StartsWith("job unread was deleted")));
 }
 
 }  // namespace

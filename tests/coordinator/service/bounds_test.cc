@@ -70,7 +70,7 @@ TEST_F(Bounds, NoNodeJoinsBeyondTheLastOne) {
     ADD_FAILURE() << "one more has joined";
   } catch (const Error& error) {
     EXPECT_EQ(error.code(), ErrorCode::kUnavailable);
-    EXPECT_THAT(error.what(), HasSubstr("there are 4096 nodes already"));
+    EXPECT_THAT(error.what(), HasSubstr("has reached its limit of 4096 nodes"));
   }
   const JoinAnswer answer = coordinator_->membership().join(nodes.back(), "x");
   EXPECT_TRUE(answer.accepted) << "it is one of them";
@@ -86,12 +86,12 @@ TEST_F(Bounds, NoJobIsTakenWhoseModelHasNoRoom) {
   }
   start({}, std::move(state));
   JobSpecification job = *ended_job("job").specification;
-  job.training().rule = {.topology = {{2, 2, 2}}, .eta = 1, .epochs = 1};
+  job.training().rule = {.topology = {{2, 2, 2}}, .learning_rate = 1, .epochs = 1};
   job.training().validation = job.shards;
   EXPECT_THAT(coordinator_->submissions().submit("job", job, {.model = "m0"}), SizeIs(1))
       << "its shard";
   EXPECT_THAT([&] { return coordinator_->submissions().submit("job", job, {.model = "new"}); },
-              testing::ThrowsMessage<Error>(HasSubstr("there are 10000 models")));
+              testing::ThrowsMessage<Error>(HasSubstr("has reached its limit of 10000 models")));
 }
 
 TEST_F(Bounds, NoJobIsTakenWhoseModelCouldNotBeWritten) {
@@ -99,7 +99,7 @@ TEST_F(Bounds, NoJobIsTakenWhoseModelCouldNotBeWritten) {
   const auto job_with = [&](std::uint32_t classes, char letter) {
     JobSpecification job = *ended_job("job").specification;
     TrainingPlan& plan = job.training();
-    plan.rule = {.topology = {{2, 2, classes}}, .eta = 1, .epochs = 1};
+    plan.rule = {.topology = {{2, 2, classes}}, .learning_rate = 1, .epochs = 1};
     plan.validation = job.shards;
     plan.table.encoder = std::string(kEncoderBytesMax, '"');
     for (std::uint32_t n = 0; n < classes; ++n) {
@@ -120,7 +120,7 @@ TEST_F(Bounds, NoJobIsTakenWhoseModelCouldNotBeWritten) {
 
 TEST_F(Bounds, NoJobIsTakenWhoseWeightsHaveNoRoomBesideThoseOfOthers) {
   JobSpecification small = *ended_job("job").specification;
-  small.training().rule = {.topology = {{2, 2, 2}}, .eta = 1, .epochs = 1};
+  small.training().rule = {.topology = {{2, 2, 2}}, .learning_rate = 1, .epochs = 1};
   small.training().validation = small.shards;
   JobSpecification large = small;
   large.training().rule.topology = {{2, 2048, 2048, 2}};  // 17 MB, and as much for the best round.
@@ -134,13 +134,13 @@ TEST_F(Bounds, NoJobIsTakenWhoseWeightsHaveNoRoomBesideThoseOfOthers) {
   }
   start({}, std::move(state));
   EXPECT_THAT([&] { return coordinator_->submissions().submit("c", large, {}); },
-              testing::ThrowsMessage<Error>(HasSubstr("no room for the weights")));
+              testing::ThrowsMessage<Error>(HasSubstr("too little memory for the job's weights")));
   EXPECT_THAT(coordinator_->submissions().submit("c", small, {}), SizeIs(1)) << "its shard";
 }
 
 TEST_F(Bounds, TheWeightsOfAJobKeepNeitherASmallNorAMoreUrgentOneOut) {
   JobSpecification small = *ended_job("job").specification;
-  small.training().rule = {.topology = {{2, 2, 2}}, .eta = 1, .epochs = 1};
+  small.training().rule = {.topology = {{2, 2, 2}}, .learning_rate = 1, .epochs = 1};
   small.training().validation = small.shards;
   JobSpecification medium = small;
   medium.training().rule.topology = {{2, 512, 512, 2}};
@@ -157,12 +157,12 @@ TEST_F(Bounds, TheWeightsOfAJobKeepNeitherASmallNorAMoreUrgentOneOut) {
   EXPECT_THAT(submissions.submit("job", small), SizeIs(1)) << "its shard";
   EXPECT_THAT(submissions.submit("job", medium, {.priority = {.level = 1}}), SizeIs(1));
   EXPECT_THAT([&] { return submissions.submit("job", medium); },
-              testing::ThrowsMessage<Error>(HasSubstr("no room for the weights")));
+              testing::ThrowsMessage<Error>(HasSubstr("too little memory for the job's weights")));
 }
 
 TEST_F(Bounds, TheWeightsOfAJobAloneAlwaysHaveRoom) {
   JobSpecification large = *ended_job("job").specification;
-  large.training().rule = {.topology = {{2, 3000, 3000, 2}}, .eta = 1, .epochs = 1};
+  large.training().rule = {.topology = {{2, 3000, 3000, 2}}, .learning_rate = 1, .epochs = 1};
   large.training().validation = large.shards;
   options_.blob_bytes_max = 1000;
   StoredState state = store_.load();

@@ -178,7 +178,7 @@ TEST_F(ServiceTest, ValidatesEveryNthAndTheLastRound) {
 
 TEST_F(ServiceTest, EarlyStopReturnsTheBestRound) {
   start("load-balancing", {{0, Fault::kNone}, {0, Fault::kNone}});
-  specification_.training().rule.eta = 0.02;  // Far too large: the error rises and falls.
+  specification_.training().rule.learning_rate = 0.02;  // Far too large: the error rises and falls.
   specification_.training().rounds = 60;
   submit("every", specification_);
   const wire::JobStatus all = finish("every");
@@ -209,7 +209,7 @@ TEST_F(ServiceTest, ADivergingJobKeepsItsLastGoodWeights) {
     std::vector<std::pair<double, Fault>> nodes(two ? 2 : 1, {0, Fault::kNone});
     start("load-balancing", nodes);
     JobSpecification good = specification_;
-    good.training().rule.eta = 1e30;
+    good.training().rule.learning_rate = 1e30;
     good.training().rule.epochs = 1;
     good.training().rounds = 1;
     submit("good", good);
@@ -220,7 +220,7 @@ TEST_F(ServiceTest, ADivergingJobKeepsItsLastGoodWeights) {
     const wire::JobStatus status = finish("job");
     EXPECT_EQ(status.state, wire::JobState::FAILED);
     EXPECT_EQ(status.reason, "diverged") << status.message;
-    EXPECT_NE(status.message.find("smaller eta"), std::string::npos) << status.message;
+    EXPECT_NE(status.message.find("smaller learning rate"), std::string::npos) << status.message;
     EXPECT_EQ(coordinator_->results().get_blob(result_of(status)).ref, result_of(status));
     for (const wire::NodeReport& node : status.nodes) {
       EXPECT_EQ(node.failed, 0);
@@ -241,7 +241,7 @@ TEST_F(ServiceTest, ANodeWithAnotherKernelGetsNoTask) {
   submit("job", specification_);
   const wire::JobStatus status = finish("job");
   EXPECT_EQ(status.reason, "no_capacity") << status.message;
-  EXPECT_NE(status.message.find("its kernel 'another' may give other bits"), std::string::npos)
+  EXPECT_NE(status.message.find("its kernel 'another' may not be bit-identical"), std::string::npos)
       << status.message;
 }
 
@@ -329,7 +329,7 @@ TEST_F(ServiceTest, TheSameIdIsTheSameJobOrAnError) {
     EXPECT_THROW(static_cast<void>(coordinator_->submissions().submit("new", wrong)), Error);
   };
   const double nan = std::numeric_limits<double>::quiet_NaN();
-  refuses([](JobSpecification& job) { job.training().rule.eta = -1; });
+  refuses([](JobSpecification& job) { job.training().rule.learning_rate = -1; });
   refuses([](JobSpecification& job) { job.training().rule.epochs = 0; });
   refuses([](JobSpecification& job) { job.training().rule.steps_per_round = 1; });
   refuses([](JobSpecification& job) { job.training().rule.batch_size = 16; });
@@ -342,7 +342,7 @@ TEST_F(ServiceTest, TheSameIdIsTheSameJobOrAnError) {
   refuses([](JobSpecification& job) {
     job.training().rule.standardization = {{0, 0, 0}, {1, 1, 0}};
   });
-  refuses([](JobSpecification& job) { job.training().server.eta = 0; });
+  refuses([](JobSpecification& job) { job.training().server.learning_rate = 0; });
   refuses([](JobSpecification& job) { job.training().server.momentum = 0.5; });
   refuses([](JobSpecification& job) {
     job.training().server = {ml::ServerOptimizer::kMomentum, 1, 1};

@@ -176,8 +176,9 @@ TEST_F(DurabilityTest, MoreJobsThanMayBeThereByNowAreCounted) {
     static_cast<void>(coordinator_->submissions().submit("four", endless));
     FAIL();
   } catch (const Error& error) {
-    EXPECT_STREQ(error.what(),
-                 "the coordinator takes no more jobs: 3 have not ended, and its --max-jobs is 1");
+    EXPECT_STREQ(
+        error.what(),
+        "the coordinator has reached its job limit: 3 are unfinished, and its --max-jobs is 1");
   }
 }
 
@@ -213,7 +214,7 @@ TEST_F(DurabilityTest, OneLostShardEndsItsJobAndNothingElse) {
     } catch (const Error& error) {
       EXPECT_EQ(error.code(), ErrorCode::kFailed) << "the user has done nothing wrong";
       EXPECT_STREQ(error.what(),
-                   "job 'paused' cannot go on: its data is no longer in the state folder");
+                   "job 'paused' cannot continue: its data is no longer in the state directory");
     }
   }
   EXPECT_EQ(finish("paused").reason, "data_lost");

@@ -45,7 +45,7 @@ TEST(Explanation, ANodeThatWorksHasNoReason) {
   EXPECT_EQ(all.nodes[0].queued, 1U);
   EXPECT_EQ(all.nodes[0].tasks, 1U);
   EXPECT_EQ(all.nodes[0].reason, "");
-  EXPECT_EQ(all.nodes[0].message, "has 1 task at work, 1 queued and 1 done");
+  EXPECT_EQ(all.nodes[0].message, "has 1 task running, 1 queued and 1 done");
   EXPECT_EQ(all.kind, "training");
 }
 
@@ -67,9 +67,9 @@ TEST(Explanation, CallsTheTasksOfAPredictionJobBatchesAndTellsTheShareOfTime) {
   EXPECT_EQ(all.nodes[0].tasks, 20U);
   EXPECT_NEAR(all.nodes[0].recent_share, 0.5, 0.05);
   const std::string message = of(cluster, "p", 0).message + of(cluster, "a", 0).message;
-  EXPECT_NE(message.find("at work, 0 queued and 20 done; "), std::string::npos) << message;
+  EXPECT_NE(message.find("running, 0 queued and 20 done; "), std::string::npos) << message;
   EXPECT_NE(message.find(" % of its recent time"), std::string::npos) << message;
-  EXPECT_NE(message.find("its slot holds job "), std::string::npos) << message;
+  EXPECT_NE(message.find("its slot is used by job "), std::string::npos) << message;
 }
 
 TEST(Explanation, FollowsTheSizeOfBatches) {
@@ -81,10 +81,11 @@ TEST(Explanation, FollowsTheSizeOfBatches) {
   EXPECT_EQ(explain(cluster.scheduler(), cluster.job("p"), cluster.now()).waiting, 2U)
       << "of 45 rows";
   cluster.add_node();
-  EXPECT_EQ(of(cluster, "p", 1).message, "has 1 batch at work, 0 queued and 0 done");
+  EXPECT_EQ(of(cluster, "p", 1).message, "has 1 batch running, 0 queued and 0 done");
   cluster.add_node();
   cluster.add_node();
-  EXPECT_EQ(of(cluster, "p", 3).message, "no batch waits: all so far are at other nodes or done");
+  EXPECT_EQ(of(cluster, "p", 3).message,
+            "no pending batches: all are finished or assigned to other nodes");
 }
 
 TEST(Explanation, TellsOfNodesThatAreNotAlive) {
@@ -129,7 +130,7 @@ TEST(Explanation, TellsOfRefusals) {
   cluster.submit("a", 1);
   cluster.refuse(cluster.only());
   EXPECT_EQ(why(cluster, "a", 0), "refused");
-  EXPECT_NE(of(cluster, "a", 0).message.find("asked again in"), std::string::npos);
+  EXPECT_NE(of(cluster, "a", 0).message.find("retrying in"), std::string::npos);
 }
 
 TEST(Explanation, TellsOfLossesThatDiverged) {
@@ -156,7 +157,7 @@ TEST(Explanation, TellsWhoHoldsTheSlots) {
     const wire::NodeExplanation node = of(cluster, "b", 0);
     EXPECT_EQ(node.reason, "slots_taken");
     EXPECT_EQ(node.message,
-              "its slot holds job a, whose turn came first; the next free one is for this job");
+              "its slot is used by job a, scheduled earlier; the next free slot goes to this job");
   }
 }
 
@@ -170,7 +171,7 @@ TEST(Explanation, TellsWhoseNodeItIs) {
   cluster.complete(cluster.only(of_b));
   EXPECT_EQ(why(cluster, "b", of_b), "");
   EXPECT_EQ(why(cluster, "a", of_b), "other_jobs_node");
-  EXPECT_EQ(of(cluster, "a", of_b).message, "it belongs to job b (local scheduling)");
+  EXPECT_EQ(of(cluster, "a", of_b).message, "it is assigned to job b (local scheduling)");
   work_off(cluster);
   EXPECT_EQ(why(cluster, "a", of_b), "other_jobs_node") << "also when nothing waits";
 }
@@ -182,7 +183,7 @@ TEST(Explanation, TellsOfJobsWithNothingToGive) {
   cluster.submit("a", 1);
   EXPECT_EQ(why(cluster, "a", 1 - cluster.node_of(cluster.only())), "nothing_waits");
   cluster.complete(cluster.only());
-  EXPECT_EQ(of(cluster, "a", 0).message, "all results of the round are in");
+  EXPECT_EQ(of(cluster, "a", 0).message, "all results of the round have arrived");
   cluster.close_round();
   EXPECT_EQ(cluster.job("a").state, JobState::kSucceeded);
   cluster.submit("b", 1, 3);
@@ -201,11 +202,10 @@ TEST(Explanation, TellsWhatEachNodeDidForAJobThatHasEnded) {
   cluster.complete(cluster.only());
   cluster.close_round();
   EXPECT_EQ(why(cluster, "a", worker), "");
-  EXPECT_EQ(of(cluster, "a", worker).message, "did 1 task");
+  EXPECT_EQ(of(cluster, "a", worker).message, "completed 1 task");
   EXPECT_EQ(of(cluster, "a", worker).tasks, 1U);
   EXPECT_EQ(why(cluster, "a", 1 - worker), "ended");
-  EXPECT_EQ(of(cluster, "a", 1 - worker).message,
-            "nothing that it did counted before the job ended");
+  EXPECT_EQ(of(cluster, "a", 1 - worker).message, "contributed no result before the job ended");
   EXPECT_FALSE(of(cluster, "a", worker).__isset.recent_share);
 }
 
@@ -249,7 +249,7 @@ TEST(Explanation, NamesTheJobThatAFreeSlotIsKeptFor) {
   cluster.pass(10ms);
   cluster.complete(cluster.only());
   EXPECT_EQ(explain(cluster.scheduler(), cluster.job("long"), cluster.now()).nodes[0].message,
-            "its free slots are kept for the next round of job short");
+            "its free slots are reserved for the next round of job short");
 }
 
 TEST(Explanation, TellsOfASuspectTaskThatMustRunAlone) {

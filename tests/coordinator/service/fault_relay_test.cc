@@ -220,7 +220,7 @@ TEST_F(FaultRelayTest, SaysNothingOfWhatOnlyTheLogMayKnow) {
   spdlog::set_default_logger(logger);
   EXPECT_THAT(log.str(), testing::HasSubstr("/secret"));
   EXPECT_EQ(reports[0].reason, wire::FaultProblem::UNREACHABLE);
-  EXPECT_EQ(reports[0].problem, "the coordinator cannot ask it: internal error");
+  EXPECT_EQ(reports[0].problem, "the coordinator cannot contact it: internal error");
 }
 
 TEST_F(FaultRelayTest, AllCallsTogetherHaveSoManyThreadsMore) {

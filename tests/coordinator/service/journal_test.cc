@@ -140,7 +140,7 @@ TEST_F(JournalTest, TriesAgainInOrderUntilThereIsRoom) {
   while (journal_.trouble().empty()) {
     journal_.flush("");
   }
-  EXPECT_EQ(journal_.trouble(), "the state folder: No space left on device");
+  EXPECT_EQ(journal_.trouble(), "the state directory: No space left on device");
   journal_.add(2, NodeRemoved{{"a", 1}});
   store_.full = false;
   EXPECT_TRUE(saves(2));

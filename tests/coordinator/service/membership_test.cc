@@ -87,7 +87,7 @@ TEST_F(MembershipTest, ANodeThatIsTakenOutStaysOutUntilItComesBackAnew) {
   const std::string incarnation = nodes_[0]->worker.hello().incarnation;
   const JoinAnswer answer = coordinator_->membership().join(address, incarnation);
   EXPECT_FALSE(answer.accepted);
-  EXPECT_THAT(answer.message, HasSubstr("client node join node:1"));
+  EXPECT_THAT(answer.message, HasSubstr("gradmill node join node:1"));
   start_coordinator("load-balancing", {address});
   EXPECT_FALSE(coordinator_->membership().join(address, incarnation).accepted)
       << "also after a restart";
@@ -144,7 +144,7 @@ TEST_F(MembershipTest, OnlyANodeThatAnswersIsAddedByHand) {
   nodes_[0]->fault = Fault::kGone;
   EXPECT_EQ(refusal(address), "node:1: connection refused; start the node first");
   nodes_[0]->fault = Fault::kDead;
-  EXPECT_EQ(refusal(address), "node:1: broke; give HOST:PORT of a compute node that runs");
+  EXPECT_EQ(refusal(address), "node:1: broke; specify the HOST:PORT of a running compute node");
   EXPECT_THAT(coordinator_->membership().nodes(), SizeIs(0));
   nodes_[0]->fault = Fault::kNone;
   EXPECT_EQ(coordinator_->membership().add_node(address).state, wire::NodeState::ALIVE)

@@ -95,7 +95,7 @@ void MemoryStore::commit(std::span<const Record> records) {
         return std::holds_alternative<JobRemoved>(record);
       });
   if (full && (!is_removal || without_reserve)) {
-    throw Error(ErrorCode::kFailed, "the state folder: No space left on device");
+    throw Error(ErrorCode::kFailed, "the state directory: No space left on device");
   }
   if (held) {
     has_held = true;
@@ -106,12 +106,12 @@ void MemoryStore::commit(std::span<const Record> records) {
   std::unique_lock lock(mutex_);
   for (const Record& record : records) {
     if (has_weights(record) && job_of(record) == crowded_) {
-      throw Error(ErrorCode::kFailed, "the state folder: No space left on device");
+      throw Error(ErrorCode::kFailed, "the state directory: No space left on device");
     }
   }
   for (const Record& record : records) {
     if (ends_at_moves && std::holds_alternative<StateChanged>(record)) {
-      throw Error(ErrorCode::kFailed, "the state folder: gone");
+      throw Error(ErrorCode::kFailed, "the state directory: gone");
     }
     const bool is_news =
         std::holds_alternative<JobStarted>(record) || std::holds_alternative<StateChanged>(record);
@@ -151,7 +151,7 @@ void MemoryStore::write_ahead(std::span<const Record> records) {
   if (is_large && job_of(records.front()) != middling_) {
     held_ahead.wait(true);
     if (full_ahead) {
-      throw Error(ErrorCode::kFailed, "the state folder: No space left on device");
+      throw Error(ErrorCode::kFailed, "the state directory: No space left on device");
     }
   }
   if (written_ahead) {
@@ -255,7 +255,7 @@ void MemoryStore::check_room(std::span<const BlobRef> blobs, std::uint64_t more)
     more += blobs_.contains(ref.digest) ? 0 : ref.bytes;
   }
   if (full || more > room) {
-    throw Error(ErrorCode::kFailed, "the state folder: No space left on device");
+    throw Error(ErrorCode::kFailed, "the state directory: No space left on device");
   }
 }
 

@@ -91,7 +91,7 @@ class ModelKeeperTest : public testing::Test {
   TrainedJob trained_;
   MemoryStore store_;
   BlobCache blobs_{1U << 20U};
-  evaluation::RowRoom room_{1U << 20U};
+  evaluation::ValidationCacheBudget room_{1U << 20U};
   ModelKeeper keeper_{store_};
 };
 
@@ -198,10 +198,9 @@ TEST_F(ModelKeeperTest, AFileThatIsGoneFromTheStoreIsNamed) {
     static_cast<void>(keeper_.file(keeper_.resolve("letters")->file));
     FAIL();
   } catch (const Error& error) {
-    EXPECT_STREQ(
-        error.what(),
-        "the file of version 1 of the model letters is damaged in the state folder, or missing; "
-        "importing a copy of it mends it");
+    EXPECT_STREQ(error.what(),
+                 "the file of version 1 of the model letters is damaged or missing in the state "
+                 "directory; import a copy to repair it");
   }
 }
 
@@ -290,18 +289,18 @@ TEST_F(ModelBuildingTest, AFileWhoseMetadataDoNotFitIsRefused) {
     }
     return std::string("accepted");
   };
-  EXPECT_EQ(refusal({}), "the model file does not say its activation");
+  EXPECT_EQ(refusal({}), "the model file does not specify its activation");
   EXPECT_EQ(refusal({{"activation", "cosine"}}),
             "the model file has the unknown activation 'cosine'");
   const std::string topology = topology_text(file.topology);
   EXPECT_EQ(refusal({{"activation", "tanh"}, {"topology", topology}}), "accepted");
-  EXPECT_EQ(
-      refusal({{"activation", "tanh"}, {"topology", "16-24-26"}}),
-      "the model file says that its topology is '16-24-26', but its tensors make " + topology);
+  EXPECT_EQ(refusal({{"activation", "tanh"}, {"topology", "16-24-26"}}),
+            "the model file declares the topology '16-24-26', but its tensors have the topology " +
+                topology);
   const std::uint32_t classes = file.topology.classes();
   EXPECT_EQ(refusal({{"activation", "tanh"}, {"class_labels", "a,b,c,d,e,f,g"}}),
-            "the model file has 7 class labels, but its tensors make " + std::to_string(classes) +
-                " classes");
+            "the model file has 7 class labels, but its output layer has " +
+                std::to_string(classes) + " classes");
   std::string twice = "a,a";
   for (std::uint32_t label = 2; label < classes; ++label) {
     twice += "," + std::to_string(label);
@@ -312,10 +311,9 @@ TEST_F(ModelBuildingTest, AFileWhoseMetadataDoNotFitIsRefused) {
   for (std::uint32_t label = 1; label < classes; ++label) {
     long_one += "," + std::to_string(label);
   }
-  EXPECT_EQ(
-      refusal({{"activation", "tanh"}, {"class_labels", long_one}}),
-      "a class of the model has a label of 1001 bytes; at most 1000 are allowed, so give it a "
-      "shorter one");
+  EXPECT_EQ(refusal({{"activation", "tanh"}, {"class_labels", long_one}}),
+            "the model has a class label of 1001 bytes; at most 1000 are allowed, so use a shorter "
+            "label");
   EXPECT_EQ(refusal({{"activation", "tanh"}, {"class_labels", long_one.substr(1)}}), "accepted");
   for (const char* const label : {"", "a\n0", "\x1b[31m"}) {
     std::string labels = label;

@@ -156,7 +156,7 @@ TEST_F(LessRoom, IsForTheJobOfTheHigherPriority) {
   }
   options_.blob_bytes_max = for_one;
   start_coordinator("load-balancing", {{"node", 1}});
-  const std::string no_room = "waits for room for its data";
+  const std::string no_room = "is waiting for coordinator memory to load its data";
   const auto end = std::chrono::steady_clock::now() + seconds(20);
   while (!coordinator_->jobs().details("low").status.notice.starts_with(no_room) &&
          std::chrono::steady_clock::now() < end) {
@@ -218,7 +218,7 @@ TEST_F(LessRoom, IsFilledWhileTheCoordinatorServesAlready) {
   EXPECT_TRUE(has_started) << "it reads the data of the job first";
   if (has_started) {
     EXPECT_EQ(coordinator_->jobs().details("runs").status.notice,
-              "waits until its data have been read from the state folder");
+              "is waiting for its data to be loaded from the state directory");
   }
   store_->release_blobs();
   started.get();
@@ -329,7 +329,7 @@ TEST_F(WaitingJobs, SayThatTheyHaveNoRoomOnceTheyHaveAPlace) {
     std::vector<std::string> jobs;
     for (const char* const job : {"waits", "behind"}) {
       if (coordinator_->jobs().details(job).status.notice.starts_with(
-              "waits for room for its data")) {
+              "is waiting for coordinator memory to load its data")) {
         jobs.emplace_back(job);
       }
     }

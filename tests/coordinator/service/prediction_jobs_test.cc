@@ -137,7 +137,7 @@ TEST_F(PredictionJobs, GiveEachRowInItsPlace) {
     ASSERT_TRUE(status.__isset.prediction);
     EXPECT_EQ(status.prediction.rows, 7 * 40 + 21);
     EXPECT_EQ(status.prediction.rows_done, status.prediction.rows);
-    EXPECT_NE(status.message.find("are as they are labelled"), std::string::npos);
+    EXPECT_NE(status.message.find("match their labels"), std::string::npos);
     expect_all("p");
     reset();
   }

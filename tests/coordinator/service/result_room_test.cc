@@ -82,7 +82,7 @@ TEST_F(ResultsOfRounds, ThatTheDiskHasChangedFailTheJob) {
   submit("damaged", specification_);
   const wire::JobStatus status = finish("damaged");
   EXPECT_EQ(status.state, wire::JobState::FAILED);
-  EXPECT_EQ(status.message, "round 1 could not be closed: the disk has changed it");
+  EXPECT_EQ(status.message, "round 1 could not be completed: the disk has changed it");
 }
 
 }  // namespace

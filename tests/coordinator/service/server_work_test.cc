@@ -51,7 +51,7 @@ WorkNews answer_without_rows(bool is_dropped) {
 TEST(ServerWork, ARoundThatCannotBeValidatedIsAnsweredWithTheReason) {
   const WorkNews answer = answer_without_rows(false);
   ASSERT_TRUE(std::holds_alternative<ValidationFailed>(answer));
-  EXPECT_EQ(std::get<ValidationFailed>(answer).why.find("round 1 could not be closed: "), 0U);
+  EXPECT_EQ(std::get<ValidationFailed>(answer).why.find("round 1 could not be completed: "), 0U);
 }
 
 TEST(ServerWork, ADroppedRoundIsAnsweredWithoutTheWork) {

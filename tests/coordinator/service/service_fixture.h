@@ -179,7 +179,7 @@ class ServiceTest : public testing::Test {
   ServiceTest() {
     spdlog::set_level(spdlog::level::off);
     specification_.training().rule.topology.units = {3, 4, 3};
-    specification_.training().rule.eta = 0.001;
+    specification_.training().rule.learning_rate = 0.001;
     specification_.training().rule.epochs = 4;
     specification_.training().rounds = 3;
     for (unsigned n = 0; n < 7; ++n) {

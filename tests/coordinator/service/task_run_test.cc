@@ -112,9 +112,9 @@ TEST_F(TaskRunTest, ALargeOfferHoldsNoRoomAtItsNodeWhileTheTaskRuns) {
 
 TEST_F(TaskRunTest, BytesThatAreNotThoseOfTheirNameAreAnInvalidResult) {
   link_.get = [](const BlobRef& /*blob*/) -> Blob { throw invalid_input("its digest is wrong"); };
-  expect_invalid("sent a delta that is not the one it announced");
+  expect_invalid("sent a delta that does not match its checksum");
   link_.get = [](const BlobRef& /*blob*/) { return make_blob(std::string(16, '\2')); };
-  expect_invalid("sent a delta that is not the one it announced");
+  expect_invalid("sent a delta that does not match its checksum");
 }
 
 TEST_F(TaskRunTest, AConnectionThatBreaksOnTheWayIsALoss) {
@@ -203,7 +203,7 @@ TEST_F(TaskRunTest, LargeWeightsGoToANodeOnceForAllItsSlotsOrAgainIfThatFails) {
 
 TEST_F(TaskRunTest, AnAnswerForAnotherRoundIsInvalidAndNothingIsFetchedForIt) {
   link_.answer.task.round = 1;
-  expect_invalid("answered another offer than it was sent");
+  expect_invalid("responded for the wrong task attempt");
   EXPECT_EQ(link_.fetched, 0);
 }
 

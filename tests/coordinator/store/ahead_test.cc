@@ -265,7 +265,8 @@ TEST_F(StoreAheadOnASmallDisk,
   std::vector<Record> records = {wide_round("a", 2)};
   const auto error = error_of([&] { store_->write_ahead(records); });
   ASSERT_TRUE(error);
-  EXPECT_THAT(error->what(), HasSubstr("has no room (No space left on device): free some space"));
+  EXPECT_THAT(error->what(),
+              HasSubstr("is out of disk space (No space left on device): free some space"));
   EXPECT_EQ(files_.written_bytes(), written);
   store_->commit(std::vector<Record>{added("other"), ended("other")});
   store_->commit(std::vector<Record>{JobRemoved{"other"}});

@@ -68,9 +68,9 @@ TEST_F(StoreDamage, EarlierWeightsAreUsedWhenTheNewestAreDamaged) {
     EXPECT_EQ(*job.checkpoint.weights.bytes, *finished("a", 1).checkpoint.weights.bytes) << what;
     EXPECT_EQ(job.rounds.size(), 1U) << what;
     EXPECT_EQ(job.tallies.at("node:1").tasks, 1U) << what;
-    EXPECT_THAT(state.notes,
-                Contains("job a goes on from round 1 instead of round 2: the weights "
-                         "after that are damaged"))
+    EXPECT_THAT(
+        state.notes,
+        Contains("job a resumes from round 1 instead of round 2: its later weights are damaged"))
         << what;
   });
 }
@@ -144,7 +144,8 @@ TEST_F(StoreDamage, IdentityThatSaysNonsenseIsMadeAnew) {
     put(at("identity"), bytes);
     const StoredState state = open_state_folder(path())->load();
     EXPECT_EQ(state.coordinator, coordinator) << text;
-    EXPECT_THAT(state.notes, Contains("the file identity was damaged and is made anew")) << text;
+    EXPECT_THAT(state.notes, Contains("the identity file was damaged and has been recreated"))
+        << text;
   }
 }
 
@@ -173,9 +174,10 @@ TEST_F(StoreDamage, JobWithoutWeightsIsLeftOutAndKept) {
   const StoredState state = open_state_folder(path())->load();
   ASSERT_EQ(state.jobs.size(), 1U);
   EXPECT_EQ(state.jobs[0].job, "b");
-  EXPECT_THAT(state.notes,
-              Contains("job a is left out: all of its weights are damaged; its folder is kept in "
-                       "damaged/"));
+  EXPECT_THAT(
+      state.notes,
+      Contains(
+          "job a was skipped: all of its weights are damaged; its directory is kept in damaged/"));
   EXPECT_TRUE(std::filesystem::exists(at("damaged/1-a/job")));
   commit({added("a")});
   EXPECT_EQ(open_state_folder(path())->load().jobs.size(), 2U);
@@ -207,7 +209,7 @@ TEST_F(StoreDamage, DamagedDatabaseIsMadeAnewFromTheFiles) {
       EXPECT_GT(state.epoch, epoch_before) << what;
       if (std::filesystem::exists(copy_ + "/gradmill.db.damaged-1")) {
         ++rebuilt;
-        EXPECT_THAT(state.notes, Contains(HasSubstr("is made anew"))) << what;
+        EXPECT_THAT(state.notes, Contains(HasSubstr("has been rebuilt"))) << what;
         EXPECT_EQ(store->rounds("a", 0, 10).size(), 2U) << what;
       }
       // Nothing else depends on tasks and events: those that are damaged are left out, or show
@@ -217,20 +219,20 @@ TEST_F(StoreDamage, DamagedDatabaseIsMadeAnewFromTheFiles) {
         store->commit(records);
       });
       if (error) {
-        EXPECT_THAT(error->what(), HasSubstr("restart the coordinator, which mends it")) << what;
+        EXPECT_THAT(error->what(), HasSubstr("restart the coordinator to repair it")) << what;
         is_damaged_elsewhere = true;
       }
     }
     if (is_damaged_elsewhere) {
       const auto store = open_state_folder(copy_);
       const StoredState state = store->load();
-      EXPECT_THAT(state.notes, Contains(HasSubstr("is made anew"))) << what;
+      EXPECT_THAT(state.notes, Contains(HasSubstr("has been rebuilt"))) << what;
       EXPECT_EQ(state.jobs.at(0).checkpoint.round, 2U) << what;
       store->commit(records);
     }
     const auto store = open_state_folder(copy_);
     const StoredState state = store->load();
-    EXPECT_THAT(state.notes, AnyOf(IsEmpty(), Contains(HasSubstr("figures")))) << what;
+    EXPECT_THAT(state.notes, AnyOf(IsEmpty(), Contains(HasSubstr("metrics")))) << what;
     EXPECT_EQ(state.jobs.at(0).checkpoint.round, 3U) << what;
   });
   EXPECT_GT(rebuilt, 50U / kDamageStride);
@@ -251,12 +253,12 @@ TEST_F(StoreDamage, DamageThatShowsLaterIsMendedByTheNextStart) {
     EXPECT_THAT(store->load().notes, IsEmpty());
     const auto error = error_of([&] { store->commit(std::vector<Record>{logged("a", 9)}); });
     ASSERT_TRUE(error);
-    EXPECT_THAT(error->what(), HasSubstr("restart the coordinator, which mends it"));
+    EXPECT_THAT(error->what(), HasSubstr("restart the coordinator to repair it"));
   }
   const auto store = open_state_folder(path());
   const StoredState state = store->load();
   expect_rebuilt(state, "later");
-  EXPECT_THAT(state.notes, Contains(HasSubstr("is made anew")));
+  EXPECT_THAT(state.notes, Contains(HasSubstr("has been rebuilt")));
   store->commit(std::vector<Record>{logged("a", 9)});
 }
 
@@ -335,7 +337,7 @@ TEST_F(StoreDamage, LostLogOfTheDatabaseIsNoticed) {
   const StoredState state = open_state_folder(copy_)->load();
   ASSERT_EQ(state.jobs.size(), 3U);
   EXPECT_EQ(state.jobs[0].checkpoint.round, 6U);
-  EXPECT_THAT(state.notes, Contains(HasSubstr("it is older than the files beside it")));
+  EXPECT_THAT(state.notes, Contains(HasSubstr("it is older than the other state files")));
 }
 
 TEST_F(StoreDamage, DamagedLogNeverCrashesNorMixes) {

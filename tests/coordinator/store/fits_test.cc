@@ -20,7 +20,7 @@ class StoredFits : public StateFolder, public testing::WithParamInterface<std::u
     ml::TrainingRule& rule = whole.training().rule;
     rule.topology.units = {2, GetParam(), GetParam(), 2};
     rule.optimizer = ml::Optimizer::kAdam;
-    rule.eta = 0.1;
+    rule.learning_rate = 0.1;
     rule.epochs = 1;
     rule.batch_size = 3;
     rule.members = 4;

@@ -76,10 +76,10 @@ TEST_F(FullDisk, IsToldAndPasses) {
   ASSERT_TRUE(error);
   EXPECT_EQ(error->code(), ErrorCode::kFailed);
   const std::string why =
-      " has no room (No space left on device): free some space, or delete ended jobs with client "
-      "gc";
-  EXPECT_EQ(std::string(error->what()), "the state folder" + why);
-  EXPECT_EQ(error->log_message(), "the state folder " + state_ + why);
+      " is out of disk space (No space left on device): free some space, or delete finished jobs "
+      "with gradmill gc";
+  EXPECT_EQ(std::string(error->what()), "the state directory" + why);
+  EXPECT_EQ(error->log_message(), "the state directory " + state_ + why);
   EXPECT_TRUE(error_of([&] { store_->check_room({}, 0); }));
   make_room();
   EXPECT_FALSE(error_of([&] { store_->check_room(std::vector{blobs()[0].ref}, 0); }));
@@ -156,7 +156,8 @@ TEST_F(StoreInPlace, AFileLimitThatTheDatabaseMeetsIsToldAsOne) {
       const auto error = log_error(1);
       ASSERT_TRUE(error);
       EXPECT_EQ(std::string(error->what()),
-                "the state folder has no room (File too large): raise the limit of ulimit -f");
+                "the state directory is out of disk space (File too large): raise the file size "
+                "limit (ulimit -f)");
     }
   }
   EXPECT_FALSE(log_error(1));
@@ -205,7 +206,8 @@ TEST_F(StoreInPlace, AFolderThatIsGoneIsNoticedUntilItIsBack) {
   std::filesystem::rename(path(), beside("moved"));
   const auto error = error_of([&] { store->commit(std::vector<Record>{finished("a", 1)}); });
   ASSERT_TRUE(error);
-  EXPECT_STREQ(error->what(), "the state folder is gone, or was replaced: restart the coordinator");
+  EXPECT_STREQ(error->what(),
+               "the state directory was removed or replaced: restart the coordinator");
   EXPECT_TRUE(error_of([&] { static_cast<void>(store->rounds("a", 0, 1)); }) ||
               store->rounds("a", 0, 1).empty());
   EXPECT_FALSE(std::filesystem::exists(path()));

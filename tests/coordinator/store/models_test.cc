@@ -164,9 +164,9 @@ TEST_F(StoreModels, AFileThatIsGoneLeavesItsVersionOut) {
   const StoredState state = open_state_folder(path())->load();
   EXPECT_EQ(state.models.size(), 2U);
   EXPECT_THAT(state.notes,
-              ElementsAre("version 1 of the model letters is left out: its file is gone",
-                          "the alias champion of the model letters stood for version 1, which is "
-                          "not there; it stood for no other"));
+              ElementsAre("version 1 of the model letters was skipped: its file is lost",
+                          "the alias champion of the model letters pointed to version 1, which is "
+                          "missing; it has no previous version"));
   EXPECT_THAT(open_state_folder(path())->load().notes, IsEmpty());
 }
 
@@ -175,7 +175,7 @@ TEST_F(StoreModels, WithoutRowsADamagedFileIsKeptAside) {
   put(at("models/2"), content(at("models/2")) + "x");
   const StoredState state = open_state_folder(path())->load();
   EXPECT_EQ(state.models.size(), 2U);
-  EXPECT_THAT(state.notes, Contains(HasSubstr("the model in models/2 is left out")));
+  EXPECT_THAT(state.notes, Contains(HasSubstr("the model in models/2 was skipped")));
   EXPECT_THAT(names_in(at("damaged")), ElementsAre("model-2"));
 }
 

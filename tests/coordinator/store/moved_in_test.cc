@@ -63,8 +63,9 @@ TEST_F(StoreMovedIn, WhatIsOfAnotherCoordinatorIsLeftAlone) {
     }
   }
   ASSERT_THAT(moved, testing::SizeIs(4)) << "the job x has the number of a";
-  EXPECT_THAT(use(true),
-              ElementsAre(testing::AllOf(HasSubstr("jobs/"), HasSubstr(" (and 3 more) is left"))));
+  EXPECT_THAT(
+      use(true),
+      ElementsAre(testing::AllOf(HasSubstr("jobs/"), HasSubstr(" (and 3 more) was ignored"))));
   EXPECT_EQ(describe(path()), ours);
   for (const std::string& name : moved) {
     const std::string file = name.starts_with("jobs") ? name + "/job" : name;
@@ -81,7 +82,7 @@ TEST_F(StoreMovedIn, WhatIsPutBackAfterItsDeletionIsLeftAlone) {
   EXPECT_THAT(open_state_folder(path())->load().notes, IsEmpty());
   fs::copy(beside("backup") + "/" + job, at(job));
   fs::copy(beside("backup") + "/" + model, at(model));
-  EXPECT_THAT(use(true), ElementsAre(HasSubstr(job + " (and 1 more) is left alone")));
+  EXPECT_THAT(use(true), ElementsAre(HasSubstr(job + " (and 1 more) was ignored")));
   EXPECT_EQ(names_in(at(job)), names_in(beside("backup") + "/" + job));
   EXPECT_EQ(content(at(model)), content(beside("backup") + "/" + model));
 }
@@ -123,11 +124,11 @@ TEST_F(StoreMovedIn, AModelThatIsPutBackKeepsItsAliasesAndOutlivesARebuild) {
   const std::vector<std::string> files = names_in(at("models"));
   commit_and_tidy({ModelRemoved{"m"}});
   fs::copy(beside("backup"), at("models"));
-  EXPECT_THAT(use(false), ElementsAre(HasSubstr("models/1 (and 1 more) is left alone")));
+  EXPECT_THAT(use(false), ElementsAre(HasSubstr("models/1 (and 1 more) was ignored")));
   EXPECT_EQ(names_in(at("models")), files);
   commit_and_tidy({registered("m", 1), aliased("m", 1)});
   put(at("gradmill.db"), "no database");
-  EXPECT_THAT(use(false), ElementsAre(HasSubstr("models/1 is left alone")));
+  EXPECT_THAT(use(false), ElementsAre(HasSubstr("models/1 was ignored")));
 }
 
 TEST_F(StoreMovedIn, AModelOutlivesAnInterruptedDeletionAndANewOneOfItsName) {
@@ -156,7 +157,8 @@ TEST_F(StoreMovedIn, AStartWithoutTheDiskOfJobsOrModelsForgetsNothing) {
     fs::create_directory(at(folder));
     put(at(folder + "/NOT_MOUNTED"), "");
     EXPECT_THAT([&] { static_cast<void>(open_state_folder(path())->load()); },
-                testing::ThrowsMessage<Error>(HasSubstr("has nothing in " + folder + "/ of what")));
+                testing::ThrowsMessage<Error>(
+                    HasSubstr("is missing all files in " + folder + "/ that its database lists")));
     fs::remove_all(at(folder));
     fs::rename(beside("disk"), at(folder));
     EXPECT_EQ(describe(path()), all);
@@ -175,7 +177,7 @@ TEST_F(StoreMovedIn, WhatAMountPointStillHoldsIsNotTakenForItsDisk) {
     fs::rename(beside("old") + "/" + folder, at(folder));
     fs::remove(at("lock"));  // As people do after a crash.
     EXPECT_THAT([&] { static_cast<void>(open_state_folder(path())->load()); },
-                testing::ThrowsMessage<Error>(HasSubstr("has another " + folder + "/ than")));
+                testing::ThrowsMessage<Error>(HasSubstr("has a different " + folder + "/ than")));
     fs::remove_all(at(folder));
     copy_folder(beside("disk"), at(folder));  // A new disk with all files is welcome.
     fs::remove_all(beside("disk"));
@@ -285,7 +287,7 @@ TEST_F(StoreMovedIn, AJobThatWasAwayAtOneStartIsNotTakenForOneBeingDeleted) {
   fs::rename(at("jobs/1-a"), beside("away"));
   static_cast<void>(open_state_folder(path())->load());
   fs::rename(beside("away"), at("jobs/1-a"));
-  EXPECT_THAT(use(false), ElementsAre(HasSubstr("jobs/1-a is left alone")));
+  EXPECT_THAT(use(false), ElementsAre(HasSubstr("jobs/1-a was ignored")));
 }
 
 TEST_F(StoreMovedIn, TheDataOfAJobThatIsAwayOutliveSeveralStarts) {
@@ -335,7 +337,7 @@ TEST_F(StoreMovedIn, ACopyOfAFolderHasAllItsJobsAlsoWithoutItsDatabase) {
   EXPECT_EQ(describe(path()), all);
   put(at("gradmill.db"), "no database");
   const StoredState state = open_state_folder(path())->load();
-  EXPECT_THAT(state.notes, ElementsAre(HasSubstr("is made anew from the files")));
+  EXPECT_THAT(state.notes, ElementsAre(HasSubstr("has been rebuilt from the other state files")));
   EXPECT_EQ(state.jobs.size(), 2U);
   EXPECT_EQ(state.models.size(), 1U);
 }

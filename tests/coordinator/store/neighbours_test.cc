@@ -275,7 +275,7 @@ TEST_F(StoreNeighbours, WhatIsInThePlaceOfOurFilesIsKeptBeside) {
   put(at("lock"), "and key\n");
   put(at("reserve"), "a table");
   const auto store = open_state_folder(path());
-  EXPECT_THAT(store->load().notes, Contains(HasSubstr("the file reserve is")));
+  EXPECT_THAT(store->load().notes, Contains(HasSubstr("the file 'reserve' was")));
   store->commit(std::vector<Record>{ended("a")});
   EXPECT_EQ(content(at("identity.damaged-1")), "a key");
   EXPECT_EQ(content(job_folder("a") + "/state.damaged-1"), "of the union");

@@ -189,9 +189,10 @@ TEST_F(StorePredictions, BeforeDamagedOnesStayAndTheRestIsPredictedAgain) {
     EXPECT_THAT(first_rows(job), ElementsAre(0));
     EXPECT_EQ(job.tallies.at("node:1").tasks, 8U);
     EXPECT_EQ(job.batch_rows, 4U);
-    EXPECT_THAT(state.notes,
-                ElementsAre("job a goes on from row 8 instead of row 20: the predictions after "
-                            "that are damaged"));
+    EXPECT_THAT(
+        state.notes,
+        ElementsAre(
+            "job a resumes from row 8 instead of row 20: its later predictions are damaged"));
     EXPECT_THAT(names_in(copy + "/jobs/1-a"), UnorderedElementsAreArray(left));
     EXPECT_EQ(store->predictions("a", 8), std::nullopt);
     store->commit(std::vector<Record>{predicted("a", 8, 8), predicted("a", 16, 4)});
@@ -205,7 +206,7 @@ TEST_F(StorePredictions, ThatAreMissingArePredictedAgain) {
   EXPECT_THAT(state.jobs.at(0).predicted, IsEmpty());
   EXPECT_THAT(state.jobs.at(0).tallies, IsEmpty());
   EXPECT_THAT(state.notes,
-              ElementsAre(HasSubstr("job a goes on from its start instead of row 20")));
+              ElementsAre(HasSubstr("job a resumes from the beginning instead of row 20")));
   EXPECT_EQ(rows_of_ranges(), 3);
   commit({predicted("a", 0, 12), predicted("a", 12, 8)});
   EXPECT_THAT(first_rows(load().jobs.at(0)), ElementsAre(0, 12));
@@ -344,7 +345,7 @@ TEST_F(StorePredictions, WithoutTheDatabaseDamagedOnesAreToldOnce) {
   const StoredState state = load();
   EXPECT_THAT(first_rows(state.jobs.at(0)), ElementsAre(0));
   EXPECT_THAT(first_rows(state.jobs.at(1)), ElementsAre(0, 10, 20));
-  EXPECT_THAT(state.notes, Contains("job a goes on from row 8: its later predictions are damaged"));
+  EXPECT_THAT(state.notes, Contains("job a resumes from row 8: its later predictions are damaged"));
   EXPECT_THAT(state.notes, Contains(HasSubstr("the predictions of 10 rows of job b")));
   const auto store = open_state_folder(path());
   const StoredState again = store->load();
@@ -381,7 +382,7 @@ TEST_F(StorePredictions, LostLogOfTheDatabaseIsNoticed) {
   ASSERT_TRUE(std::filesystem::remove(copy + "/gradmill.db-wal"));
   std::filesystem::remove(copy + "/gradmill.db-shm");
   const StoredState state = open_state_folder(copy)->load();
-  EXPECT_THAT(state.notes, ElementsAre(HasSubstr("it is older than the files beside it")));
+  EXPECT_THAT(state.notes, ElementsAre(HasSubstr("it is older than the other state files")));
   EXPECT_THAT(first_rows(state.jobs.at(0)), ElementsAre(0, 8, 16, 20, 23, 26));
   EXPECT_EQ(state.jobs.at(0).tallies.at("node:1").tasks, 29U);
 }
@@ -392,9 +393,10 @@ TEST_F(StorePredictions, WithoutItsModelFileAJobIsLeftOut) {
   const StoredState state = load();
   ASSERT_EQ(state.jobs.size(), 1U);
   EXPECT_EQ(state.jobs[0].job, "b");
-  EXPECT_THAT(state.notes,
-              ElementsAre("job a is left out: its model file is damaged; its folder is kept in "
-                          "damaged/"));
+  EXPECT_THAT(
+      state.notes,
+      ElementsAre(
+          "job a was skipped: its model file is damaged; its directory is kept in damaged/"));
 }
 
 TEST_F(StorePredictions, JobsShareOneFileOfTheirModelWhichGoesWithTheLast) {
@@ -415,14 +417,14 @@ TEST_F(StorePredictions, JobsShareOneFileOfTheirModelWhichGoesWithTheLast) {
 
 TEST_F(StorePredictions, ADamagedModelAmongTheShardsIsNotUsed) {
   put(at("shards/" + predicting("a").weights.ref.digest.hex()), "file 4 of letters");
-  EXPECT_THAT(load().notes, ElementsAre(HasSubstr("job a is left out: its model file is damaged")));
+  EXPECT_THAT(load().notes, ElementsAre(HasSubstr("job a was skipped: its model file is damaged")));
 }
 
 TEST_F(StorePredictions, ADamagedModelAmongTheShardsIsMendedFromItsVersion) {
   commit({registered("letters", 3), aliased("letters", 3)});
   put(at("shards/" + predicting("a").weights.ref.digest.hex()), "file 4 of letters");
   const StoredState state = load();
-  EXPECT_THAT(state.notes, ElementsAre(HasSubstr("is mended from models/")));
+  EXPECT_THAT(state.notes, ElementsAre(HasSubstr("has been restored from models/")));
   EXPECT_EQ(*state.jobs.at(0).checkpoint.weights.bytes, "file 3 of letters");
   EXPECT_THAT(load().notes, IsEmpty());
 }

@@ -59,8 +59,9 @@ class StoreRefusal : public StateFolder {
 TEST_F(StoreRefusal, SecondOpenerIsToldOfTheFirst) {
   const auto store = open_state_folder(path(), "127.0.0.1:7070");
   EXPECT_EQ(refusal(path()),
-            "the state folder " + path() + " is in use by process " + std::to_string(::getpid()) +
-                " (127.0.0.1:7070); end that one, or give --state-dir another folder");
+            "the state directory " + path() + " is in use by process " +
+                std::to_string(::getpid()) +
+                " (127.0.0.1:7070); stop that process, or use another --state-dir");
   EXPECT_EQ(store->load().epoch, 1U);
 }
 
@@ -80,9 +81,9 @@ TEST_F(StoreRefusal, NewerFormatIsLeftAlone) {
   put(at("identity"), bytes);
   const std::string database = content(at("gradmill.db"));
   EXPECT_EQ(refusal(path()),
-            "the state folder " + path() +
-                " is of format 3 and this gradmill knows 2; run the newer gradmill, or give "
-                "--state-dir another one");
+            "the state directory " + path() +
+                " has format version 3, but this gradmill supports only versions up to 2; upgrade "
+                "gradmill, or use another --state-dir");
   EXPECT_EQ(content(at("gradmill.db")), database);
   EXPECT_EQ(content(at("identity")), bytes);
 }
@@ -93,9 +94,9 @@ TEST_F(StoreRefusal, FolderOfAnotherKernelIsLeftAlone) {
   const std::string identity = content(at("identity"));
   ml::choose_kernel(ml::KernelChoice::kGradmill);
   EXPECT_EQ(refusal(path()),
-            "the state folder " + path() +
-                " was begun with --kernel eigen, and this start has gradmill; start with --kernel "
-                "eigen, or give --state-dir another one");
+            "the state directory " + path() +
+                " was created with --kernel eigen, but the coordinator was started with gradmill; "
+                "start with --kernel eigen, or use another --state-dir");
   EXPECT_EQ(content(at("identity")), identity);
   ml::choose_kernel(ml::KernelChoice::kEigen);
   EXPECT_EQ(open_state_folder(path())->load().epoch, 2U);
@@ -113,20 +114,21 @@ TEST_F(StoreRefusal, DatabaseOfANewerFormatIsLeftAloneBesideADamagedIdentity) {
   }
   const std::string database = content(at("gradmill.db"));
   put(at("identity"), "damaged");
-  EXPECT_THAT(refusal(path()), HasSubstr("is of format 3 and this gradmill knows 2"));
+  EXPECT_THAT(refusal(path()),
+              HasSubstr("has format version 3, but this gradmill supports only versions up to 2"));
   EXPECT_EQ(content(at("gradmill.db")), database);
   EXPECT_FALSE(std::filesystem::exists(at("gradmill.db.damaged-1")));
 }
 
 TEST_F(StoreRefusal, FileIsNoFolder) {
   put(path(), "kept");
-  EXPECT_THAT(refusal(path()), HasSubstr("is not a folder; give --state-dir another one"));
+  EXPECT_THAT(refusal(path()), HasSubstr("is not a directory; use another --state-dir"));
   EXPECT_EQ(content(path()), "kept");
 }
 
 TEST_F(StoreRefusal, FolderWithoutAParentCannotBeMade) {
   EXPECT_THAT(refusal(beside("missing/state")),
-              HasSubstr("cannot be made: No such file or directory"));
+              HasSubstr("cannot be created: No such file or directory"));
 }
 
 TEST_F(StoreRefusal, FolderThatIsNotWritable) {
@@ -140,7 +142,7 @@ TEST_F(StoreRefusal, FolderThatIsNotWritable) {
     ASSERT_EQ(::chown(folder_.c_str(), 65534, 65534), 0);
   }
   ASSERT_EQ(::chmod(path().c_str(), 0500), 0);
-  EXPECT_THAT(refusal_of_user(path()), HasSubstr("cannot be written to: Permission denied"));
+  EXPECT_THAT(refusal_of_user(path()), HasSubstr("is not writable: Permission denied"));
   ASSERT_EQ(::chmod(path().c_str(), 0700), 0);
 }
 

@@ -198,9 +198,9 @@ TEST_F(RegistryHistory, ThatWasCutLeavesTheBestOfThoseThatMayBeTheChampion) {
     const StoredState state = open_state_folder(path())->load();
     EXPECT_THAT(stations_of_champion(state), ElementsAre(2)) << "504 came later";
     EXPECT_THAT(state.notes,
-                ElementsAre(HasSubstr("aliases that stood still since then are gone"),
-                            AllOf(HasSubstr("champion of the model letters is not known any more"),
-                                  HasSubstr("it is version 2 now"))));
+                ElementsAre(HasSubstr("aliases set before them are lost"),
+                            AllOf(HasSubstr("champion alias of the model letters was lost"),
+                                  HasSubstr("now points to version 2"))));
   }
   const StoredState state = open_state_folder(path())->load();
   EXPECT_THAT(stations_of_champion(state), ElementsAre(2));
@@ -232,12 +232,11 @@ TEST_F(RegistryHistory, TellsOfAnAliasWhoseVersionIsLost) {
   put(at("models/gone"), "");
   const StoredState state = open_state_folder(path())->load();
   EXPECT_THAT(state.aliases.at(0).stations, ElementsAre(std::pair("champion", AliasStations{1})));
-  EXPECT_THAT(
-      state.notes,
-      AllOf(Contains("the alias champion of the model letters stood for version 2, which is "
-                     "not there; it stands for version 1, as before that"),
-            Contains("the alias canary of the model letters stood for version 2, which is "
-                     "not there; it stood for no other")));
+  EXPECT_THAT(state.notes,
+              AllOf(Contains("the alias champion of the model letters pointed to version 2, which "
+                             "is missing; it now points to version 1, its previous target"),
+                    Contains("the alias canary of the model letters pointed to version 2, which is "
+                             "missing; it has no previous version")));
 }
 
 }  // namespace

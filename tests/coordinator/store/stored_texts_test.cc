@@ -58,7 +58,7 @@ Definition by_batches() {
   auto job = std::make_shared<JobSpecification>();
   job->training().rule = {.topology = {{2, 3}},
                           .optimizer = ml::Optimizer::kMomentum,
-                          .eta = 1,
+                          .learning_rate = 1,
                           .steps_per_round = 1,
                           .batch_size = 1};
   job->training().rounds = 1;
@@ -84,7 +84,7 @@ TEST(StoredTexts, HaveEveryHyperparameter) {
     }
     job.training().rule = rule;
     definition.specification = std::make_shared<const JobSpecification>(job);
-    if (one.is_of(job.training().rule.optimizer)) {
+    if (one.applies_to(job.training().rule.optimizer)) {
       EXPECT_EQ(definition_of(text_of(definition)).specification->training().rule,
                 job.training().rule)
           << one.name;

@@ -96,7 +96,7 @@ JobSpecification specification(std::uint64_t seed) {
   JobSpecification job;
   job.training().rule.topology.units = {2, 3, 2};
   job.training().rule.optimizer = ml::Optimizer::kAdam;
-  job.training().rule.eta = 0.1;
+  job.training().rule.learning_rate = 0.1;
   job.training().rule.steps_per_round = 7;
   job.training().rule.batch_size = 3;
   job.training().rule.schedule = ml::Schedule::kOneCycle;

@@ -182,7 +182,8 @@ TEST_F(StoreThreads, BytesSetAsideThatTheDiskHasChangedAreNotRead) {
     stored->read(100'001, part);
     ADD_FAILURE() << "it is read";
   } catch (const Error& error) {
-    EXPECT_THAT(error.what(), testing::HasSubstr("the state folder's disk does not give back"));
+    EXPECT_THAT(error.what(),
+                testing::HasSubstr("cannot read back a temporary file in the state directory"));
   }
 }
 

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Has each program write the same table. PostgreSQL's is the server that psql finds by itself.
+# Exports the same table from each program. Needs a PostgreSQL server that psql connects to by default.
 set -euo pipefail
 cd "$(dirname "$0")"
 export LC_ALL=C.UTF-8

@@ -1,4 +1,4 @@
-// Calls of the API, typed by its OpenAPI description.
+// The HTTP API client, with types generated from the OpenAPI document.
 import createClient from "openapi-fetch";
 import type { components, paths } from "./schema";
 
@@ -7,25 +7,25 @@ export type Training = Partial<paths["/api/v1/jobs"]["post"]["requestBody"]["con
 
 export const api = createClient<paths>();
 
-/** What the coordinator has refused, in its words; status 0: it did not answer. */
+/** An error response from the coordinator. Status 0 means that no response arrived. */
 export class Problem extends Error {
   constructor(
     readonly status: number,
-    detail = "the coordinator does not answer",
+    detail = "the coordinator is not responding",
   ) {
     super(detail);
   }
 }
 
-/** The data of an answer. Throws Problem. */
-export async function got<T>(call: Promise<{ data?: T; error?: unknown; response: Response }>): Promise<T> {
-  const answer = await call.catch(() => undefined);
-  if (!answer?.response.ok)
-    throw new Problem(answer?.response.status ?? 0, (answer?.error as Api["Problem"] | undefined)?.detail);
-  return answer.data as T;
+/** Returns the body of a successful response. Throws Problem if the request failed. */
+export async function unwrap<T>(call: Promise<{ data?: T; error?: unknown; response: Response }>): Promise<T> {
+  const result = await call.catch(() => undefined);
+  if (!result?.response.ok)
+    throw new Problem(result?.response.status ?? 0, (result?.error as Api["Problem"] | undefined)?.detail);
+  return result.data as T;
 }
 
-/** Sends a file as it is. Unlike fetch, XMLHttpRequest tells which share has gone. Throws Problem. */
+/** Uploads a file with XMLHttpRequest, because fetch cannot report progress. Throws Problem. */
 export function sendFile<T>(url: string, file: File, onProgress?: (share: number) => void): Promise<T> {
   return new Promise((resolve, reject) => {
     const request = new XMLHttpRequest();
@@ -41,6 +41,6 @@ export function sendFile<T>(url: string, file: File, onProgress?: (share: number
   });
 }
 
-/** The parameters of a call about a job, and of one about a model. */
-export const ofJob = (job_id: string) => ({ params: { path: { job_id } } });
-export const ofModel = (model: string) => ({ params: { path: { model } } });
+/** These helpers build the path parameters of job and model endpoints. */
+export const jobParams = (job_id: string) => ({ params: { path: { job_id } } });
+export const modelParams = (model: string) => ({ params: { path: { model } } });

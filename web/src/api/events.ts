@@ -1,21 +1,21 @@
-// The page's one WebSocket, which tells when it is worth asking again.
+// The web UI's single WebSocket. Its change events tell components when to refetch their data.
 import type { Api } from "./client";
 
-export type News = Pick<Api["Event"], "topic" | "key">;
-const listeners = new Set<(news: News) => void>();
+export type ChangeEvent = Pick<Api["Event"], "topic" | "key">;
+const listeners = new Set<(event: ChangeEvent) => void>();
 
-/** Returns the way to stop listening. */
-export function listen(listener: (news: News) => void): () => void {
+/** Subscribes to change events. Returns a function that unsubscribes. */
+export function listen(listener: (event: ChangeEvent) => void): () => void {
   listeners.add(listener);
   return () => void listeners.delete(listener);
 }
 
-/** Makes all that is shown ask again. */
+/** Sends a local reset event, so that every live query refetches. */
 export function refreshAll() {
   listeners.forEach((listener) => listener({ topic: "reset", key: "" }));
 }
 
-/** Connects, again and again; each connection begins with a reset. Returns the way to end that. */
+/** Connects and reconnects until the returned function is called. Each connection starts with a reset event. */
 export function connect(onState: (isOpen: boolean) => void): () => void {
   let socket: WebSocket;
   let timer = 0;
@@ -23,8 +23,8 @@ export function connect(onState: (isOpen: boolean) => void): () => void {
     socket = new WebSocket(`${location.origin.replace("http", "ws")}/api/v1/events`);
     socket.onopen = () => onState(true);
     socket.onmessage = ({ data }) => {
-      const news = JSON.parse(data);
-      listeners.forEach((listener) => listener(news));
+      const event = JSON.parse(data);
+      listeners.forEach((listener) => listener(event));
     };
     socket.onclose = () => {
       onState(false);

@@ -1,60 +1,65 @@
-// How components ask and act.
+// Hooks for fetching data and submitting changes.
 import { createContext } from "preact";
 import { useContext, useEffect, useRef, useState } from "preact/hooks";
 import type { Api, Problem } from "./client";
-import { listen, refreshAll, type News } from "./events";
+import { listen, refreshAll, type ChangeEvent } from "./events";
 
 export const Session = createContext<Api["Session"]>({ user: null, role: null, has_users: true });
 export const useMayOperate = () => useContext(Session).role !== "viewer";
 
-export interface Asked<T> {
+export interface QueryResult<T> {
   data?: T;
   error?: Problem;
-  /** The data are of earlier inputs. */
+  /** True if `data` was fetched for earlier inputs. */
   stale?: boolean;
 }
 
-/** When to ask again, besides after a reset. */
-export interface Again {
-  topic?: News["topic"];
+/** Selects the change events that trigger a refetch. A reset event always triggers one. */
+export interface RefetchOptions {
+  topic?: ChangeEvent["topic"];
   key?: string;
-  /** Milliseconds from an answer to the next question, at least. */
+  /** Minimum delay between a response and the next request, in milliseconds. */
   pause?: number;
-  /** Also without news: for what moves with the clock. */
+  /** Poll even without change events, for data that changes with time. */
   always?: boolean;
 }
 
 /**
- * What `ask` answers, anew whenever `inputs` change and, if `again` is given, when there is news. One question is out
- * at a time, and none while the page is hidden. `ask` gets the answer before, if that was of the same inputs. What
- * the coordinator could not answer for now is asked again.
+ * Returns the result of `fetcher`, refetching when `inputs` change or an event matches `refetch`.
+ *
+ * At most one request is in flight, and none starts while the page is hidden. `fetcher` receives
+ * the previous result for the same inputs, if any. Network errors and 503 responses are retried.
  */
-export function useAsk<T>(ask: (before?: T) => Promise<T>, inputs: unknown[], again?: Again): Asked<T> {
+export function useQuery<T>(
+  fetcher: (before?: T) => Promise<T>,
+  inputs: unknown[],
+  refetch?: RefetchOptions,
+): QueryResult<T> {
   const key = JSON.stringify(inputs);
-  const [state, setState] = useState<Asked<T> & { key?: string }>({});
-  const wishes = useRef(again);
-  wishes.current = again;
+  const [state, setState] = useState<QueryResult<T> & { key?: string }>({});
+  const latestOptions = useRef(refetch);
+  latestOptions.current = refetch;
   useEffect(() => {
-    let isOver = false;
-    let isBusy = false; // with a question, or the pause after it
+    let isDisposed = false;
+    let isBusy = false; // True during a request and the delay after it.
     let isDue = true;
     let isUrgent = false;
     let data = state.key === key ? state.data : undefined;
     let endPause = () => {};
     const run = async () => {
-      if (isOver || isBusy || document.hidden || !(isDue || wishes.current?.always)) return;
+      if (isDisposed || isBusy || document.hidden || !(isDue || latestOptions.current?.always)) return;
       isBusy = true;
       isDue = isUrgent = false;
       let error: Problem | undefined;
-      data = await ask(data).catch((problem: Problem) => {
+      data = await fetcher(data).catch((problem: Problem) => {
         error = problem;
-        const mayPass = problem.status === 0 || problem.status === 503;
-        isDue ||= mayPass;
-        return mayPass ? data : undefined;
+        const isTransient = problem.status === 0 || problem.status === 503;
+        isDue ||= isTransient;
+        return isTransient ? data : undefined;
       });
-      if (isOver) return;
+      if (isDisposed) return;
       setState({ data, error: data ? undefined : error, key });
-      const pause = isUrgent ? 0 : (wishes.current?.pause ?? 200);
+      const pause = isUrgent ? 0 : (latestOptions.current?.pause ?? 200);
       await new Promise<void>((resolve) => {
         endPause = resolve;
         setTimeout(resolve, error ? 1000 : pause);
@@ -62,42 +67,43 @@ export function useAsk<T>(ask: (before?: T) => Promise<T>, inputs: unknown[], ag
       isBusy = false;
       run();
     };
-    const stop = listen((news) => {
-      const wanted = wishes.current;
+    const stop = listen((event) => {
+      const wanted = latestOptions.current;
       isDue ||=
-        !!wanted && (news.topic === "reset" || (news.topic === wanted.topic && news.key === (wanted.key ?? news.key)));
-      // What the user has just changed is shown at once.
-      isUrgent ||= news.topic === "reset";
+        !!wanted &&
+        (event.topic === "reset" || (event.topic === wanted.topic && event.key === (wanted.key ?? event.key)));
+      // Skip the delay after a reset, so that the user's own changes appear immediately.
+      isUrgent ||= event.topic === "reset";
       if (isUrgent) endPause();
       run();
     });
     document.addEventListener("visibilitychange", run);
     run();
     return () => {
-      isOver = true;
+      isDisposed = true;
       stop();
       document.removeEventListener("visibilitychange", run);
     };
-  }, [key, again?.always]);
+  }, [key, refetch?.always]);
   return { ...state, stale: state.key !== key };
 }
 
-/** A list that comes a page at a time. */
+/** Fetches a cursor-paginated list. Returns the current page and callbacks for a Pager. */
 export function usePages<T extends { next_cursor: string | null }>(
-  ask: (query: { cursor: string; limit: number }) => Promise<T>,
-  again: Again = {},
+  fetcher: (query: { cursor: string; limit: number }) => Promise<T>,
+  refetch: RefetchOptions = {},
 ) {
   const [cursors, setCursors] = useState([""]);
-  const asked = useAsk(() => ask({ cursor: cursors[0], limit: 20 }), [cursors[0]], again);
-  const next = asked.data?.next_cursor;
+  const result = useQuery(() => fetcher({ cursor: cursors[0], limit: 20 }), [cursors[0]], refetch);
+  const next = result.data?.next_cursor;
   return {
-    ...asked,
-    back: cursors.length > 1 ? () => setCursors(cursors.slice(1)) : undefined,
-    forth: next ? () => asked.stale || setCursors([next, ...cursors]) : undefined,
+    ...result,
+    onPrevious: cursors.length > 1 ? () => setCursors(cursors.slice(1)) : undefined,
+    onNext: next ? () => result.stale || setCursors([next, ...cursors]) : undefined,
   };
 }
 
-/** For buttons: `act` runs a change unless one is under way, and keeps what went wrong. */
+/** Tracks the progress and error of a user action. `act` ignores calls while an action is running. */
 export function useAction() {
   const [state, setState] = useState<{ busy?: boolean; error?: Problem }>({});
   const act = async (change: () => Promise<unknown>) => {

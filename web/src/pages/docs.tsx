@@ -1,6 +1,6 @@
-// /openapi.json for people. The usual viewers are several times as large as this whole page.
-import { useAsk } from "../api/hooks";
-import { Badge, Card, Code, Fold, Title, Trouble } from "../parts/basics";
+// Renders /openapi.json. Off-the-shelf viewers are several times the size of the whole web UI.
+import { useQuery } from "../api/hooks";
+import { Badge, Card, Code, Collapsible, Title, ErrorMessage } from "../parts/basics";
 
 interface Schema {
   $ref?: string;
@@ -35,16 +35,16 @@ type All = { all: Description };
 
 function typeOf(schema: Schema): string {
   if (schema.$ref) return schema.$ref.split("/").at(-1)!;
-  if (schema.items) return `list of ${typeOf(schema.items)}`;
-  if (schema.additionalProperties) return `${typeOf(schema.additionalProperties)} by name`;
+  if (schema.items) return `array of ${typeOf(schema.items)}`;
+  if (schema.additionalProperties) return `map of ${typeOf(schema.additionalProperties)}`;
   return (
     schema.anyOf?.map(typeOf) ??
     schema.enum?.map((word) => `"${word}"`) ??
-    [schema.format ?? schema.type ?? "anything"].flat()
+    [schema.format ?? schema.type ?? "any"].flat()
   ).join(" or ");
 }
 
-/** The object behind references, lists and alternatives. */
+/** Resolves references, arrays and unions to the underlying schema. */
 function objectOf(schema: Schema, all: Description): Schema {
   const inner = schema.$ref ? all.components.schemas[typeOf(schema)] : (schema.items ?? schema.anyOf?.[0]);
   return inner ? objectOf(inner, all) : schema;
@@ -62,7 +62,7 @@ function Fields({ schema, all }: All & { schema: Schema }) {
               <code>{name}</code>{" "}
               <span class="hint">
                 ({typeOf(field)}
-                {field.default !== undefined && `, by default ${field.default}`})
+                {field.default !== undefined && `, default ${field.default}`})
               </span>{" "}
               {field.description}
             </>
@@ -70,9 +70,9 @@ function Fields({ schema, all }: All & { schema: Schema }) {
           return (
             <li>
               {objectOf(field, all).properties ? (
-                <Fold plain title={line}>
+                <Collapsible plain title={line}>
                   <Fields schema={field} all={all} />
-                </Fold>
+                </Collapsible>
               ) : (
                 line
               )}
@@ -85,7 +85,7 @@ function Fields({ schema, all }: All & { schema: Schema }) {
 }
 
 function Details({ operation, all }: All & { operation: Operation }) {
-  const { 200: answer, ...failures } = operation.responses;
+  const { 200: response, ...failures } = operation.responses;
   const body = (title: string, of?: Body) =>
     Object.entries(of?.content ?? {}).map(([type, { schema }]) => (
       <>
@@ -97,10 +97,10 @@ function Details({ operation, all }: All & { operation: Operation }) {
     ));
   return (
     <div class="operation">
-      <p>{operation["x-role"] ? `Takes the role ${operation["x-role"]}.` : "Anybody may ask."}</p>
+      <p>{operation["x-role"] ? `Required role: ${operation["x-role"]}.` : "No authentication required."}</p>
       {operation.parameters && (
         <>
-          <h3>In the address</h3>
+          <h3>Path and query parameters</h3>
           <Fields
             schema={{ properties: Object.fromEntries(operation.parameters.map(({ name, schema }) => [name, schema])) }}
             all={all}
@@ -108,7 +108,7 @@ function Details({ operation, all }: All & { operation: Operation }) {
         </>
       )}
       {body("Request", operation.requestBody)}
-      {body("Answer", answer)}
+      {body("Response", response)}
       <h3>Errors</h3>
       <ul class="schema">
         {Object.entries(failures).map(([status, { description }]) => (
@@ -128,8 +128,8 @@ curl -N "${BASE}/events?job_id=first"
 curl "${BASE}/predictions?model=table" -H 'Content-Type: text/csv' --data-binary @new.csv`;
 
 export function DocsPage() {
-  const { data: all, error } = useAsk<Description>(async () => (await fetch("/openapi.json")).json(), []);
-  if (!all) return <Trouble error={error} />;
+  const { data: all, error } = useQuery<Description>(async () => (await fetch("/openapi.json")).json(), []);
+  if (!all) return <ErrorMessage error={error} />;
   const operations = Object.entries(all.paths).flatMap(([path, methods]) =>
     Object.entries(methods).map(([method, operation]) => ({ path, method, operation })),
   );
@@ -145,7 +145,7 @@ export function DocsPage() {
           {operations
             .filter((one) => one.operation.tags[0] === tag)
             .map(({ path, method, operation }) => (
-              <Fold
+              <Collapsible
                 plain
                 title={
                   <>
@@ -155,7 +155,7 @@ export function DocsPage() {
                 }
               >
                 <Details operation={operation} all={all} />
-              </Fold>
+              </Collapsible>
             ))}
         </Card>
       ))}

@@ -1,67 +1,69 @@
-// One job, from its first task to its result.
+// The job details page: progress, result, timeline and log.
 import { useEffect, useState } from "preact/hooks";
-import { api, got, ofJob, ofModel, type Api } from "../api/client";
-import { useAction, useAsk, useMayOperate } from "../api/hooks";
-import { recall } from "../api/memory";
-import { Badge, Card, Figures, Fold, Pager, Table, Title, Trouble, Warning } from "../parts/basics";
+import { api, unwrap, jobParams, modelParams, type Api } from "../api/client";
+import { useAction, useQuery, useMayOperate } from "../api/hooks";
+import { loadStored } from "../api/storage";
+import { Badge, Card, KeyValues, Collapsible, Pager, Table, Title, ErrorMessage, Warning } from "../parts/basics";
 import { Chart } from "../parts/chart";
 import { Percentiles, Progress, rateText, stepOf, timeText } from "../parts/progress";
 import { Quality } from "../parts/quality";
 import { Timeline } from "../parts/timeline";
-import { answerOf, TryIt } from "../parts/try_it";
+import { predictionText, TryIt } from "../parts/try_it";
 import { duration, link, number, percent, timeOfDay, words } from "../text";
 
 type Job = Api["JobStatus"];
 type Props = { job: Job };
 
-const slowly = (job: Job) => ({ topic: "jobs", key: job.job_id, pause: 1000 }) as const;
+const slowRefetch = (job: Job) => ({ topic: "jobs", key: job.job_id, pause: 1000 }) as const;
 
-/** Asks only for the rounds that `before` lacks. `round` is the last finished one, as in lists. */
+/** Fetches a job and appends its new rounds to `before`. Sets `round` to the last finished round. */
 async function follow(job_id: string, before?: Job): Promise<Job> {
   const rounds_known = before?.finished.at(-1)?.round ?? 0;
-  const now = await got(api.GET("/api/v1/jobs/{job_id}", { params: { path: { job_id }, query: { rounds_known } } }));
+  const now = await unwrap(api.GET("/api/v1/jobs/{job_id}", { params: { path: { job_id }, query: { rounds_known } } }));
   if (before && before.submitted !== now.submitted) return follow(job_id);
   const finished = (before?.finished ?? []).concat(now.finished);
   const job = { ...now, finished, round: finished.at(-1)?.round ?? 0 };
-  // So long an answer may have been cut short.
+  // A response this long may have been truncated.
   return now.finished.length >= 5000 ? follow(job_id, job) : job;
 }
 
 function Controls({ job }: Props) {
   const { act, error } = useAction();
   const command = (verb: "pause" | "resume" | "cancel") =>
-    act(() => got(api.POST(`/api/v1/jobs/{job_id}:${verb}`, ofJob(job.job_id))));
+    act(() => unwrap(api.POST(`/api/v1/jobs/{job_id}:${verb}`, jobParams(job.job_id))));
   const remove = () =>
-    act(() => got(api.DELETE("/api/v1/jobs/{job_id}", ofJob(job.job_id))).then(() => (location.hash = link("jobs"))));
+    act(() =>
+      unwrap(api.DELETE("/api/v1/jobs/{job_id}", jobParams(job.job_id))).then(() => (location.hash = link("jobs"))),
+    );
   const isPaused = job.state === "paused";
-  const table = recall<string>(`table of ${job.job_id}`);
+  const table = loadStored<string>(`table of ${job.job_id}`);
   return (
     <>
       {job.ended && table && (
         <a class="button" href={link("train", table)}>
-          Change and train again
+          Edit and retrain
         </a>
       )}
       {job.ended ? (
-        <button onClick={() => confirm("Delete this job? Its model stays.") && remove()}>Delete</button>
+        <button onClick={() => confirm("Delete this job? Its model will be kept.") && remove()}>Delete</button>
       ) : (
         <>
           <button onClick={() => command(isPaused ? "resume" : "pause")}>{isPaused ? "Resume" : "Pause"}</button>
-          <button onClick={() => confirm("Cancel this job? It cannot go on afterwards.") && command("cancel")}>
+          <button onClick={() => confirm("Cancel this job? A cancelled job cannot be resumed.") && command("cancel")}>
             Cancel
           </button>
         </>
       )}
-      <Trouble error={error} />
+      <ErrorMessage error={error} />
     </>
   );
 }
 
-/** A version that did not prove to be better leaves the one before it in use. */
-function NotInUse({ version, champion }: { version: string; champion: number }) {
+/** Explains that a new version was not promoted, and lets an operator force the promotion. */
+function NotPromoted({ version, champion }: { version: string; champion: number }) {
   const { act, error } = useAction();
   const promote = () =>
-    got(
+    unwrap(
       api.POST("/api/v1/models/{reference}:promote", {
         params: { path: { reference: version } },
         body: { force: true },
@@ -70,23 +72,25 @@ function NotInUse({ version, champion }: { version: string; champion: number }) 
   return (
     <>
       <p class="notice">
-        Version {champion} is the one in use: a new one takes over only if it proves better on the same rows.{" "}
-        {useMayOperate() && <button onClick={() => act(promote)}>Use this one instead</button>}
+        Version {champion} is still the champion (the default version). A new version is promoted automatically only if
+        it scores better on the same validation rows.{" "}
+        {useMayOperate() && <button onClick={() => act(promote)}>Promote this version</button>}
       </p>
-      <Trouble error={error} />
+      <ErrorMessage error={error} />
     </>
   );
 }
 
 function Result({ version, champion }: { version: string; champion: number }) {
-  const { data, error } = useAsk(() => got(api.GET("/api/v1/models/{model}", ofModel(version))), [version]);
+  const { data, error } = useQuery(() => unwrap(api.GET("/api/v1/models/{model}", modelParams(version))), [version]);
   return (
     <>
       <p class="notice good">
-        The model is ready, and kept as <a href={link("models", version)}>{version}</a>, where you can download it.
+        The model is ready and registered as <a href={link("models", version)}>{version}</a>. Follow the link to
+        download it.
       </p>
-      {data && champion > 0 && champion !== data.version && <NotInUse version={version} champion={champion} />}
-      <Trouble error={error} />
+      {data && champion > 0 && champion !== data.version && <NotPromoted version={version} champion={champion} />}
+      <ErrorMessage error={error} />
       <div class="pair">
         {data && (
           <>
@@ -100,8 +104,8 @@ function Result({ version, champion }: { version: string; champion: number }) {
 }
 
 function Curves({ job }: Props) {
-  const { data } = useAsk(
-    () => got(api.GET("/api/v1/jobs/{job_id}/specification", ofJob(job.job_id))),
+  const { data } = useQuery(
+    () => unwrap(api.GET("/api/v1/jobs/{job_id}/specification", jobParams(job.job_id))),
     [job.job_digest],
   );
   if (!data) return null;
@@ -109,22 +113,22 @@ function Curves({ job }: Props) {
   const errors = job.finished.flatMap(({ round, validation_error }): [number, number][] =>
     validation_error == null ? [] : [[round, validation_error]],
   );
-  // The axis of a long job grows by doubling, so that its beginning is more than a dot.
+  // Grow the x axis by doubling, so that the first rounds of a long job stay readable.
   const steps = Math.min(job.rounds, 2 ** Math.ceil(Math.log2(job.round + 32)));
   const isPooled = !data.specification.training?.validation.length;
   return (
     <div class="pair">
       <Card
-        title="Error"
+        title="Validation error"
         hint={
           isPooled
-            ? "Each network is tested on other rows, so this settles as they come in."
-            : "On the validation rows; lower is better."
+            ? "Out-of-fold error. The estimate stabilises as more ensemble members finish."
+            : "Measured on the validation set; lower is better."
         }
       >
         <Chart
           x={stepOf(job)}
-          y={hasClasses ? "wrong rows" : "RMSE"}
+          y={hasClasses ? "error rate" : "RMSE"}
           steps={steps}
           points={errors}
           format={hasClasses ? percent : number}
@@ -134,8 +138,8 @@ function Curves({ job }: Props) {
         title="Time"
         hint={
           job.kind === "training"
-            ? "That each round took."
-            : `From one ${stepOf(job)} to the next; several run side by side.`
+            ? "Duration of each round."
+            : `Time between completed ${stepOf(job)}s; several run in parallel.`
         }
       >
         <Chart
@@ -155,10 +159,10 @@ function Output({ job }: Props) {
   const { rows_done, accuracy, model, version } = job.prediction!;
   const [chosen, setChosen] = useState<number>();
   const first = chosen ?? (job.ended ? 0 : Math.max(0, rows_done - SIZE));
-  const { data, error } = useAsk(
+  const { data, error } = useQuery(
     async () => ({
       first,
-      ...(await got(
+      ...(await unwrap(
         api.GET("/api/v1/jobs/{job_id}/predictions", {
           params: { path: { job_id: job.job_id }, query: { first_row: first, rows_max: SIZE } },
         }),
@@ -168,7 +172,7 @@ function Output({ job }: Props) {
   );
   return (
     <Card title="Output">
-      <Figures
+      <KeyValues
         of={{
           Model: (
             <a href={link("models", `${model}@${version}`)}>
@@ -179,26 +183,30 @@ function Output({ job }: Props) {
           ...(accuracy != null && { Accuracy: percent(accuracy) }),
         }}
       />
-      <Trouble error={error} />
+      <ErrorMessage error={error} />
       <Table
         name="Predictions"
         rows={data?.predictions}
         columns={{
           Row: (_, n) => number(data!.first + n + 1),
-          Answer: answerOf,
+          Prediction: predictionText,
           "#Probability": (one) => percent(one.probability),
         }}
       />
       <Pager
-        back={first > 0 ? () => setChosen(Math.max(0, first - SIZE)) : undefined}
-        forth={first + SIZE < rows_done ? () => setChosen(first + SIZE) : undefined}
+        onPrevious={first > 0 ? () => setChosen(Math.max(0, first - SIZE)) : undefined}
+        onNext={first + SIZE < rows_done ? () => setChosen(first + SIZE) : undefined}
       />
     </Card>
   );
 }
 
 function Placement({ job }: Props) {
-  const { data } = useAsk(() => got(api.GET("/api/v1/jobs/{job_id}/explanation", ofJob(job.job_id))), [], slowly(job));
+  const { data } = useQuery(
+    () => unwrap(api.GET("/api/v1/jobs/{job_id}/explanation", jobParams(job.job_id))),
+    [],
+    slowRefetch(job),
+  );
   return (
     <Table
       name="Placement"
@@ -207,21 +215,29 @@ function Placement({ job }: Props) {
       columns={{
         Node: (one) => one.node,
         "#Tasks done": (one) => number(one.tasks),
-        "#Share of its time": (one) => percent(one.recent_share),
-        Now: (one) => one.message,
+        "#Share of node time": (one) => percent(one.recent_share),
+        Status: (one) => one.message,
       }}
     />
   );
 }
 
 function Statistics({ job }: Props) {
-  const { data } = useAsk(() => got(api.GET("/api/v1/jobs/{job_id}/statistics", ofJob(job.job_id))), [], slowly(job));
-  return data?.tasks ? <Percentiles of={data.tasks} what="Tasks" /> : <p class="hint">{data && "None were kept."}</p>;
+  const { data } = useQuery(
+    () => unwrap(api.GET("/api/v1/jobs/{job_id}/statistics", jobParams(job.job_id))),
+    [],
+    slowRefetch(job),
+  );
+  return data?.tasks ? (
+    <Percentiles of={data.tasks} what="Tasks" />
+  ) : (
+    <p class="hint">{data && "No statistics are available."}</p>
+  );
 }
 
-/** The last 200 events. */
+/** Appends new log events to `before` and returns the last 200. */
 async function tail(job_id: string, before: Api["JobEvent"][] = []): Promise<Api["JobEvent"][]> {
-  const { events } = await got(
+  const { events } = await unwrap(
     api.GET("/api/v1/jobs/{job_id}/logs", {
       params: { path: { job_id }, query: { after: before.at(-1)?.sequence, last: 200 } },
     }),
@@ -230,7 +246,7 @@ async function tail(job_id: string, before: Api["JobEvent"][] = []): Promise<Api
 }
 
 function Log({ job }: Props) {
-  const { data = [] } = useAsk<Api["JobEvent"][]>((before) => tail(job.job_id, before), [], slowly(job));
+  const { data = [] } = useQuery<Api["JobEvent"][]>((before) => tail(job.job_id, before), [], slowRefetch(job));
   return (
     <div class="tall">
       <Table
@@ -249,16 +265,16 @@ function Log({ job }: Props) {
 }
 
 export function JobPage({ id }: { id: string }) {
-  // Drawing takes time from the nodes of this machine, so that only the first seconds of a job are followed closely.
+  // Rendering competes with local nodes for CPU, so refresh less often after the first ten seconds.
   const [pause, setPause] = useState(400);
-  const { data: job, error } = useAsk<Job>((before) => follow(id, before), [], { topic: "jobs", key: id, pause });
+  const { data: job, error } = useQuery<Job>((before) => follow(id, before), [], { topic: "jobs", key: id, pause });
   useEffect(() => setPause(job && Date.now() - Date.parse(job.submitted!) > 10_000 ? 1500 : 400), [job]);
   const mayOperate = useMayOperate();
   if (!job)
     return (
       <>
         <Title text={id} />
-        <Trouble error={error} />
+        <ErrorMessage error={error} />
       </>
     );
   return (
@@ -271,20 +287,27 @@ export function JobPage({ id }: { id: string }) {
         <Progress job={job} />
         <span class="hint">{[rateText(job), timeText(job)].filter((text) => text !== "–").join(" · ")}</span>
       </div>
-      <Warning text={job.notice || (job.state === "pending" && job.ahead > 0 ? `${job.ahead} jobs come first` : "")} />
-      {job.state === "failed" && <Trouble error={job} />}
+      <Warning
+        text={
+          job.notice ||
+          (job.state === "pending" && job.ahead > 0
+            ? `queued behind ${job.ahead} ${job.ahead === 1 ? "job" : "jobs"}`
+            : "")
+        }
+      />
+      {job.state === "failed" && <ErrorMessage error={job} />}
       {job.registered && <Result version={job.registered} champion={job.champion} />}
       {job.prediction ? <Output job={job} /> : <Curves job={job} />}
-      <Timeline job={id} isMoving={job.state === "running"} />
-      <Fold title="Placement: which node has what, and why">
+      <Timeline job={id} isLive={job.state === "running"} />
+      <Collapsible title="Task placement">
         <Placement job={job} />
-      </Fold>
-      <Fold title="Statistics">
+      </Collapsible>
+      <Collapsible title="Statistics">
         <Statistics job={job} />
-      </Fold>
-      <Fold title="Log">
+      </Collapsible>
+      <Collapsible title="Log">
         <Log job={job} />
-      </Fold>
+      </Collapsible>
     </>
   );
 }

@@ -1,20 +1,20 @@
-// All jobs.
-import { api, got, ofJob, type Api } from "../api/client";
-import { useAsk, usePages } from "../api/hooks";
-import { Badge, Bars, Card, Pager, Table, Title, Trouble } from "../parts/basics";
+// The job list page.
+import { api, unwrap, jobParams, type Api } from "../api/client";
+import { useQuery, usePages } from "../api/hooks";
+import { Badge, Bars, Card, Pager, Table, Title, ErrorMessage } from "../parts/basics";
 import { Progress, rateText, timeText } from "../parts/progress";
 import { date, duration, link, metricText, number, percent } from "../text";
 
-function SideBySide({ jobs }: { jobs: string[] }) {
-  const { data = [] } = useAsk(
-    () => Promise.all(jobs.map((job) => got(api.GET("/api/v1/jobs/{job_id}/statistics", ofJob(job))))),
+function RunningJobs({ jobs }: { jobs: string[] }) {
+  const { data = [] } = useQuery(
+    () => Promise.all(jobs.map((job) => unwrap(api.GET("/api/v1/jobs/{job_id}/statistics", jobParams(job))))),
     jobs,
     { always: true, pause: 2000 },
   );
   const all = data.flatMap(({ job_id, tasks }) => (tasks ? [{ job_id, ...tasks }] : []));
   const most = Math.max(1e-9, ...all.map((one) => one.queries_per_second));
   return (
-    <Card title="Running jobs side by side" hint="Rates over the last ten seconds, and how long tasks take.">
+    <Card title="Running jobs" hint="Throughput over the last ten seconds, and task latency.">
       <Bars
         rows={all.map((one) => ({
           name: one.job_id,
@@ -23,14 +23,14 @@ function SideBySide({ jobs }: { jobs: string[] }) {
         }))}
       />
       <Table
-        name="Rates"
+        name="Throughput"
         rows={all}
         columns={{
           Job: (one) => one.job_id,
           "#Rows/s": (one) => number(one.rows_per_second, 3),
           "#Median": (one) => duration(one.total_seconds.p50),
-          "#95%": (one) => duration(one.total_seconds.p95),
-          "#99%": (one) => duration(one.total_seconds.p99),
+          "#p95": (one) => duration(one.total_seconds.p95),
+          "#p99": (one) => duration(one.total_seconds.p99),
         }}
       />
     </Card>
@@ -38,15 +38,18 @@ function SideBySide({ jobs }: { jobs: string[] }) {
 }
 
 const metricOf = ({ prediction, metric }: Api["JobSummary"]) =>
-  prediction?.accuracy != null ? `${percent(prediction.accuracy)} right` : metricText(metric);
+  prediction?.accuracy != null ? `${percent(prediction.accuracy)} accuracy` : metricText(metric);
 
 export function JobsPage() {
-  const pages = usePages((query) => got(api.GET("/api/v1/jobs", { params: { query } })), { topic: "jobs", pause: 500 });
+  const pages = usePages((query) => unwrap(api.GET("/api/v1/jobs", { params: { query } })), {
+    topic: "jobs",
+    pause: 500,
+  });
   const running = pages.data?.jobs.filter((job) => job.state === "running").map((job) => job.job_id) ?? [];
   return (
     <>
       <Title text="Jobs" />
-      <Trouble error={pages.error} />
+      <ErrorMessage error={pages.error} />
       <div class="card">
         <Table
           name="Jobs"
@@ -74,7 +77,7 @@ export function JobsPage() {
         />
         <Pager {...pages} />
       </div>
-      {running.length > 0 && <SideBySide jobs={running} />}
+      {running.length > 0 && <RunningJobs jobs={running} />}
     </>
   );
 }

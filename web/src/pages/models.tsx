@@ -1,8 +1,8 @@
-// All models, and one with its versions.
+// The model list page and the model details page.
 import { useContext, useState } from "preact/hooks";
-import { api, got, ofModel, type Api } from "../api/client";
-import { Session, useAction, useAsk, useMayOperate, usePages } from "../api/hooks";
-import { Badge, Card, Code, Figures, Fold, Pager, Table, Title, Trouble } from "../parts/basics";
+import { api, unwrap, modelParams, type Api } from "../api/client";
+import { Session, useAction, useQuery, useMayOperate, usePages } from "../api/hooks";
+import { Badge, Card, Code, KeyValues, Collapsible, Pager, Table, Title, ErrorMessage } from "../parts/basics";
 import { Percentiles } from "../parts/progress";
 import { Quality } from "../parts/quality";
 import { TryIt, useColumns } from "../parts/try_it";
@@ -14,15 +14,15 @@ const origin = ({ job_id }: { job_id: string }) => (job_id ? <a href={link("jobs
 const COLUMNS = {
   "#Metric": (one: Summary) => metricText(one.metric),
   "From job": origin,
-  Made: (one: Summary) => date(one.created),
+  Created: (one: Summary) => date(one.created),
 };
 
 export function ModelsPage() {
-  const pages = usePages((query) => got(api.GET("/api/v1/models", { params: { query } })), { topic: "models" });
+  const pages = usePages((query) => unwrap(api.GET("/api/v1/models", { params: { query } })), { topic: "models" });
   return (
     <>
       <Title text="Models" />
-      <Trouble error={pages.error} />
+      <ErrorMessage error={pages.error} />
       <div class="card">
         <Table<Summary>
           name="Models"
@@ -36,7 +36,7 @@ export function ModelsPage() {
           columns={{
             Model: (one) => <a href={link("models", one.model)}>{one.model}</a>,
             ...COLUMNS,
-            "#In use": (one) => `version ${one.version}`,
+            "#Default": (one) => `version ${one.version}`,
             "#Versions": (one) => one.versions,
           }}
         />
@@ -48,7 +48,7 @@ export function ModelsPage() {
 
 function Versions({ model }: { model: string }) {
   const pages = usePages(
-    (query) => got(api.GET("/api/v1/models/{model}/versions", { params: { path: { model }, query } })),
+    (query) => unwrap(api.GET("/api/v1/models/{model}/versions", { params: { path: { model }, query } })),
     { topic: "models", key: model },
   );
   const { act, error } = useAction();
@@ -59,10 +59,12 @@ function Versions({ model }: { model: string }) {
   };
   const promote = (reference: string, force: boolean) =>
     change(reference, () =>
-      got(api.POST("/api/v1/models/{reference}:promote", { params: { path: { reference } }, body: { force } })),
+      unwrap(api.POST("/api/v1/models/{reference}:promote", { params: { path: { reference } }, body: { force } })),
     );
   const rollBack = (from_version: number) =>
-    change("", () => got(api.POST("/api/v1/models/{model}:rollback", { ...ofModel(model), body: { from_version } })));
+    change("", () =>
+      unwrap(api.POST("/api/v1/models/{model}:rollback", { ...modelParams(model), body: { from_version } })),
+    );
   const actionOf = (one: Summary) =>
     !one.aliases.includes("champion") ? (
       <button onClick={() => promote(nameOf(one), false)}>Promote</button>
@@ -70,7 +72,7 @@ function Versions({ model }: { model: string }) {
       one.versions > 1 && <button onClick={() => rollBack(one.version)}>Roll back</button>
     );
   return (
-    <Card title="Versions" hint="The champion answers whoever asks for the model by its name alone.">
+    <Card title="Versions" hint="The champion serves requests that do not specify a version.">
       <Table<Summary>
         name="Versions"
         rows={pages.data?.models}
@@ -89,9 +91,9 @@ function Versions({ model }: { model: string }) {
         }}
       />
       <Pager {...pages} />
-      <Trouble error={error} />
+      <ErrorMessage error={error} />
       {error?.message.includes("--force") && candidate && (
-        <button onClick={() => promote(candidate, true)}>Promote {candidate} all the same</button>
+        <button onClick={() => promote(candidate, true)}>Promote {candidate} anyway</button>
       )}
     </Card>
   );
@@ -113,7 +115,7 @@ function Usage({ version }: { version: string }) {
     `print(json.load(urllib.request.urlopen(request))["predictions"])`,
   ];
   return (
-    <Card title="Use it">
+    <Card title="Usage">
       <div class="row">
         Download as{" "}
         {["safetensors", "onnx", "npz"].map((format) => (
@@ -145,7 +147,7 @@ function Lineage({ model }: { model: Api["ModelDetails"] }) {
   const digest = (hex: string | null) => <code title={hex ?? ""}>{hex?.slice(0, 12) ?? "–"}</code>;
   return (
     <>
-      <Figures
+      <KeyValues
         of={{
           "From job": origin(model),
           Data: digest(model.data_sha256),
@@ -160,7 +162,7 @@ function Lineage({ model }: { model: Api["ModelDetails"] }) {
         name="History"
         rows={model.history.slice(-20).reverse()}
         columns={{
-          When: (one) => date(one.time),
+          Time: (one) => date(one.time),
           Change: (one) => words(one.change),
           Alias: (one) => one.alias,
           "#From": (one) => one.from,
@@ -172,8 +174,8 @@ function Lineage({ model }: { model: Api["ModelDetails"] }) {
 }
 
 function Requests({ reference }: { reference: string }) {
-  const { data } = useAsk(
-    () => got(api.GET("/api/v1/models/{reference}/statistics", { params: { path: { reference } } })),
+  const { data } = useQuery(
+    () => unwrap(api.GET("/api/v1/models/{reference}/statistics", { params: { path: { reference } } })),
     [reference],
     { always: true, pause: 2000 },
   );
@@ -183,7 +185,7 @@ function Requests({ reference }: { reference: string }) {
 /** `id` is NAME or NAME@VERSION. */
 export function ModelPage({ id }: { id: string }) {
   const name = id.split("@")[0];
-  const { data, error } = useAsk(() => got(api.GET("/api/v1/models/{model}", ofModel(id))), [], {
+  const { data, error } = useQuery(() => unwrap(api.GET("/api/v1/models/{model}", modelParams(id))), [], {
     topic: "models",
     key: name,
   });
@@ -193,33 +195,33 @@ export function ModelPage({ id }: { id: string }) {
     return (
       <>
         <Title text={id} />
-        <Trouble error={error} />
+        <ErrorMessage error={error} />
       </>
     );
   const remove = () =>
-    got(api.DELETE("/api/v1/models/{model}", ofModel(name))).then(() => (location.hash = link("models")));
+    unwrap(api.DELETE("/api/v1/models/{model}", modelParams(name))).then(() => (location.hash = link("models")));
   return (
     <>
       <Title text={`${name}, version ${data.version}`}>
         {mayOperate && (
-          <button onClick={() => confirm(`Delete ${name} with all its versions, for good?`) && action.act(remove)}>
+          <button onClick={() => confirm(`Permanently delete ${name} and all its versions?`) && action.act(remove)}>
             Delete all versions
           </button>
         )}
       </Title>
-      <Trouble error={action.error} />
+      <ErrorMessage error={action.error} />
       <div class="pair" key={data.file_sha256}>
         <Quality model={data} />
         <TryIt version={nameOf(data)} />
       </div>
       <Versions model={name} />
       <Usage key={nameOf(data)} version={nameOf(data)} />
-      <Fold title="Lineage">
+      <Collapsible title="Lineage">
         <Lineage model={data} />
-      </Fold>
-      <Fold title="Statistics">
+      </Collapsible>
+      <Collapsible title="Statistics">
         <Requests reference={nameOf(data)} />
-      </Fold>
+      </Collapsible>
     </>
   );
 }

@@ -1,8 +1,8 @@
-// The nodes, and ways to make life hard for them.
+// The node list page, with controls for the scheduling policy and fault injection.
 import { useState } from "preact/hooks";
-import { api, got, type Api } from "../api/client";
-import { useAction, useAsk, useMayOperate, usePages } from "../api/hooks";
-import { Badge, Card, Form, Pager, Select, Table, Title, Trouble, Warning } from "../parts/basics";
+import { api, unwrap, type Api } from "../api/client";
+import { useAction, useQuery, useMayOperate, usePages } from "../api/hooks";
+import { Badge, Card, Form, Pager, Select, Table, Title, ErrorMessage, Warning } from "../parts/basics";
 import { Timeline } from "../parts/timeline";
 import { duration, link, number, percent } from "../text";
 
@@ -12,34 +12,34 @@ const DROPS = { none: 0, low: 0.03, mid: 0.3, high: 0.9 };
 function Experiments({ nodes, policy }: { nodes: string[]; policy?: string }) {
   const { act, error } = useAction();
   const [node, setNode] = useState("");
-  const { data } = useAsk(() => got(api.GET("/api/v1/faults")), nodes, { always: true, pause: 5000 });
+  const { data } = useQuery(() => unwrap(api.GET("/api/v1/faults")), nodes, { always: true, pause: 5000 });
   const [changed, setChanged] = useState<Api["FaultReport"][]>([]);
   const reports =
     data?.reports.filter((one) => one.faults && nodes.includes(one.server) && (!node || one.server === node)) ?? [];
-  const strike = (preset: string) =>
-    act(async () => setChanged((await got(api.POST("/api/v1/faults:preset", { body: { node, preset } }))).reports));
+  const applyFaultPreset = (preset: string) =>
+    act(async () => setChanged((await unwrap(api.POST("/api/v1/faults:preset", { body: { node, preset } }))).reports));
   return (
     <Card
-      title="Experiment"
-      hint="Change these while a job runs, and watch the timeline. The model comes out the same, bit for bit."
+      title="Scheduling and fault injection"
+      hint="Change these settings while a job runs and watch the timeline. The trained model stays bit-identical."
     >
       <div class="row" role="group" aria-label="Policy">
         <b class="lead">Policy</b>
         {["load-balancing", "round-robin", "random"].map((name) => (
           <button
             aria-pressed={policy === name}
-            onClick={() => act(() => got(api.PUT("/api/v1/policy", { body: { policy: name } })))}
+            onClick={() => act(() => unwrap(api.PUT("/api/v1/policy", { body: { policy: name } })))}
           >
             {name}
           </button>
         ))}
       </div>
-      <div class="row" role="group" aria-label="Lost calls">
-        <b class="lead">Lost calls</b>
+      <div class="row" role="group" aria-label="Drop rate">
+        <b class="lead">Drop rate</b>
         {Object.entries(DROPS).map(([preset, share]) => (
           <button
             aria-pressed={reports.length > 0 && reports.every((one) => one.faults!.drop_requests === share)}
-            onClick={() => strike(preset)}
+            onClick={() => applyFaultPreset(preset)}
           >
             {preset}
             {share > 0 && ` (${100 * share}%)`}
@@ -47,13 +47,13 @@ function Experiments({ nodes, policy }: { nodes: string[]; policy?: string }) {
         ))}
         <Select
           bare
-          name="Which nodes lose calls"
+          name="Nodes that drop RPCs"
           value={node}
-          options={[["", "at all nodes"], ...nodes]}
+          options={[["", "on all nodes"], ...nodes]}
           onChange={setNode}
         />
       </div>
-      <Trouble error={error} />
+      <ErrorMessage error={error} />
       {changed
         .filter((one) => one.problem && nodes.includes(one.server))
         .map((one) => (
@@ -63,8 +63,8 @@ function Experiments({ nodes, policy }: { nodes: string[]; policy?: string }) {
   );
 }
 
-function doing(node: Node) {
-  if (!node.doing.length) return <span class="hint">{node.trouble || "nothing"}</span>;
+function currentTasks(node: Node) {
+  if (!node.doing.length) return <span class="hint">{node.trouble || "idle"}</span>;
   return node.doing.slice(0, 4).map((task) => (
     <div>
       <a href={link("jobs", task.job_id)}>{task.job_id}</a>, task {task.shard}
@@ -73,19 +73,19 @@ function doing(node: Node) {
 }
 
 export function NodesPage() {
-  const pages = usePages((query) => got(api.GET("/api/v1/nodes", { params: { query } })), {
+  const pages = usePages((query) => unwrap(api.GET("/api/v1/nodes", { params: { query } })), {
     always: true,
     pause: 1000,
   });
-  const { data: status } = useAsk(() => got(api.GET("/api/v1/coordinator")), [], { always: true, pause: 5000 });
+  const { data: status } = useQuery(() => unwrap(api.GET("/api/v1/coordinator")), [], { always: true, pause: 5000 });
   const mayOperate = useMayOperate();
   const { act, error } = useAction();
   const nodes = pages.data?.nodes;
-  const join = (node: string) => act(() => got(api.POST("/api/v1/nodes", { body: { node } })));
+  const join = (node: string) => act(() => unwrap(api.POST("/api/v1/nodes", { body: { node } })));
   const isLast = (node: string) => nodes?.every((one) => (one.node === node) === (one.state === "alive"));
   const leave = (node: string) =>
-    (!isLast(node) || confirm("Without a node nothing is trained or predicted, until one joins. Go on?")) &&
-    act(() => got(api.DELETE("/api/v1/nodes/{node}", { params: { path: { node } } })));
+    (!isLast(node) || confirm("Remove the last live node? Training and prediction will stop until a node joins.")) &&
+    act(() => unwrap(api.DELETE("/api/v1/nodes/{node}", { params: { path: { node } } })));
   return (
     <>
       <Title text="Nodes">
@@ -100,12 +100,12 @@ export function NodesPage() {
           name="Nodes"
           rows={nodes}
           id={(one) => one.node}
-          empty="No node has joined, so nothing can be trained or predicted."
+          empty="No nodes have joined. Training and prediction require at least one node."
           columns={{
             Node: (one) => one.node,
             State: (one) => <Badge word={one.state} />,
             "#Slots busy": (one) => `${one.running} of ${one.slots}`,
-            Doing: doing,
+            "Current tasks": currentTasks,
             "#Simulated load": (one) => percent(one.load_probability),
             "#Heartbeat": (one) => (
               <>
@@ -126,11 +126,11 @@ export function NodesPage() {
           }}
         />
         <Pager {...pages} />
-        <Trouble error={error ?? pages.error} />
+        <ErrorMessage error={error ?? pages.error} />
         {mayOperate && (
           <Form onSubmit={({ node }) => join(node.trim())}>
             <label>
-              Another node that is running
+              Address of a running node
               <input name="node" placeholder="host:port" required />
             </label>
             <button>Add node</button>
@@ -143,7 +143,7 @@ export function NodesPage() {
           policy={status?.policy}
         />
       )}
-      <Timeline isMoving={!!nodes?.some((one) => one.running > 0)} />
+      <Timeline isLive={!!nodes?.some((one) => one.running > 0)} />
     </>
   );
 }

@@ -1,12 +1,12 @@
-// The second step of training: what was understood, corrections, and the button.
+// The second step of training: review the inferred schema, adjust it and start the job.
 import { useMemo, useRef } from "preact/hooks";
-import { api, got, type Api, type Training } from "../api/client";
-import { useAction, useAsk } from "../api/hooks";
-import { remember, useRemembered } from "../api/memory";
-import { Bars, Card, Fold, Pager, Select, Table, Title, Trouble, useSlice, Warning } from "../parts/basics";
+import { api, unwrap, type Api, type Training } from "../api/client";
+import { useAction, useQuery } from "../api/hooks";
+import { saveStored, useStoredState } from "../api/storage";
+import { Bars, Card, Collapsible, Pager, Select, Table, Title, ErrorMessage, useSlice, Warning } from "../parts/basics";
 import { link, number, sentence } from "../text";
 
-type Wishes = NonNullable<Training["columns"]>;
+type ColumnOptions = NonNullable<Training["columns"]>;
 type Column = Api["ColumnReport"];
 
 function Label({ schema }: { schema: Api["TableSchema"] }) {
@@ -14,15 +14,15 @@ function Label({ schema }: { schema: Api["TableSchema"] }) {
   if (schema.task === "regression")
     return (
       <p>
-        An amount from <b>{column.least}</b> to <b>{column.largest}</b>, in {number(schema.rows)} rows.
+        Target values range from <b>{column.least}</b> to <b>{column.largest}</b> in {number(schema.rows)} rows.
       </p>
     );
   const commonest = [...schema.classes].sort((a, b) => b.rows - a.rows).slice(0, 6);
   return (
     <>
       <p>
-        {number(schema.classes.length)} different answers in {number(schema.rows)} rows
-        {schema.classes.length > 6 && "; the commonest"}:
+        {number(schema.classes.length)} classes in {number(schema.rows)} rows
+        {schema.classes.length > 6 && "; the most frequent"}:
       </p>
       <Bars
         rows={commonest.map((one) => ({
@@ -37,42 +37,45 @@ function Label({ schema }: { schema: Api["TableSchema"] }) {
 
 function Columns({
   schema,
-  wishes,
+  overrides,
   onChange,
 }: {
   schema: Api["TableSchema"];
-  wishes: Wishes;
-  onChange: (wishes: Wishes) => void;
+  overrides: ColumnOptions;
+  onChange: (overrides: ColumnOptions) => void;
 }) {
   const shown = useSlice(
     schema.columns.filter((one) => !schema.labels.includes(one.name)),
     50,
   );
-  const { ignore = [], types = {} } = wishes;
+  const { ignore = [], types = {} } = overrides;
   const isUsable = (column: Column) => ["number", "category", "date"].includes(column.type);
   const toggle = ({ name }: Column) =>
-    onChange({ ...wishes, ignore: ignore.includes(name) ? ignore.filter((one) => one !== name) : [...ignore, name] });
+    onChange({
+      ...overrides,
+      ignore: ignore.includes(name) ? ignore.filter((one) => one !== name) : [...ignore, name],
+    });
   const retype = ({ name }: Column, type: "" | "number" | "category") => {
     const { [name]: _, ...others } = types;
-    onChange({ ...wishes, types: type ? { ...others, [name]: type } : others });
+    onChange({ ...overrides, types: type ? { ...others, [name]: type } : others });
   };
   const typeOf = (one: Column) => {
-    const asked = Object.hasOwn(types, one.name) ? types[one.name] : "";
-    const others = (["number", "category"] as const).filter((type) => asked || type !== one.type);
+    const override = Object.hasOwn(types, one.name) ? types[one.name] : "";
+    const others = (["number", "category"] as const).filter((type) => override || type !== one.type);
     return (
       <Select<"" | "number" | "category">
         bare
         name={`Type of ${one.name}`}
-        value={asked}
-        options={[["", asked ? "as it seems" : one.type], ...others]}
+        value={override}
+        options={[["", override ? "auto-detect" : one.type], ...others]}
         onChange={(type) => retype(one, type)}
       />
     );
   };
   return (
     <Card
-      title="What it learns from"
-      hint="Untick what you will not know when you need a prediction. Names, codes and free text are left out."
+      title="Features"
+      hint="Untick columns that will not be available at prediction time. Identifiers and free text are excluded."
     >
       <Table
         name="Columns"
@@ -91,8 +94,8 @@ function Columns({
             </label>
           ),
           Type: typeOf,
-          "#Empty": (one) => number(one.gaps),
-          "#Different": (one) => number(one.values),
+          "#Missing": (one) => number(one.gaps),
+          "#Distinct": (one) => number(one.values),
           Values: (one) => (
             <span class="cut">
               {one.least
@@ -125,20 +128,20 @@ function Options({
   onChange: (options: Training) => void;
 }) {
   return (
-    <Fold plain title="More options">
+    <Collapsible plain title="More options">
       <div class="row fields">
         <Select<"auto" | "fast" | "accurate">
-          name="Effort"
+          name="Preset"
           value={options.preset ?? "auto"}
           options={[
             ["fast", "fast"],
-            ["auto", "usual"],
+            ["auto", "auto (default)"],
             ["accurate", "accurate"],
           ]}
           onChange={(preset) => onChange({ ...options, preset })}
         />
         <label>
-          Name of the model
+          Model name
           <input
             placeholder="table-column"
             value={options.model}
@@ -152,15 +155,15 @@ function Options({
               checked={options.balanced}
               onChange={() => onChange({ ...options, balanced: !options.balanced })}
             />
-            Rare answers count as much as common ones
+            Balance class weights
           </label>
         )}
       </div>
-    </Fold>
+    </Collapsible>
   );
 }
 
-/** Versions of one model tell the same column. */
+/** Builds the default model name. It includes the label so that all versions predict the same column. */
 const modelName = (file: string, label: string) =>
   [file.replace(/(\.\w+)?(\.gz)?$/, ""), label]
     .map(
@@ -173,26 +176,29 @@ const modelName = (file: string, label: string) =>
     .join("-");
 
 export function TrainPage({ id }: { id: string }) {
-  const [wishes, setWishes] = useRemembered<Wishes>(`wishes ${id}`, {});
-  const [options, setOptions] = useRemembered<Training>(`options ${id}`, {});
-  const { data, error, stale } = useAsk(
+  const [overrides, setOverrides] = useStoredState<ColumnOptions>(`wishes ${id}`, {});
+  const [options, setOptions] = useStoredState<Training>(`options ${id}`, {});
+  const { data, error, stale } = useQuery(
     () =>
-      got(
-        api.POST("/api/v1/data/{data_id}:describe", { params: { path: { data_id: id } }, body: { columns: wishes } }),
+      unwrap(
+        api.POST("/api/v1/data/{data_id}:describe", {
+          params: { path: { data_id: id } },
+          body: { columns: overrides },
+        }),
       ),
-    [wishes],
+    [overrides],
   );
-  // After a correction that cannot be, the columns stay, so that it can be taken back.
-  const lastGood = useRef<{ schema?: Api["TableSchema"]; wishes: Wishes }>({ wishes: {} });
-  if (data?.schema && !stale) lastGood.current = { schema: data.schema, wishes };
+  // Keep showing the last valid schema after an invalid override, so that the user can undo it.
+  const lastGood = useRef<{ schema?: Api["TableSchema"]; overrides: ColumnOptions }>({ overrides: {} });
+  if (data?.schema && !stale) lastGood.current = { schema: data.schema, overrides };
   const action = useAction();
-  // Whoever presses again after an answer was lost gets the same job.
-  const tag = useMemo(() => Math.random().toString(36).slice(2, 8), [wishes, options]);
+  // A stable job ID suffix makes a second click idempotent if the first response was lost.
+  const tag = useMemo(() => Math.random().toString(36).slice(2, 8), [overrides, options]);
   if (!data)
     return (
       <>
         <Title text={error ? "Train a model" : "Reading the table…"} />
-        <Trouble error={error} />
+        <ErrorMessage error={error} />
       </>
     );
 
@@ -207,7 +213,7 @@ export function TrainPage({ id }: { id: string }) {
         .replace(/\p{M}/gu, "")
         .match(/[a-z0-9][\w-]{0,40}/i)?.[0] ?? "job"
     }-${tag}`;
-    await got(
+    await unwrap(
       api.POST("/api/v1/jobs", {
         body: {
           ...options,
@@ -215,52 +221,56 @@ export function TrainPage({ id }: { id: string }) {
           balanced: hasClasses && options.balanced,
           job_id,
           data_id: id,
-          columns: wishes,
+          columns: overrides,
         },
       }),
     );
-    remember(`table of ${job_id}`, id);
+    saveStored(`table of ${job_id}`, id);
     location.hash = link("jobs", job_id);
   };
   return (
     <>
       <Title text={file.name}>
-        <a href={link("train")}>Another table</a>
+        <a href={link("train")}>Choose another table</a>
       </Title>
       <Card
-        title="What to predict"
-        hint={schema && !wishes.label && "This column is a guess: choose the one that you want to know."}
+        title="Target"
+        hint={
+          schema &&
+          !overrides.label &&
+          "This column was selected automatically. Check that it is the column you want to predict."
+        }
       >
         <div class="row fields">
           <Select
             name="Column to predict"
-            value={wishes.label ?? schema?.labels[0] ?? ""}
+            value={overrides.label ?? schema?.labels[0] ?? ""}
             options={names}
             onChange={(label) =>
-              setWishes({ types: wishes.types, ignore: wishes.ignore?.filter((one) => one !== label), label })
+              setOverrides({ types: overrides.types, ignore: overrides.ignore?.filter((one) => one !== label), label })
             }
           />
           <Select<"classification" | "regression">
-            name="It is"
-            value={wishes.task ?? schema?.task ?? ""}
+            name="Task"
+            value={overrides.task ?? schema?.task ?? ""}
             options={[
-              ["classification", "one of several answers"],
-              ["regression", "an amount"],
+              ["classification", "classification (predict a class)"],
+              ["regression", "regression (predict a number)"],
             ]}
-            onChange={(task) => setWishes({ ...wishes, task })}
+            onChange={(task) => setOverrides({ ...overrides, task })}
           />
           <button class="main" disabled={!data.schema || stale || action.busy} onClick={() => action.act(train)}>
             {action.busy ? "Starting…" : "Train"}
           </button>
         </div>
-        <Trouble error={obstacle ? { message: obstacle } : action.error} />
-        {obstacle && Object.keys(wishes).length > 0 && (
-          <button onClick={() => setWishes(lastGood.current.wishes)}>Undo that change</button>
+        <ErrorMessage error={obstacle ? { message: obstacle } : action.error} />
+        {obstacle && Object.keys(overrides).length > 0 && (
+          <button onClick={() => setOverrides(lastGood.current.overrides)}>Undo change</button>
         )}
         {!schema && (
           <p class="hint">
-            It learns from numbers, dates, and words that come back, such as towns or colours. It does not read
-            sentences. Choose another column, or another table.
+            Features must be numeric, dates or categorical (such as towns or colours). Free text is not supported.
+            Choose another column or table.
           </p>
         )}
         {schema?.warnings.map((text) => (
@@ -269,7 +279,7 @@ export function TrainPage({ id }: { id: string }) {
         {schema && <Label schema={schema} />}
         <Options options={options} hasClasses={hasClasses} onChange={setOptions} />
       </Card>
-      {schema && <Columns schema={schema} wishes={wishes} onChange={setWishes} />}
+      {schema && <Columns schema={schema} overrides={overrides} onChange={setOverrides} />}
     </>
   );
 }

@@ -1,20 +1,20 @@
-// The first step of training: a table.
+// The first step of training: upload or select a table.
 import { useEffect, useState } from "preact/hooks";
-import { api, got, sendFile, type Api } from "../api/client";
+import { api, unwrap, sendFile, type Api } from "../api/client";
 import { useAction, usePages } from "../api/hooks";
-import { Card, FileButton, Pager, Table, Title, Trouble } from "../parts/basics";
+import { Card, FileButton, Pager, Table, Title, ErrorMessage } from "../parts/basics";
 import { bytes, date, link } from "../text";
 
 function Uploaded() {
-  const pages = usePages((query) => got(api.GET("/api/v1/data", { params: { query } })));
+  const pages = usePages((query) => unwrap(api.GET("/api/v1/data", { params: { query } })));
   const { act, error } = useAction();
   const remove = ({ name, data_id }: Api["DataFile"]) =>
-    confirm(`Delete ${name}? Its models stay.`) &&
-    act(() => got(api.DELETE("/api/v1/data/{data_id}", { params: { path: { data_id } } })));
-  if (!pages.data?.data.length && !pages.back) return <Trouble error={pages.error} />;
+    confirm(`Delete ${name}? Models trained on it will be kept.`) &&
+    act(() => unwrap(api.DELETE("/api/v1/data/{data_id}", { params: { path: { data_id } } })));
+  if (!pages.data?.data.length && !pages.onPrevious) return <ErrorMessage error={pages.error} />;
   return (
-    <Card title="Or pick one from before">
-      <Trouble error={error} />
+    <Card title="Uploaded tables">
+      <ErrorMessage error={error} />
       <Table
         name="Tables"
         rows={pages.data?.data}
@@ -44,7 +44,7 @@ export function UploadPage() {
       );
       location.hash = link("train", stored.data_id);
     });
-  // The whole window takes the file: beside the box the browser would open it instead.
+  // Accept drops anywhere in the window. Otherwise a near miss makes the browser open the file.
   useEffect(() => {
     const handle = (event: DragEvent) => {
       event.preventDefault();
@@ -57,10 +57,10 @@ export function UploadPage() {
   return (
     <>
       <Title text="Train a model" />
-      <p class="hint">Give it a table, say which column it is to predict, and it learns that from the others.</p>
+      <p class="hint">Upload a table and choose the column to predict. The other columns become the features.</p>
       <div class={isOver ? "drop over" : "drop"}>
         <p class="verdict" role="status">
-          {!busy ? "Drop a table here" : share < 1 ? "Uploading…" : "Reading it…"}
+          {!busy ? "Drop a table here" : share < 1 ? "Uploading…" : "Parsing…"}
         </p>
         {busy ? (
           <progress aria-label="Upload" value={share} />
@@ -68,12 +68,12 @@ export function UploadPage() {
           <FileButton main text="Choose a file" onFile={upload} />
         )}
         <p class="hint">
-          A CSV file with a row for each example. Numbers, categories, dates and empty cells are fine.
+          Use a CSV file with one row per example. Numbers, categories, dates and missing values are supported.
           <br />
           From a spreadsheet: File → Save as → CSV.
         </p>
       </div>
-      <Trouble error={error} />
+      <ErrorMessage error={error} />
       <Uploaded />
     </>
   );

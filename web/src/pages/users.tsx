@@ -1,14 +1,14 @@
-// Signing in, tokens, users, and who did what.
+// Sign-in, user management, API tokens and the audit log.
 import { useContext, useState } from "preact/hooks";
-import { api, got, type Api } from "../api/client";
+import { api, unwrap, type Api } from "../api/client";
 import { Session, useAction, usePages } from "../api/hooks";
-import { Card, Code, Fold, Form, Pager, Select, Table, Title, Trouble } from "../parts/basics";
+import { Card, Code, Collapsible, Form, Pager, Select, Table, Title, ErrorMessage } from "../parts/basics";
 import { date } from "../text";
 
 const ROLES = ["viewer", "operator", "admin"] as const;
 type Role = (typeof ROLES)[number];
 
-const signIn = (name: string, password: string) => got(api.POST("/api/v1/session", { body: { name, password } }));
+const signIn = (name: string, password: string) => unwrap(api.POST("/api/v1/session", { body: { name, password } }));
 const NewPassword = ({ text }: { text: string }) => (
   <label>
     {text}
@@ -23,7 +23,7 @@ export function SignInPage() {
       <Title text="Sign in" />
       {!useContext(Session).has_users && (
         <p class="notice">
-          There is no user yet. Whoever runs this coordinator makes the first with <code>gradmill user add NAME</code>.
+          No users exist yet. The coordinator's administrator can create one with <code>gradmill user add NAME</code>.
         </p>
       )}
       <Form onSubmit={({ name, password }) => act(() => signIn(name.trim(), password))}>
@@ -37,29 +37,29 @@ export function SignInPage() {
         </label>
         <button class="main">Sign in</button>
       </Form>
-      <Trouble error={error} />
+      <ErrorMessage error={error} />
     </div>
   );
 }
 
 function Users() {
   const { has_users, user } = useContext(Session);
-  const pages = usePages((query) => got(api.GET("/api/v1/users", { params: { query } })));
+  const pages = usePages((query) => unwrap(api.GET("/api/v1/users", { params: { query } })));
   const { act, error } = useAction();
   const [role, setRole] = useState<Role>("viewer");
   const of = (name: string) => ({ params: { path: { name } } });
   const add = async ({ name, password }: Record<string, string>, form: HTMLFormElement) => {
-    await got(api.POST("/api/v1/users", { body: { name, password, role: has_users ? role : "admin" } }));
+    await unwrap(api.POST("/api/v1/users", { body: { name, password, role: has_users ? role : "admin" } }));
     form.reset();
     if (!has_users) await signIn(name, password);
   };
   return (
     <Card
-      title="Who may sign in"
+      title="User accounts"
       hint={
         has_users
-          ? "Viewers look and predict. Operators also train, change things and read data. Admins also manage users."
-          : "The first user is an admin. From then on, everybody has to sign in."
+          ? "Viewers can view status and request predictions. Operators can also train, make changes and read data. Admins can also manage users."
+          : "The first user is an admin. Once a user exists, everyone must sign in."
       }
     >
       <Table<Api["User"]>
@@ -74,16 +74,16 @@ function Users() {
               name={`Role of ${name}`}
               value={role}
               options={ROLES}
-              onChange={(role) => act(() => got(api.PATCH("/api/v1/users/{name}", { ...of(name), body: { role } })))}
+              onChange={(role) => act(() => unwrap(api.PATCH("/api/v1/users/{name}", { ...of(name), body: { role } })))}
             />
           ),
-          Since: (one) => date(one.created),
+          Created: (one) => date(one.created),
           "#Action": ({ name }) =>
             name !== user && (
               <button
                 onClick={() =>
-                  confirm(`Delete ${name}, with all sessions and tokens?`) &&
-                  act(() => got(api.DELETE("/api/v1/users/{name}", of(name))))
+                  confirm(`Delete ${name} and revoke their sessions and tokens?`) &&
+                  act(() => unwrap(api.DELETE("/api/v1/users/{name}", of(name))))
                 }
               >
                 Delete
@@ -101,29 +101,31 @@ function Users() {
         {has_users && <Select<Role> name="Role" value={role} options={ROLES} onChange={setRole} />}
         <button>Add user</button>
       </Form>
-      <Trouble error={error} />
+      <ErrorMessage error={error} />
     </Card>
   );
 }
 
 function Tokens() {
-  const pages = usePages((query) => got(api.GET("/api/v1/tokens", { params: { query } })));
+  const pages = usePages((query) => unwrap(api.GET("/api/v1/tokens", { params: { query } })));
   const { act, error } = useAction();
   const [role, setRole] = useState<Role>("viewer");
-  const [made, setMade] = useState<Api["NewToken"]>();
+  const [newToken, setNewToken] = useState<Api["NewToken"]>();
   const revoke = (token_id: string) =>
-    got(api.DELETE("/api/v1/tokens/{token_id}", { params: { path: { token_id } } })).then(() => setMade(undefined));
+    unwrap(api.DELETE("/api/v1/tokens/{token_id}", { params: { path: { token_id } } })).then(() =>
+      setNewToken(undefined),
+    );
   return (
-    <Card title="API tokens" hint="Programs show one instead of a password.">
+    <Card title="API tokens" hint="Scripts and services authenticate with a token instead of a password.">
       <Table
         name="Tokens"
         rows={pages.data?.tokens}
         id={(one) => one.token_id}
         columns={{
-          For: (one) => one.name,
+          Description: (one) => one.name,
           User: (one) => one.user,
           Role: (one) => one.role,
-          Until: (one) => date(one.expires),
+          Expires: (one) => date(one.expires),
           "#Action": (one) => (
             <button onClick={() => confirm(`Revoke the token for ${one.name}?`) && act(() => revoke(one.token_id))}>
               Revoke
@@ -135,31 +137,31 @@ function Tokens() {
       <Form
         onSubmit={({ name, days }) =>
           act(async () =>
-            setMade(await got(api.POST("/api/v1/tokens", { body: { name, role, seconds: 86400 * +days } }))),
+            setNewToken(await unwrap(api.POST("/api/v1/tokens", { body: { name, role, seconds: 86400 * +days } }))),
           )
         }
       >
         <label>
-          What it is for
+          Description
           <input name="name" autocomplete="off" required />
         </label>
         <label>
-          Days
+          Lifetime (days)
           <input name="days" type="number" defaultValue="90" min={1} max={3650} required />
         </label>
         <Select<Role>
-          name="It may act as"
+          name="Token role"
           value={role}
           options={ROLES.slice(0, ROLES.indexOf(useContext(Session).role!) + 1)}
           onChange={setRole}
         />
-        <button>Make token</button>
+        <button>Create token</button>
       </Form>
-      <Trouble error={error} />
-      {made && (
+      <ErrorMessage error={error} />
+      {newToken && (
         <>
-          <p class="notice good">Copy it now: it is shown this once.</p>
-          <Code text={made.secret} />
+          <p class="notice good">Copy the token now. It will not be shown again.</p>
+          <Code text={newToken.secret} />
         </>
       )}
     </Card>
@@ -172,45 +174,45 @@ function Password() {
   if (isDone)
     return (
       <p class="notice good" role="status">
-        It is changed, and your other sessions have ended.
+        Your password has been changed and your other sessions have been signed out.
       </p>
     );
   return (
     <>
       <Form
-        onSubmit={(body) => act(() => got(api.PUT("/api/v1/session/password", { body })).then(() => setDone(true)))}
+        onSubmit={(body) => act(() => unwrap(api.PUT("/api/v1/session/password", { body })).then(() => setDone(true)))}
       >
         <label>
-          Present password
+          Current password
           <input name="old_password" type="password" autocomplete="current-password" required />
         </label>
         <NewPassword text="New password" />
         <button>Change</button>
       </Form>
-      <Trouble error={error} />
+      <ErrorMessage error={error} />
     </>
   );
 }
 
 function Audit() {
-  const pages = usePages((query) => got(api.GET("/api/v1/audit", { params: { query } })));
+  const pages = usePages((query) => unwrap(api.GET("/api/v1/audit", { params: { query } })));
   return (
     <>
       <Table
         name="Audit log"
         rows={pages.data?.entries}
-        empty="Nothing yet."
+        empty="No entries yet."
         columns={{
-          When: (one) => date(one.time),
-          Who: (one) => (
+          Time: (one) => date(one.time),
+          User: (one) => (
             <>
               {one.user || "–"}
               <small>{one.address}</small>
             </>
           ),
-          Did: (one) => one.action,
-          To: (one) => <span class="cut">{one.subject}</span>,
-          Outcome: (one) => one.failure || "done",
+          Action: (one) => one.action,
+          Resource: (one) => <span class="cut">{one.subject}</span>,
+          Outcome: (one) => one.failure || "succeeded",
         }}
       />
       <Pager {...pages} />
@@ -227,15 +229,15 @@ export function UsersPage() {
       {user && (
         <>
           <Tokens />
-          <Fold title="Change your password">
+          <Collapsible title="Change your password">
             <Password />
-          </Fold>
+          </Collapsible>
         </>
       )}
       {role === "admin" && (
-        <Fold title="Who did what">
+        <Collapsible title="Audit log">
           <Audit />
-        </Fold>
+        </Collapsible>
       )}
     </>
   );

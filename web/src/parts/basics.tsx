@@ -1,9 +1,9 @@
-// What all pages are made of.
+// Basic components shared by all pages.
 import type { ComponentChildren as Children } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
 import { sentence } from "../text";
 
-/** The heading of a page. It takes the focus, so that keyboards and screen readers go on from there. */
+/** The page heading. It takes focus so that keyboard and screen reader navigation starts there. */
 export function Title({ text, children }: { text: string; children?: Children }) {
   const heading = useRef<HTMLHeadingElement>(null);
   useEffect(() => {
@@ -30,8 +30,8 @@ export function Card({ title, hint, children }: { title: string; hint?: Children
   );
 }
 
-/** Its content asks for nothing while it is closed. */
-export function Fold({ title, plain, children }: { title: Children; plain?: boolean; children: Children }) {
+/** A collapsible section. Its children are unmounted while it is closed, so they make no requests. */
+export function Collapsible({ title, plain, children }: { title: Children; plain?: boolean; children: Children }) {
   const [isOpen, setOpen] = useState(false);
   return (
     <details class={plain ? "" : "card"} onToggle={(event) => setOpen(event.currentTarget.open)}>
@@ -41,7 +41,7 @@ export function Fold({ title, plain, children }: { title: Children; plain?: bool
   );
 }
 
-export const Trouble = ({ error }: { error?: { message: string } }) =>
+export const ErrorMessage = ({ error }: { error?: { message: string } }) =>
   error ? (
     <p class="notice bad" role="alert">
       {sentence(error.message)}
@@ -54,7 +54,7 @@ export const Badge = ({ word }: { word: string | null }) => (
   </span>
 );
 
-export function Figures({ of }: { of: Record<string, Children> }) {
+export function KeyValues({ of }: { of: Record<string, Children> }) {
   return (
     <dl class="figures">
       {Object.entries(of).map(([name, value]) => (
@@ -67,7 +67,7 @@ export function Figures({ of }: { of: Record<string, Children> }) {
   );
 }
 
-/** A heading that begins with # is that of numbers. */
+/** A data table. `columns` maps headings to cell renderers; a leading # right-aligns the column. */
 export function Table<Row>(props: {
   name: string;
   rows?: Row[];
@@ -103,30 +103,30 @@ export function Table<Row>(props: {
   );
 }
 
-export function Pager({ back, forth, of = "" }: { of?: string; back?: () => void; forth?: () => void }) {
-  return back || forth ? (
+export function Pager({ onPrevious, onNext, of = "" }: { of?: string; onPrevious?: () => void; onNext?: () => void }) {
+  return onPrevious || onNext ? (
     <div class="row">
-      <button disabled={!back} onClick={back}>
+      <button disabled={!onPrevious} onClick={onPrevious}>
         Previous {of}
       </button>
-      <button disabled={!forth} onClick={forth}>
+      <button disabled={!onNext} onClick={onNext}>
         Next {of}
       </button>
     </div>
   ) : null;
 }
 
-/** A long list that is all here, a page at a time. */
+/** Paginates an in-memory array. Returns the current page and callbacks for a Pager. */
 export function useSlice<T>(all: T[], size: number) {
   const [first, setFirst] = useState(0);
   return {
     some: all.slice(first, first + size),
-    back: first > 0 ? () => setFirst(first - size) : undefined,
-    forth: first + size < all.length ? () => setFirst(first + size) : undefined,
+    onPrevious: first > 0 ? () => setFirst(first - size) : undefined,
+    onNext: first + size < all.length ? () => setFirst(first + size) : undefined,
   };
 }
 
-/** `options` are values, or values with their words. */
+/** A drop-down list. Each option is a value or a [value, label] pair; `bare` hides the caption. */
 export function Select<T extends string>(props: {
   name: string;
   bare?: boolean;
@@ -155,7 +155,7 @@ export function Select<T extends string>(props: {
   );
 }
 
-/** Hands over the values of its named fields. */
+/** A form that passes the values of its named fields to `onSubmit`. */
 export function Form({
   onSubmit,
   children,

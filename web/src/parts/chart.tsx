@@ -1,4 +1,4 @@
-// Curves and clouds of points, by uPlot.
+// Line charts and scatter plots, drawn with uPlot.
 import { useEffect, useRef } from "preact/hooks";
 import uPlot from "uplot";
 import "uplot/dist/uPlot.min.css";
@@ -10,10 +10,10 @@ const WHOLE_STEPS = [1, 10, 100, 1e3, 1e4, 1e5].flatMap((power) => [power, 2 * p
 interface Props {
   x: string;
   y: string;
-  /** Ascending by x. */
+  /** The [x, y] pairs, sorted by x. */
   points: [number, number][];
   format?: (value: number) => string;
-  /** A curve over the steps up to this one; without it, a cloud of points. */
+  /** If set, draws a line chart with x from 1 to `steps`. Otherwise draws a scatter plot. */
   steps?: number;
 }
 
@@ -66,6 +66,6 @@ export function Chart(props: Props) {
     () => plot.current!.setData([points.map((one) => one[0]), points.map((one) => one[1])]),
     [points.length, x, y, steps],
   );
-  const last = steps && points.length ? `, the last ${format(points.at(-1)![1])}` : "";
+  const last = steps && points.length ? `, latest value ${format(points.at(-1)![1])}` : "";
   return <div class="chart" ref={box} role="img" aria-label={`${y} by ${x}: ${points.length} points${last}`} />;
 }

@@ -1,15 +1,15 @@
-// How far a job is, and how fast it goes.
+// Job progress, throughput and latency.
 import type { Api } from "../api/client";
 import { duration, number } from "../text";
-import { Figures, Table } from "./basics";
+import { KeyValues, Table } from "./basics";
 
 type Job = Pick<Api["JobSummary"], "job_id" | "kind" | "state" | "prediction" | "round" | "rounds" | "seconds">;
 
-export const stepOf = (job: Job) => ({ prediction: "row", ensemble: "network", search: "fit" })[job.kind] ?? "round";
+export const stepOf = (job: Job) => ({ prediction: "row", ensemble: "member", search: "fit" })[job.kind] ?? "round";
 const countsOf = (job: Job) =>
   job.prediction ? [job.prediction.rows_done, job.prediction.rows] : [job.round, job.rounds];
 
-// When running jobs were seen to get on. The time since a submission would count pauses and the wait in line.
+// Progress samples by job ID. A rate based on submission time would include paused and queued time.
 const seen = new Map<string, { at: number; done: number }[]>();
 
 function rateOf(job: Job): number | undefined {
@@ -49,32 +49,32 @@ export function Progress({ job }: { job: Job }) {
   );
 }
 
-/** Of tasks, or of requests for predictions. */
+/** Shows throughput and latency percentiles of tasks or prediction requests. */
 export function Percentiles({ of, what }: { of: Api["QueryStatistics"]; what: string }) {
   const rows = [
-    { name: "In line", ...of.queue_seconds },
+    { name: "Queued", ...of.queue_seconds },
     { name: "Compute", ...of.compute_seconds },
-    { name: "In all", ...of.total_seconds },
+    { name: "Total", ...of.total_seconds },
   ];
   return (
     <>
-      <Figures
+      <KeyValues
         of={{
           [what]: number(of.queries),
           Rows: number(of.rows),
-          "Rows a second, lately": number(of.rows_per_second, 3),
+          "Rows/s (last 10 s)": number(of.rows_per_second, 3),
         }}
       />
       <Table
         name="Percentiles"
         rows={rows}
         columns={{
-          Time: (one) => one.name,
+          Latency: (one) => one.name,
           "#Mean": (one) => duration(one.mean),
           "#Median": (one) => duration(one.p50),
-          "#90%": (one) => duration(one.p90),
-          "#95%": (one) => duration(one.p95),
-          "#99%": (one) => duration(one.p99),
+          "#p90": (one) => duration(one.p90),
+          "#p95": (one) => duration(one.p95),
+          "#p99": (one) => duration(one.p99),
         }}
       />
     </>

@@ -1,13 +1,13 @@
-// How good a model is, and where it errs.
-import { api, got, ofJob, type Api } from "../api/client";
-import { useAsk, useMayOperate } from "../api/hooks";
+// Model evaluation: metrics, confusion matrix and residuals.
+import { api, unwrap, jobParams, type Api } from "../api/client";
+import { useQuery, useMayOperate } from "../api/hooks";
 import { number, percent } from "../text";
-import { Card, Figures, Table, Warning } from "./basics";
+import { Card, KeyValues, Table, Warning } from "./basics";
 import { Chart } from "./chart";
 
 type Props = { model: Api["ModelDetails"] };
 
-function Confusions({ model: { labels, confusion } }: Props) {
+function ConfusionMatrix({ model: { labels, confusion } }: Props) {
   const counts = confusion!.counts;
   if (labels.length > 10) {
     const worst = counts
@@ -16,14 +16,14 @@ function Confusions({ model: { labels, confusion } }: Props) {
       .slice(0, 8);
     return (
       <>
-        <h3>Its commonest confusions</h3>
+        <h3>Most frequent misclassifications</h3>
         <Table
-          name="Confusions"
+          name="Misclassifications"
           rows={worst}
           empty="None."
           columns={{
-            "Really is": (one) => labels[one.label],
-            "The model says": (one) => labels[one.predicted],
+            Actual: (one) => labels[one.label],
+            Predicted: (one) => labels[one.predicted],
             "#Rows": (one) => one.rows,
           }}
         />
@@ -45,11 +45,11 @@ function Confusions({ model: { labels, confusion } }: Props) {
     );
   };
   return (
-    <div class="scroll" tabIndex={0} role="group" aria-label="Confusions">
+    <div class="scroll" tabIndex={0} role="group" aria-label="Confusion matrix">
       <table class="matrix">
         <thead>
           <tr>
-            <th>Is&nbsp;↓, taken&nbsp;for&nbsp;→</th>
+            <th>Actual&nbsp;↓ / Predicted&nbsp;→</th>
             {labels.map((label) => (
               <th>{label}</th>
             ))}
@@ -69,31 +69,33 @@ function Confusions({ model: { labels, confusion } }: Props) {
 }
 
 function Residuals({ model }: Props) {
-  const { data, error } = useAsk(async () => {
-    const job = await got(api.GET("/api/v1/jobs/{job_id}/specification", ofJob(model.job_id)));
-    if (job.status.job_digest !== model.job_digest) throw new Error("another job has the id of its own");
-    return got(api.GET("/api/v1/jobs/{job_id}/residuals", ofJob(model.job_id)));
+  const { data, error } = useQuery(async () => {
+    const job = await unwrap(api.GET("/api/v1/jobs/{job_id}/specification", jobParams(model.job_id)));
+    if (job.status.job_digest !== model.job_digest)
+      throw new Error("the training job was deleted and its ID has been reused");
+    return unwrap(api.GET("/api/v1/jobs/{job_id}/residuals", jobParams(model.job_id)));
   }, [model.job_digest]);
-  if (!data) return error ? <p class="hint">Its residuals are no longer known: {error.message}.</p> : null;
+  if (!data) return error ? <p class="hint">Residuals are unavailable: {error.message}.</p> : null;
   const points = data.predicted
-    .map((said, n): [number, number] => [said, data.actual[n] - said])
+    .map((prediction, n): [number, number] => [prediction, data.actual[n] - prediction])
     .sort((a, b) => a[0] - b[0]);
   return (
     <>
-      <h3>Residuals: a dot a row, the nearer to 0 the better</h3>
+      <h3>Residuals (one point per row; closer to 0 is better)</h3>
       <Chart x="Predicted" y="Actual minus predicted" points={points} />
     </>
   );
 }
 
-/** What accuracy is worth shows only beside that of no model at all. */
+/** Shows the accuracy of the majority-class baseline, for comparison with the model. */
 function Baseline({ model: { labels, confusion } }: Props) {
   const rows = labels.map(() => 0);
   for (const one of confusion!.counts) if (one.label < rows.length) rows[one.label] += one.rows;
   const most = rows.reduce((a, b) => Math.max(a, b));
   return (
     <p class="hint">
-      Always saying “{labels[rows.indexOf(most)]}” would be right in {percent(most / rows.reduce((a, b) => a + b))}.
+      Baseline: always predicting “{labels[rows.indexOf(most)]}” gives an accuracy of{" "}
+      {percent(most / rows.reduce((a, b) => a + b))}.
     </p>
   );
 }
@@ -103,21 +105,17 @@ export function Quality({ model }: Props) {
   const { accuracy, balanced_accuracy, auc, log_loss, mae, rmse, r2 } = model.metrics;
   return (
     <Card
-      title="How good it is"
-      hint={
-        accuracy == null && mae == null
-          ? "It came without measurements."
-          : "Measured on rows that were kept from it while it learned."
-      }
+      title="Evaluation"
+      hint={accuracy == null && mae == null ? "This model has no evaluation metrics." : "Estimated on held-out rows."}
     >
       <Warning text={model.doubt} />
       {accuracy != null && (
         <>
           <p class="verdict">
-            Right in about <b>{percent(accuracy)}</b> of the rows
+            Accuracy: <b>{percent(accuracy)}</b>
           </p>
           {!!model.confusion?.counts.length && model.labels.length > 0 && <Baseline model={model} />}
-          <Figures
+          <KeyValues
             of={{
               "Balanced accuracy": percent(balanced_accuracy),
               "AUC (1 is best)": number(auc, 3),
@@ -129,13 +127,13 @@ export function Quality({ model }: Props) {
       {mae != null && (
         <>
           <p class="verdict">
-            Off by about <b>{number(mae, 3)}</b> on average
+            Mean absolute error: <b>{number(mae, 3)}</b>
           </p>
-          <Figures of={{ "Variation explained (R²)": percent(r2), RMSE: number(rmse) }} />
+          <KeyValues of={{ "Variance explained (R²)": percent(r2), RMSE: number(rmse) }} />
           {mayOperate && model.job_id && <Residuals model={model} />}
         </>
       )}
-      {model.confusion && model.labels.length > 0 && <Confusions model={model} />}
+      {model.confusion && model.labels.length > 0 && <ConfusionMatrix model={model} />}
     </Card>
   );
 }

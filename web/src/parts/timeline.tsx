@@ -1,25 +1,25 @@
-// A lane for each slot of each node, and a bar for each offer of a task.
+// The task timeline, with one lane per node slot and one bar per task attempt.
 import { useState } from "preact/hooks";
-import { api, got, type Api } from "../api/client";
-import { useAsk } from "../api/hooks";
+import { api, unwrap, type Api } from "../api/client";
+import { useQuery } from "../api/hooks";
 import { duration, words } from "../text";
-import { Card, Select, Trouble } from "./basics";
+import { Card, Select, ErrorMessage } from "./basics";
 
 type Span = Api["TaskSpan"];
 const LANE = 26;
 const KINDS = {
   compute: "compute",
   transfer: "transfer",
-  queued: "waiting for a node",
-  waiting: "waiting on it",
-  running: "under way",
+  queued: "queued",
+  waiting: "load delay",
+  running: "running",
   refused: "refused",
   failed: "failed",
-  repeated: "repeated after a fault",
+  repeated: "retried after a failure",
   cancelled: "cancelled",
 };
 
-/** The kinds of a bar's parts, from left to right, with their seconds. */
+/** Returns a bar's segments from left to right, as [kind, seconds] pairs. */
 function partsOf(span: Span): [string, number][] {
   if (span.outcome !== "done") return [[span.outcome!, span.seconds]];
   return [
@@ -33,7 +33,7 @@ function Bar({ span, lane, from, length }: { span: Span; lane: number; from: num
   const parts = partsOf(span).filter(([, seconds]) => seconds > 0);
   const text = [
     `${span.job_id}, round ${span.round}, task ${span.shard}`,
-    `in line ${duration(span.queued)}`,
+    `queued ${duration(span.queued)}`,
     ...parts.map(([kind, seconds]) => `${kind} ${duration(seconds)}`),
     words(span.reason),
   ];
@@ -83,7 +83,7 @@ function NodeLanes({ node, spans, ...scale }: { node: string; spans: Span[]; fro
   );
 }
 
-/** Those since all nodes last had nothing to do for ten seconds, which would squeeze the bars to lines. */
+/** Returns the spans after the last ten-second idle period, which would otherwise dominate the axis. */
 function lastBurst(spans: Span[]) {
   let [first, end] = [0, 0];
   spans.forEach((span, n) => {
@@ -93,13 +93,13 @@ function lastBurst(spans: Span[]) {
   return spans.slice(first);
 }
 
-/** Of one job, or of all. */
-export function Timeline({ job, isMoving }: { job?: string; isMoving: boolean }) {
+/** Shows the task attempts of `job`, or of all jobs if it is omitted. */
+export function Timeline({ job, isLive }: { job?: string; isLive: boolean }) {
   const [limit, setLimit] = useState("100");
-  const { data, error } = useAsk(
-    () => got(api.GET("/api/v1/timeline", { params: { query: { job_id: job, limit: +limit } } })),
+  const { data, error } = useQuery(
+    () => unwrap(api.GET("/api/v1/timeline", { params: { query: { job_id: job, limit: +limit } } })),
     [job, limit],
-    { topic: "nodes", pause: job ? 1500 : 700, always: isMoving },
+    { topic: "nodes", pause: job ? 1500 : 700, always: isLive },
   );
   const spans = job ? (data?.spans ?? []) : lastBurst(data?.spans ?? []);
   const from = spans[0]?.start;
@@ -109,11 +109,11 @@ export function Timeline({ job, isMoving }: { job?: string; isMoving: boolean })
       title="Timeline"
       hint={
         spans.length
-          ? "Each bar is a task on a node."
-          : "No tasks to show. The timeline has those of the last jobs since the coordinator's start."
+          ? "Each bar is a task attempt on a node."
+          : "No tasks to show. The timeline covers only recent jobs since the coordinator started."
       }
     >
-      <Trouble error={error} />
+      <ErrorMessage error={error} />
       {spans.length > 0 && (
         <>
           <div class="timeline">

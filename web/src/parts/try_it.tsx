@@ -1,26 +1,30 @@
-// A form with a field a column, which predicts while somebody types.
+// An interactive prediction form with one field per input column.
 import { useState } from "preact/hooks";
-import { api, got, ofModel, sendFile, type Api } from "../api/client";
-import { useAction, useAsk } from "../api/hooks";
+import { api, unwrap, modelParams, sendFile, type Api } from "../api/client";
+import { useAction, useQuery } from "../api/hooks";
 import { number, percent } from "../text";
-import { Bars, Card, FileButton, Pager, Select, Trouble, useSlice, Warning } from "./basics";
+import { Bars, Card, FileButton, Pager, Select, ErrorMessage, useSlice, Warning } from "./basics";
 
 type Props = { model: Api["ModelColumns"] };
 
 export const useColumns = (version: string) =>
-  useAsk(() => got(api.GET("/api/v1/models/{model}/columns", ofModel(version))), [version]);
-export const answerOf = (said: Api["Prediction"]) =>
-  said.error ?? said.label ?? (said.values ?? [said.value]).map((value) => number(value, 5)).join(", ");
+  useQuery(() => unwrap(api.GET("/api/v1/models/{model}/columns", modelParams(version))), [version]);
+export const predictionText = (prediction: Api["Prediction"]) =>
+  prediction.error ??
+  prediction.label ??
+  (prediction.values ?? [prediction.value]).map((value) => number(value, 5)).join(", ");
 const nameOf = (column: string) => (/^\d+$/.test(column) ? `column ${column}` : column);
 
-function Answer({ model, said }: Props & { said: Api["Prediction"] }) {
-  const likeliest = Object.entries(said.probabilities ?? (said.label ? { [said.label]: said.probability! } : {}))
+function Prediction({ model, prediction }: Props & { prediction: Api["Prediction"] }) {
+  const likeliest = Object.entries(
+    prediction.probabilities ?? (prediction.label ? { [prediction.label]: prediction.probability! } : {}),
+  )
     .sort((a, b) => b[1] - a[1])
     .slice(0, 4);
   return (
     <>
       <p class="verdict" role="status">
-        {model.targets.map(nameOf).join(", ")}: <b>{answerOf(said)}</b>
+        {model.targets.map(nameOf).join(", ")}: <b>{predictionText(prediction)}</b>
       </p>
       <Bars rows={likeliest.map(([name, share]) => ({ name, share, text: percent(share) }))} />
     </>
@@ -29,12 +33,15 @@ function Answer({ model, said }: Props & { said: Api["Prediction"] }) {
 
 function WholeFile({ model }: Props) {
   const { act, error } = useAction();
-  const [answer, setAnswer] = useState<Api["Predictions"]>();
+  const [response, setResponse] = useState<Api["Predictions"]>();
   const predict = async (file: File) => {
     const version = `${model.model}@${model.version}`;
-    setAnswer(undefined);
-    const said = await sendFile<Api["Predictions"]>(`/api/v1/predictions?model=${encodeURIComponent(version)}`, file);
-    const table = await got(
+    setResponse(undefined);
+    const prediction = await sendFile<Api["Predictions"]>(
+      `/api/v1/predictions?model=${encodeURIComponent(version)}`,
+      file,
+    );
+    const table = await unwrap(
       api.POST("/api/v1/predictions", {
         params: { query: { model: version } },
         headers: { "Content-Type": "text/csv", Accept: "text/csv" },
@@ -43,7 +50,7 @@ function WholeFile({ model }: Props) {
         parseAs: "blob",
       }),
     );
-    setAnswer(said);
+    setResponse(prediction);
     const href = URL.createObjectURL(table);
     Object.assign(document.createElement("a"), {
       href,
@@ -56,21 +63,21 @@ function WholeFile({ model }: Props) {
       <div class="row">
         <FileButton text="Predict a whole file…" onFile={(file) => act(() => predict(file))} />
         <span class="hint" aria-live="polite">
-          {answer
-            ? `${number(answer.predictions.length)} rows are answered, and in your downloads.`
-            : "You get it back with an answer beside each row."}
+          {response
+            ? `Downloaded predictions for ${number(response.predictions.length)} rows.`
+            : "Downloads a copy of the file with a prediction added to each row."}
         </span>
       </div>
-      <Trouble error={error} />
-      {answer?.notes?.map((note) => (
+      <ErrorMessage error={error} />
+      {response?.notes?.map((note) => (
         <Warning text={note} />
       ))}
     </>
   );
 }
 
-/** 418,5 and 1.200,50 have a decimal comma. Of 1,200 nobody knows, and the coordinator says so. */
-function withPoint(typed: string) {
+/** Converts decimal commas (418,5 or 1.200,50). The ambiguous 1,200 is left for the server to reject. */
+function normalizeDecimal(typed: string) {
   const text = typed.trim();
   const hasComma = /^-?(\d*|\d{1,3}(\.\d{3})+),\d*$/.test(text) && !/^-?[1-9]\d{0,2},\d{3}$/.test(text);
   return hasComma ? text.replaceAll(".", "").replace(",", ".") : text;
@@ -78,7 +85,7 @@ function withPoint(typed: string) {
 
 function rangeWarning({ name, range: [least, largest] }: Api["ModelColumn"], value: string) {
   return value !== "" && (+value < least || +value > largest)
-    ? `the model has only seen ${nameOf(name)} from ${number(least)} to ${number(largest)}, and guesses for ${+value}`
+    ? `${+value} is outside the training range of ${nameOf(name)} (${number(least)} to ${number(largest)}), so the prediction may be unreliable`
     : "";
 }
 
@@ -86,8 +93,8 @@ function Fields({ model }: Props) {
   const start = ({ type, typical }: Api["ModelColumn"]) =>
     type === "number" ? String(+(+typical).toPrecision(14)) : typical;
   const [row, setRow] = useState(() => Object.fromEntries(model.columns.map((column) => [column.name, start(column)])));
-  const { data, error } = useAsk(
-    () => got(api.POST("/api/v1/predictions", { body: { model: `${model.model}@${model.version}`, rows: [row] } })),
+  const { data, error } = useQuery(
+    () => unwrap(api.POST("/api/v1/predictions", { body: { model: `${model.model}@${model.version}`, rows: [row] } })),
     [row],
   );
   const shown = useSlice(model.columns, 24);
@@ -97,7 +104,7 @@ function Fields({ model }: Props) {
         key={name}
         name={nameOf(name)}
         value={row[name]}
-        options={[...values, ["", "(other, or unknown)"]]}
+        options={[...values, ["", "(other or missing)"]]}
         onChange={(value) => setRow({ ...row, [name]: value })}
       />
     ) : (
@@ -105,11 +112,11 @@ function Fields({ model }: Props) {
         {nameOf(name)}
         <input
           defaultValue={row[name]}
-          placeholder={type === "date" ? typical : "unknown"}
+          placeholder={type === "date" ? typical : "missing"}
           onInput={(event) =>
             setRow({
               ...row,
-              [name]: type === "number" ? withPoint(event.currentTarget.value) : event.currentTarget.value,
+              [name]: type === "number" ? normalizeDecimal(event.currentTarget.value) : event.currentTarget.value,
             })
           }
         />
@@ -118,8 +125,8 @@ function Fields({ model }: Props) {
   return (
     <div>
       <div class="answer">
-        {typeof data === "object" && <Answer model={model} said={data.predictions[0]} />}
-        <Trouble error={error} />
+        {typeof data === "object" && <Prediction model={model} prediction={data.predictions[0]} />}
+        <ErrorMessage error={error} />
       </div>
       <div class="grid">{shown.some.map(field)}</div>
       <Pager {...shown} of="fields" />
@@ -133,8 +140,8 @@ function Fields({ model }: Props) {
 export function TryIt({ version }: { version: string }) {
   const { data, error } = useColumns(version);
   return (
-    <Card title="Try it" hint="Change a value, and the answer follows.">
-      <Trouble error={error} />
+    <Card title="Try it" hint="The prediction updates as you type.">
+      <ErrorMessage error={error} />
       {data && (
         <>
           <Fields key={data.version} model={data} />

@@ -39,13 +39,13 @@ std::size_t window(const PredictionProgress& progress, std::size_t tasks_ahead) 
 std::string accuracy_in_words(const PredictionProgress& progress) {
   const std::uint64_t labelled = progress.rows_saved - progress.unlabelled_saved;
   if (labelled == 0) {
-    return "none has a label";
+    return "no row has a label";
   }
   const std::uint64_t right = labelled - progress.wrong_saved;
   const std::uint64_t hundredths = (right * 10'000 + labelled / 2) / labelled;
   const std::uint64_t fraction = hundredths % 100;
   return std::to_string(hundredths / 100) + (fraction < 10 ? ".0" : ".") +
-         std::to_string(fraction) + " % are as they are labelled";
+         std::to_string(fraction) + " % match their labels";
 }
 
 }  // namespace
@@ -217,12 +217,13 @@ std::optional<TimePoint> PredictionWork::next_step(const Job& job) const {
 }
 
 void PredictionWork::task_diverged(const WorkEvent& event, std::uint32_t task) {
-  event.host.end(
-      event.job,
-      JobState::kFailed,
-      {"internal", "nodes say of " + name_of(event.job, task) + " what only training can come to"},
-      event.now,
-      event.actions);
+  event.host.end(event.job,
+                 JobState::kFailed,
+                 {"internal",
+                  "nodes reported that " + name_of(event.job, task) +
+                      " diverged, which is only possible in training"},
+                 event.now,
+                 event.actions);
 }
 
 void PredictionWork::take(const WorkEvent& event, WorkNews news) {
@@ -252,7 +253,7 @@ void PredictionWork::end_if_over(const WorkEvent& event) {
   if (progress_.rows_saved + missed < progress_.rows) {
     return;
   }
-  std::string message = "all " + std::to_string(progress_.rows) + " rows are predicted";
+  std::string message = "all " + std::to_string(progress_.rows) + " rows predicted";
   if (plan().labelled) {
     message += "; " + accuracy_in_words(progress_);
   }

@@ -17,7 +17,7 @@ namespace {
 // Rounds that may wait for their validation; beyond that, training waits for it.
 constexpr std::size_t kAwaitingMax = 2;
 constexpr const char* kAgainstDivergence =
-    "; a smaller eta may help, or --standardize where features have large values";
+    "; try a smaller learning rate, or --standardize if features have large values";
 
 std::string rounds_in_words(std::uint32_t count) {
   return count == 1 ? "1 round" : std::to_string(count) + " rounds";
@@ -237,7 +237,7 @@ void TrainingWork::hear(const WorkEvent& event, const RoundValidated& news) {
     event.host.end(event.job,
                    JobState::kFailed,
                    {"diverged",
-                    "what the weights say of the validation rows is no longer finite after round " +
+                    "the validation predictions are no longer finite after round " +
                         std::to_string(news.round) + kAgainstDivergence},
                    event.now,
                    event.actions);
@@ -348,7 +348,7 @@ void TrainingWork::end_if_over(const WorkEvent& event) {
   const std::uint32_t patience = plan().early_stop;
   std::string message;
   if (validated_.round == plan().rounds) {
-    message = plan().is_ensemble() ? "all members are trained" : "all rounds are done";
+    message = plan().is_ensemble() ? "all members trained" : "all rounds completed";
     if (validated_.best_round > 0) {
       message += "; round " + std::to_string(validated_.best_round) + " has the " +
                  (plan().metric.empty() ? "lowest validation error" : "best " + plan().metric);
@@ -356,17 +356,17 @@ void TrainingWork::end_if_over(const WorkEvent& event) {
   } else if (patience > 0 && validated_.round - validated_.best_round >= patience) {
     message = "stopped early: " + rounds_in_words(patience) + " without a " +
               (plan().metric.empty() ? "lower validation error" : "better " + plan().metric) +
-              " than that of round " + std::to_string(validated_.best_round);
+              " than in round " + std::to_string(validated_.best_round);
   } else {
     return;
   }
   if (validated_.best_round > 0 && plan().metric.empty() && has_lower_error()) {
-    message += " over as many rows";
+    message += " on the same number of rows";
   }
   std::string reason = "succeeded";
   if (validated_.rows_left_out > 0) {
     reason = "rows_left_out";
-    message += "; validation rows left out: " + std::to_string(validated_.rows_left_out) +
+    message += "; validation rows skipped: " + std::to_string(validated_.rows_left_out) +
                "; their values are too large for the model";
   }
   event.host.end(event.job, JobState::kSucceeded, {reason, message}, event.now, event.actions);

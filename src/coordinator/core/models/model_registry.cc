@@ -25,11 +25,11 @@ std::string what_there_is(const Items& items, const std::string& none, const Nam
   std::size_t count = 0;
   for (const auto& item : items) {
     if (count++ == kNamedMax) {
-      return "; there are" + text + ", ...";
+      return "; available:" + text + ", ...";
     }
     text += (text.empty() ? " " : ", ") + name(item);
   }
-  return (items.size() == 1 ? "; there is" : "; there are") + text;
+  return "; available:" + text;
 }
 
 std::string error_text(const std::optional<double>& error) {
@@ -53,12 +53,12 @@ void check_is_better(const ModelVersion& version,
                      const std::optional<Remeasurement>& measured) {
   const std::string name = version_reference(version.model, version.version);
   const std::string other = version_reference(version.model, before.version);
-  const std::string ending = ", which is " + alias + "; --force promotes it all the same";
+  const std::string ending = ", which is " + alias + "; use --force to promote it anyway";
   const bool takes_tables = version.has_encoder || before.has_encoder;
   if (version.objective != before.objective || version.labels != before.labels ||
       (!takes_tables && version.topology.features() != before.topology.features()) ||
       version.topology.outputs() != before.topology.outputs()) {
-    throw invalid_input(name + " has other features or outputs than " + other + ending);
+    throw invalid_input(name + " differs in its features or outputs from " + other + ending);
   }
   const bool is_by_error = version.lineage.metric.empty();
   const Metric& metric = metric_called(version.lineage.metric, version.objective);
@@ -69,7 +69,7 @@ void check_is_better(const ModelVersion& version,
     ours = measured->ours;
     theirs = measured->theirs;
   } else if (ours && theirs && version.lineage.validation_rows != before.lineage.validation_rows) {
-    throw invalid_input(name + " was measured on other rows than " + other + ending);
+    throw invalid_input(name + " was not validated on the same rows as " + other + ending);
   }
   if (!ours || !theirs || !(metric.cost(*ours) < metric.cost(*theirs))) {
     throw invalid_input("the " + (is_by_error ? "validation error" : version.lineage.metric) +
@@ -158,12 +158,13 @@ void ModelRegistry::check_room(const std::string& name) const {
   const Model* const model = find(name);
   if (model == nullptr && models_.size() >= kModelsMax) {
     throw Error(ErrorCode::kUnavailable,
-                "there are " + std::to_string(kModelsMax) + " models; delete some first");
+                "the registry has reached its limit of " + std::to_string(kModelsMax) +
+                    " models; delete some first");
   }
   if (model != nullptr && model->versions.size() >= kVersionsMax) {
     throw Error(ErrorCode::kUnavailable,
-                "the model " + quoted_name(name) + " has " + std::to_string(kVersionsMax) +
-                    " versions; delete some first");
+                "the model " + quoted_name(name) + " has reached its limit of " +
+                    std::to_string(kVersionsMax) + " versions; delete some first");
   }
 }
 
@@ -185,7 +186,7 @@ const ModelRegistry::Model& ModelRegistry::at(const std::string& name) const {
   check_model_name(name);
   const Model* const found = find(name);
   if (found == nullptr) {
-    throw not_found("there is no model " + quoted_name(name) +
+    throw not_found("no such model " + quoted_name(name) +
                     what_there_is(models_, "no model is registered yet", [](const auto& one) {
                       return quoted_name(one->name);
                     }));
@@ -294,8 +295,8 @@ AliasMove ModelRegistry::promote(std::string_view reference,
   }
   if (from == 0 && model.aliases.size() >= kAliasesMax) {
     throw Error(ErrorCode::kUnavailable,
-                "the model " + quoted_name(version.model) + " has " + std::to_string(kAliasesMax) +
-                    " aliases; move one of them instead");
+                "the model " + quoted_name(version.model) + " has reached its limit of " +
+                    std::to_string(kAliasesMax) + " aliases; move one of them instead");
   }
   if (from > 0 && !force) {
     check_is_better(version, *model.versions.at(from), alias, measured);
@@ -311,15 +312,15 @@ AliasMove ModelRegistry::roll_back(const std::string& name,
   const std::uint32_t present = alias_at(at(name), name, alias);
   if (present != from) {
     throw invalid_input("the alias " + alias + " of the model " + quoted_name(name) +
-                        " stands for version " + std::to_string(present) + " now, and not for " +
+                        " now points to version " + std::to_string(present) + ", not " +
                         std::to_string(from));
   }
   Model& model = edit(name);
   AliasStations& stations = model.aliases.at(alias);
   if (stations.size() < 2) {
     throw invalid_input("the alias " + alias + " of the model " + quoted_name(name) +
-                        " stood for no other version before " + std::to_string(present) +
-                        " that is still there");
+                        " has no remaining version from before version " + std::to_string(present) +
+                        " to roll back to");
   }
   stations.pop_back();
   AliasMove move{now_ms, alias, present, stations.back(), AliasChange::kRolledBack};
@@ -335,14 +336,14 @@ AliasMove ModelRegistry::remove_version(const std::string& name,
   for (const auto& [alias, stations] : model.aliases) {
     if (stations.back() == number) {
       throw invalid_input("version " + std::to_string(number) + " of the model " +
-                          quoted_name(name) + " is its " + alias +
+                          quoted_name(name) + " has the alias " + alias +
                           "; promote another version to that alias first, or delete the whole "
                           "model");
     }
   }
   if (model.versions.size() == 1) {
     throw invalid_input("version " + std::to_string(number) + " of the model " + quoted_name(name) +
-                        " is its only one; delete the whole model");
+                        " is its only version; delete the whole model instead");
   }
   model.versions.erase(number);
   for (auto& [alias, stations] : model.aliases) {

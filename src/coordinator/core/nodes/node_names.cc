@@ -21,8 +21,8 @@ std::optional<NodeId> NodeRegistry::first_name_of(NodeId id) const {
 }
 
 std::string NodeRegistry::other_name_in_words(const Node& node) const {
-  return "is " + nodes_[*node.first_name].address.text() +
-         " by another name, and gets its tasks by that one";
+  return "is the same node as " + nodes_[*node.first_name].address.text() +
+         " and receives its tasks at that address";
 }
 
 std::set<NodeId> NodeRegistry::names_of(NodeId id) const {

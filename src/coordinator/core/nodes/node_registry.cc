@@ -88,7 +88,7 @@ void NodeRegistry::up(NodeId id, const Heartbeat& beat, TimePoint now) {
     node.sound_at = now;
   } else if (beat.hello.kernel_id != ml::kernel_id()) {
     node.state = NodeState::kFailed;
-    node.trouble = "its kernel '" + beat.hello.kernel_id + "' may give other bits than '" +
+    node.trouble = "its kernel '" + beat.hello.kernel_id + "' may not be bit-identical to '" +
                    ml::kernel_id() + "'";
   } else if (const std::optional<NodeId> first = first_name_of(id)) {
     node.first_name = first;
@@ -168,7 +168,7 @@ std::vector<NodeId> NodeRegistry::judge_silence(TimePoint now, std::vector<NodeI
     if (node.is_expected()) {
       if (passed(detection_.failed_after)) {
         node.state = NodeState::kFailed;
-        node.trouble = "has been silent for too long";
+        node.trouble = "has been unresponsive for too long";
         if (!node.missed_since_heard) {
           count_missed(node);
           node.missed_in_advance = true;
@@ -176,7 +176,7 @@ std::vector<NodeId> NodeRegistry::judge_silence(TimePoint now, std::vector<NodeI
         failed.push_back(id);
       } else if (passed(detection_.suspect_after) && node.state == NodeState::kAlive) {
         node.state = NodeState::kSuspect;
-        node.trouble = "is silent";
+        node.trouble = "is not responding";
       }
     } else if (node.is_finishing() && passed(detection_.failed_after)) {
       failed.push_back(id);  // It stays one that has left, but its tasks go elsewhere.
@@ -210,7 +210,7 @@ void NodeRegistry::remove(NodeId id, TimePoint now) {
     node.source = NodeSource::kJoined;  // Nothing else is stored of it.
   }
   node.state = NodeState::kLeft;
-  node.trouble = "was taken out by hand";
+  node.trouble = "was removed manually";
   refresh(id);
 }
 
@@ -221,7 +221,7 @@ void NodeRegistry::readmit(NodeId id, NodeSource source, TimePoint now) {
   node.source = node.source == NodeSource::kListed ? NodeSource::kListed : source;
   // Until its next heartbeat. What it has begun it may still finish.
   node.state = node.offers.empty() ? NodeState::kFailed : NodeState::kLeft;
-  node.trouble = "has not answered yet";
+  node.trouble = "has not responded yet";
   node.heard_at.reset();
   node.sound_at.reset();
   node.member_since = now;

@@ -87,8 +87,8 @@ struct alignas(64) Node {
   std::optional<TimePoint> heard_at{};
   std::optional<TimePoint> sound_at{};  ///< When it was last heard of as one that works for us.
   std::chrono::milliseconds uptime{0};
-  std::string trouble = "has not answered yet";  ///< Why it is not alive, for people.
-  std::string last_fault;                        ///< Since its last good result, for people.
+  std::string trouble = "has not responded yet";  ///< Why it is not alive, for people.
+  std::string last_fault;                         ///< Since its last good result, for people.
   std::deque<TaskKey> queue;  ///< Tasks that wait for a slot of it, all of one job.
   std::set<TaskId> offers;    ///< Offers out that have not been answered.
   std::uint32_t faults_in_a_row = 0;

@@ -21,15 +21,15 @@ std::string state_in_words(const Node& node, std::uint64_t refused) {
   }
   std::string words;
   if (refused > 0) {
-    words = "refused " + std::to_string(refused) + (refused == 1 ? " offer" : " offers") +
-            " (simulated load)";
+    words = "refused " + std::to_string(refused) +
+            (refused == 1 ? " task attempt" : " task attempts") + " (simulated load)";
   }
   if (!node.last_fault.empty()) {
     words += (words.empty() ? "" : ", ") + node.last_fault;
   } else if (node.busy_in_a_row > 0) {
-    words += std::string(words.empty() ? "" : ", ") + "had no room";
+    words += std::string(words.empty() ? "" : ", ") + "was at capacity";
   }
-  return words.empty() ? "took no task" : words;
+  return words.empty() ? "accepted no task" : words;
 }
 
 // Placing a task looks at all nodes, of which there may be thousands: these are to be inlined
@@ -243,7 +243,7 @@ std::string NodeRegistry::in_words(const NodeTallies& tallies,
     const auto tally = tallies.find(id);
     words += (words.empty() ? "" : "; ") + address.text() + " " +
              (too_small.contains(id)
-                  ? "is too small: " + too_small.at(id)
+                  ? "has too little memory: " + too_small.at(id)
                   : state_in_words(nodes_[id], tally == tallies.end() ? 0 : tally->second.refused));
   }
   return words.empty() ? "there are no nodes" : words;

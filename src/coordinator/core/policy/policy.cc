@@ -32,7 +32,7 @@ std::unique_ptr<Policy> make_policy(std::string_view name, std::uint64_t seed) {
   if (name == "3" || name == RoundRobinPolicy::kName) {
     return std::make_unique<RoundRobinPolicy>();
   }
-  throw invalid_input("there is no policy '" + std::string(name) + "'");
+  throw invalid_input("unknown policy '" + std::string(name) + "'");
 }
 
 }  // namespace gradmill::coordinator

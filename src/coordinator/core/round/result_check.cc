@@ -29,7 +29,7 @@ std::optional<std::string> defect_of_delta(const TaskAnswer& answer,
       std::uint64_t{offer.job->training().rule.epochs} + offer.job->training().rule.steps_per_round;
   return answer.epochs <= epochs_max
              ? std::nullopt
-             : std::optional<std::string>("sent a number of epochs that cannot be");
+             : std::optional<std::string>("sent an invalid number of epochs");
 }
 
 std::optional<std::string> defect_of_predictions(const std::string& bytes, const TaskOffer& offer) {
@@ -37,7 +37,7 @@ std::optional<std::string> defect_of_predictions(const std::string& bytes, const
   try {
     check_predictions(unpacked(bytes, model.layout), offer.rows->count, model);
   } catch (const Error& error) {
-    return "sent predictions that cannot be: " + std::string(error.what());
+    return "sent invalid predictions: " + std::string(error.what());
   }
   return std::nullopt;
 }
@@ -50,7 +50,7 @@ std::uint64_t result_bytes(const TaskOffer& offer) {
   }
   const TrainingPlan& plan = offer.job->training();
   return plan.is_ensemble()
-             ? ml::place_of_fit(plan.rule, ml::fit_at(offer.id.round, offer.id.shard)).bytes
+             ? ml::fit_result_range(plan.rule, ml::fit_at(offer.id.round, offer.id.shard)).bytes
              : offer.weights.ref.bytes;
 }
 
@@ -69,20 +69,20 @@ std::optional<std::string> defect_of(const TaskAnswer& answer,
                                      const Blob& delta,
                                      const TaskOffer& offer) {
   if (answer.task != offer.id) {
-    return "answered another offer than it was sent";
+    return "responded for the wrong task attempt";
   }
   if (answer.weights != offer.weights.ref.digest) {
-    return "started from other weights than it was sent";
+    return "started from the wrong weights";
   }
   const bool is_inline = answer.delta_bytes != nullptr;
   if (is_inline ? checksum(*delta.bytes) != answer.delta_checksum : delta.ref != answer.delta) {
-    return "sent a delta that is not the one it announced";
+    return "sent a delta that does not match its checksum";
   }
   if (std::optional<std::string> defect = defect_of_size(answer, offer)) {
     return defect;
   }
   if (!is_time(answer.compute_seconds) || !is_time(answer.delay_seconds)) {
-    return "sent times that cannot be";
+    return "sent invalid timings";
   }
   return offer.rows ? defect_of_predictions(*delta.bytes, offer)
                     : defect_of_delta(answer, *delta.bytes, offer);

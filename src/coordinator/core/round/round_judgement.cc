@@ -72,15 +72,15 @@ std::optional<EndReason> Round::hopeless(std::uint32_t shard,
   const std::size_t dead = nodes.count_nodes({task.died_on.begin(), task.died_on.end()});
   if (task.died_on.size() >= kDeathsMax && dead >= 2) {
     return EndReason{"poison_shard",
-                     name + " ended " + std::to_string(task.died_on.size()) +
-                         " processes that had begun it, on " + std::to_string(dead) +
-                         " nodes, last on " + nodes.at(task.died_on.back()).address.text() +
-                         "; see the nodes' logs"};
+                     name + " crashed " + std::to_string(task.died_on.size()) + " processes on " +
+                         std::to_string(dead) + " nodes, most recently on " +
+                         nodes.at(task.died_on.back()).address.text() + "; see the nodes' logs"};
   }
   const std::size_t begun = task.died_on.size() + task.given_back;
   if (begun >= kTriesMax) {
     return EndReason{"shard_failed",
-                     name + " was begun " + std::to_string(begun) + " times for nothing, last on " +
+                     name + " was started " + std::to_string(begun) +
+                         " times without a result, most recently on " +
                          nodes.at(task.node).address.text()};
   }
   std::set<NodeId> failed(task.failed_on.begin(), task.failed_on.end());
@@ -89,7 +89,7 @@ std::optional<EndReason> Round::hopeless(std::uint32_t shard,
   if ((task.failed_on.size() >= kFailuresMax && everywhere) || task.failed_on.size() >= kTriesMax) {
     return EndReason{"shard_failed",
                      name + " failed " + std::to_string(task.failed_on.size()) +
-                         " times, last on " + task.last_failure};
+                         " times, most recently on " + task.last_failure};
   }
   return std::nullopt;
 }

@@ -91,7 +91,7 @@ Actions Scheduler::restore(std::vector<StoredJob> jobs,
     }
     life_.start(*job, JobState::kRecovering, now);
     actions.emplace_back(
-        job_note(*job, "recovering", "goes on after " + job->work->done_in_words()));
+        job_note(*job, "recovering", "resuming after " + job->work->done_in_words()));
     life_.end_if_over(*job, now, actions);
   }
   dispatch(now, actions);

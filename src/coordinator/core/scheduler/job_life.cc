@@ -23,9 +23,9 @@ Note note_of_lost_result(const std::string& job, const Retention& rule) {
   note.event.event = "result_removed";
   note.event.warning = true;
   note.event.message =
-      "job " + job +
-      " is removed, though nobody has fetched its result: " + std::to_string(rule.jobs) +
-      " such jobs stay; a start by coordinator --keep-jobs N keeps more from then on";
+      "job " + job + " was deleted before its result was fetched: only " +
+      std::to_string(rule.jobs) +
+      " such jobs are retained; restart the coordinator with --keep-jobs N to retain more";
   return note;
 }
 
@@ -78,21 +78,21 @@ void JobLife::take_back_success(Job& job, TimePoint now, Actions& actions) {
     obey(job, *next, now, actions);
   }
   if (!job.move) {
-    actions.emplace_back(
-        job_note(job,
-                 "turn_over",
-                 "makes room in memory for what is more urgent; its version is measured later"));
+    actions.emplace_back(job_note(
+        job,
+        "turn_over",
+        "evicted from memory for higher-priority work; its model version will be evaluated later"));
     begin_move(job, {JobState::kPending, {}, true}, now, actions);
   }
 }
 
 void JobLife::yield(Job& job, TimePoint now, Actions& actions) {
-  actions.emplace_back(job_note(
-      job,
-      "turn_over",
-      turns_.has_had_turn(job, now)
-          ? "has run for long while others wait; goes on behind them in line"
-          : "makes room in memory for what is more urgent or asked first; goes on in line"));
+  actions.emplace_back(
+      job_note(job,
+               "turn_over",
+               turns_.has_had_turn(job, now)
+                   ? "time slice expired; requeued behind the waiting jobs"
+                   : "evicted from memory for higher-priority or earlier work; requeued"));
   begin_move(job, {JobState::kPending, {}, true}, now, actions);
 }
 
@@ -235,7 +235,8 @@ void JobLife::unsaved_dropped(Job& job,
   job.move.reset();
   begin_move(job,
              {JobState::kCancelled,
-              {"cancelled", "the job was cancelled, and there was no room for its last work"},
+              {"cancelled",
+               "the job was cancelled, and there was no disk space to save its latest progress"},
               true},
              now,
              actions);

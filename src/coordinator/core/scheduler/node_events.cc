@@ -76,7 +76,7 @@ NodeId Scheduler::admit(const Address& address,
   actions.emplace_back(WatchNode{node, address});
   if (source != NodeSource::kListed) {
     life_.save(NodeAdded{address, source}, actions);
-    actions.emplace_back(node_note(nodes_.at(node), "node_joined", "is a member now"));
+    actions.emplace_back(node_note(nodes_.at(node), "node_joined", "joined the cluster"));
   }
   return node;
 }
@@ -93,7 +93,7 @@ Actions Scheduler::remove_node(NodeId node, TimePoint now) {
   for (const NodeId name : nodes_.names_of(node)) {
     if (!nodes_.at(name).removed && (name == node || !planted("other-name-stays"))) {
       take_out(name, now, actions);
-      actions.emplace_back(node_note(nodes_.at(name), "node_left", "was taken out by hand"));
+      actions.emplace_back(node_note(nodes_.at(name), "node_left", "was removed manually"));
     }
   }
   dispatch(now, actions);
@@ -130,7 +130,7 @@ Actions Scheduler::heartbeat(NodeId node, const Heartbeat& beat, TimePoint now) 
     if (nodes_.is_out_by_another_name(name) && !planted("other-name-stays")) {
       take_out(name, now, actions);
       if (name != node) {
-        actions.emplace_back(node_note(nodes_.at(name), "node_left", "was taken out by hand"));
+        actions.emplace_back(node_note(nodes_.at(name), "node_left", "was removed manually"));
       }
     }
   }
@@ -162,8 +162,10 @@ Actions Scheduler::found_no_node(NodeId node,
   Actions actions = node_gone(node, what, took, now);
   nodes_.set_foreign(node);
   if (is_news) {
-    actions.emplace_back(node_note(
-        nodes_.at(node), "no_node", what + "; it does not count until a node answers there"));
+    actions.emplace_back(
+        node_note(nodes_.at(node),
+                  "no_node",
+                  what + "; the address is ignored until a compute node responds there"));
   }
   return actions;
 }
@@ -222,7 +224,8 @@ void Scheduler::judge_silence(TimePoint now, Actions& actions) {
     }
   }
   for (const NodeId node : forgotten) {
-    actions.emplace_back(node_note(nodes_.at(node), "node_forgotten", "was silent for too long"));
+    actions.emplace_back(
+        node_note(nodes_.at(node), "node_forgotten", "has been unresponsive for too long"));
     actions.emplace_back(UnwatchNode{node});
     life_.save(NodeRemoved{nodes_.at(node).address}, actions);
   }

@@ -377,7 +377,7 @@ void Placement::move_queued(NodeId from,
       job.round->unqueue(task->shard);
       queue_at(job, task->shard, *idle);
       offer_queued(now, actions);
-      note_straggler(job, task->shard, "task_moved", from, "takes it over, since ", actions);
+      note_straggler(job, task->shard, "task_moved", from, "takes over the task because ", actions);
     } else if (job.round->is_alike(task->shard)) {
       break;  // Nothing stood in this task's way, so the others will not find a node either.
     }
@@ -398,7 +398,8 @@ bool Placement::copy_straggler(Job& job, TimePoint now, Actions& actions) {
       }
       make_offer(job, shard, *node, round.copy(shard, *node, now), now, actions);
       nodes_.copied(*node);
-      note_straggler(job, shard, "straggler_copied", late.node, "tries it too, since ", actions);
+      note_straggler(
+          job, shard, "straggler_copied", late.node, "runs a speculative copy because ", actions);
       return true;
     }
   }
@@ -419,7 +420,7 @@ void Placement::note_straggler(const Job& job,
   note.event.shard = shard;
   note.event.attempt = job.round->attempt_of(lease.offer);
   note.event.node = nodes_.at(lease.node).address.text();
-  note.event.message = what + nodes_.at(late).address.text() + " takes long";
+  note.event.message = what + nodes_.at(late).address.text() + " is slow";
   actions.emplace_back(std::move(note));
 }
 

@@ -43,7 +43,7 @@ Actions Scheduler::set_scheduling(SchedulingMode mode, TimePoint now) {
     }
     Note note;
     note.event.event = "scheduling_changed";
-    note.event.message = "scheduling is " + std::string(name_of(mode));
+    note.event.message = "scheduling mode is " + std::string(name_of(mode));
     actions.emplace_back(std::move(note));
   }
   dispatch(now, actions);
@@ -113,29 +113,29 @@ std::optional<TimePoint> Scheduler::wakeup(const Job& job, TimePoint now) const 
 
 std::string Scheduler::why_waiting(const Job& job, TimePoint now) const {
   if (job.move && job.move->awaits_nodes) {
-    return job.move->durable ? "waits for " + nodes_.nodes_not_acked(job.id)
-                             : "waits until its change of state is durable";
+    return job.move->durable ? "is waiting for " + nodes_.nodes_not_acked(job.id)
+                             : "is waiting for its state change to be saved";
   }
   if (job.unsaved_since && now - *job.unsaved_since > std::chrono::seconds(1)) {
-    return "waits until its last round is durable";
+    return "is waiting for its last round to be saved";
   }
   if (!job.has_data && jobs_.running(job.id) != nullptr) {
     return job.lacks_room || !turns_.may_load(job, now)
-               ? "waits for room for its data in the coordinator's memory (--cache-bytes)"
-               : "waits until its data have been read from the state folder";
+               ? "is waiting for coordinator memory to load its data (--cache-bytes)"
+               : "is waiting for its data to be loaded from the state directory";
   }
   if (const Job* const first = turns_.first_to_get_room(job);
       first != nullptr && job.state == JobState::kPending) {
-    return "waits until job '" + first->id +
-           "' has room for its data in the coordinator's memory (--cache-bytes)";
+    return "is queued behind job '" + first->id +
+           "', which needs coordinator memory to load its data (--cache-bytes)";
   }
   if (job.state == JobState::kPending && turns_.is_behind_newcomer(job, now)) {
-    return "waits until a job that is being submitted has its data in the coordinator's memory "
+    return "is waiting for a newly submitted job to load its data into coordinator memory "
            "(--cache-bytes)";
   }
   const bool waits = job.round && !job.round->complete() && job.round->offered() == 0;
   return waits && !slots_.is_crowded_out(job, now)
-             ? "no node can take a task: " + nodes_.in_words(job.tallies, job.round->too_small())
+             ? "no node can accept a task: " + nodes_.in_words(job.tallies, job.round->too_small())
              : "";
 }
 

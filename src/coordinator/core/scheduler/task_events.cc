@@ -112,7 +112,7 @@ Actions Scheduler::task_done(NodeId node, const TaskId& task, TaskResult result,
       job->work->task_done({*job, life_, now, actions}, task.shard);
     } else if (verdict == Verdict::kConflict) {
       const std::string first = nodes_.at(job->round->task(task.shard).node).address.text();
-      const std::string why = "its result has other bits than that of " + first;
+      const std::string why = "its result is not bit-identical to the result from " + first;
       nodes_.fault(node, why, now);
       nodes_.failed(node);
       placement_.reclaim_queue(node);
@@ -120,7 +120,7 @@ Actions Scheduler::task_done(NodeId node, const TaskId& task, TaskResult result,
       Note note = task_note(task, job, "results_differ", nodes_.at(node).address.text());
       note.event.warning = true;
       note.event.reason = "conflicting_result";
-      note.event.message = why + ": one of the two nodes is broken";
+      note.event.message = why + ": one of the two nodes is faulty";
       actions.emplace_back(std::move(note));
     }
   }

@@ -223,7 +223,7 @@ void RemotePredictor::tell_of_answers(std::vector<wire::NodeStatus>& nodes) {
           node.__isset.last_query_seconds_ago ? std::min(node.last_query_seconds_ago, ago) : ago);
     }
     if (const auto fault = faults.find(node.node); fault != faults.end() && node.trouble.empty()) {
-      node.trouble = "fails to predict: " + fault->second;
+      node.trouble = "failed to predict: " + fault->second;
     }
   }
 }

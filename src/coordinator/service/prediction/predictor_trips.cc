@@ -110,7 +110,7 @@ std::optional<Predictions> RemotePredictor::ask(const Trip& trip) {
       return std::nullopt;
     }
     if (delivery == kPredictionDeliveriesMax) {
-      throw Error(ErrorCode::kFailed, "lacks the model that it was sent");
+      throw Error(ErrorCode::kFailed, "still reports the model as missing after receiving it");
     }
     give(model, *trip.link->link);
   }
@@ -142,8 +142,9 @@ bool RemotePredictor::drops_abandoned(const Trip& trip) {
   if (const std::lock_guard lock(mutex_); waiting.empty() && queue_.empty()) {
     return false;
   }
-  const Error why(ErrorCode::kUnavailable,
-                  "the connection was closed while others waited; try again, and keep it open");
+  const Error why(
+      ErrorCode::kUnavailable,
+      "the connection was closed while other requests were queued; try again and keep it open");
   postpone(trip, waiting);
   fail(abandoned, why);
   wake(abandoned);
@@ -254,8 +255,8 @@ Error RemotePredictor::for_clients(const Trip& trip, const Error& error) {
     const std::lock_guard lock(mutex_);
     if (choice_.refusals_of(trip.batch.front()->model->file) < nodes_hoped_for_) {
       return {ErrorCode::kUnavailable,
-              "no compute node that takes the model can predict now (see client node list); "
-              "another one says: " +
+              "no compute node that can hold the model is available (see gradmill node list); "
+              "another node reported: " +
                   why};
     }
   }
@@ -291,7 +292,7 @@ bool RemotePredictor::note_fault(const Trip& trip, const Error& error, Duration 
   log_event({.level = LogLevel::kWarning,
              .event = "prediction_failed",
              .fields = {{"node", address}, {"reason", error.what()}},
-             .message = "others are asked instead for some time"});
+             .message = "temporarily routing predictions to other nodes"});
   return true;
 }
 

@@ -6,15 +6,17 @@ namespace gradmill::coordinator {
 namespace {
 
 ServedModel served_of(const ModelVersion& version) {
-  const bool tells_all = version.members > 1 || version.has_encoder;  // As formats::network_of().
-  return {.model = version.model,
-          .version = version.version,
-          .file = version.file,
-          .features = version.topology.features(),
-          .labels = version.labels,
-          .layout = {ml::amounts_of(version.objective, version.topology),
-                     tells_all ? static_cast<std::uint32_t>(version.labels.size()) : 0},
-          .has_encoder = version.has_encoder};
+  const bool returns_all_probabilities =
+      version.members > 1 || version.has_encoder;  // As formats::network_of().
+  return {
+      .model = version.model,
+      .version = version.version,
+      .file = version.file,
+      .features = version.topology.features(),
+      .labels = version.labels,
+      .layout = {ml::regression_target_count(version.objective, version.topology),
+                 returns_all_probabilities ? static_cast<std::uint32_t>(version.labels.size()) : 0},
+      .has_encoder = version.has_encoder};
 }
 
 }  // namespace

@@ -71,7 +71,7 @@ void RemotePredictor::await_answer(const std::shared_ptr<Request>& self) {
   const ServedModel& model = *self->model;
   if (rows.features != model.features) {
     throw invalid_input("the rows have " + std::to_string(rows.features) + " features; model " +
-                        version_reference(model.model, model.version) + " takes " +
+                        version_reference(model.model, model.version) + " expects " +
                         std::to_string(model.features));
   }
   check_call(rows, model.layout);
@@ -91,7 +91,7 @@ void RemotePredictor::await_answer(const std::shared_ptr<Request>& self) {
       }
       if (!queue_.add(self)) {
         throw Error(ErrorCode::kUnavailable,
-                    "too many predictions wait for a node (the coordinator's --max-queued-rows and "
+                    "the prediction queue is full (the coordinator's --max-queued-rows and "
                     "--max-queued-requests); try again");
       }
       const Batch woken = serve_waiting();
@@ -201,7 +201,8 @@ void RemotePredictor::record(const Request& request) const {
 }
 
 Error RemotePredictor::no_node() {
-  return {ErrorCode::kUnavailable, "no compute node can predict now; see client node list"};
+  return {ErrorCode::kUnavailable,
+          "no compute node is available for prediction; see gradmill node list"};
 }
 
 Error RemotePredictor::stopping() {

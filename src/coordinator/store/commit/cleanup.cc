@@ -202,11 +202,11 @@ void drop_some_shards(const StatePaths& paths,
 void move_aside(FileSystem& files, const std::string& path) {
   const std::string aside = free_name(path + ".left-alone-");
   files.rename(path, aside);
-  log_event(
-      {.level = LogLevel::kWarning,
-       .event = "state_repaired",
-       .message = "a new model has the name of one that is left alone, whose aliases are now in " +
-                  aside});
+  log_event({.level = LogLevel::kWarning,
+             .event = "state_repaired",
+             .message =
+                 "a new model has the same name as an ignored model, whose aliases were moved to " +
+                 aside});
 }
 
 bool drop_spare_generations(const StatePaths& paths,

@@ -21,7 +21,7 @@ namespace {
 std::string reason() { return std::generic_category().message(errno); }
 
 Error refusal(const std::string& folder, const std::string& why) {
-  return invalid_input("the state folder " + folder + " " + why);
+  return invalid_input("the state directory " + folder + " " + why);
 }
 
 void make_folder(const std::string& folder) {
@@ -29,7 +29,7 @@ void make_folder(const std::string& folder) {
     if (errno == EEXIST) {
       return;
     }
-    throw refusal(folder, "cannot be made: " + reason() + "; give --state-dir another one");
+    throw refusal(folder, "cannot be created: " + reason() + "; use another --state-dir");
   }
   const int parent = ::open((folder + "/..").c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
   const bool durable = parent >= 0 && ::fsync(parent) == 0;
@@ -38,27 +38,26 @@ void make_folder(const std::string& folder) {
     ::close(parent);
   }
   if (!durable) {
-    throw refusal(folder, "cannot be made to last: " + why + "; give --state-dir another one");
+    throw refusal(folder, "cannot be synced to disk: " + why + "; use another --state-dir");
   }
 }
 
 void check_folder(const std::string& folder) {
   struct stat status {};
   if (::stat(folder.c_str(), &status) != 0) {
-    throw refusal(folder, "cannot be read: " + reason() + "; give --state-dir another one");
+    throw refusal(folder, "cannot be read: " + reason() + "; use another --state-dir");
   }
   if (!S_ISDIR(status.st_mode)) {
-    throw refusal(folder, "is not a folder; give --state-dir another one");
+    throw refusal(folder, "is not a directory; use another --state-dir");
   }
   if (status.st_uid != ::geteuid()) {
     throw refusal(folder,
                   "belongs to user " + std::to_string(status.st_uid) +
-                      "; run as that user, or give --state-dir another one");
+                      "; run as that user, or use another --state-dir");
   }
   if (::faccessat(AT_FDCWD, folder.c_str(), R_OK | W_OK | X_OK, AT_EACCESS) != 0) {
-    throw refusal(folder,
-                  "cannot be written to: " + reason() +
-                      "; make it writable, or give --state-dir another one");
+    throw refusal(
+        folder, "is not writable: " + reason() + "; make it writable, or use another --state-dir");
   }
 }
 
@@ -106,7 +105,7 @@ FolderLock::FolderLock(const std::string& folder, const std::string& holder)
   if (fd_ < 0) {
     throw refusal(folder,
                   "cannot be locked: " + reason() +
-                      "; make room and the folder writable, or give --state-dir another one");
+                      "; check its permissions and free disk space, or use another --state-dir");
   }
   if (::flock(fd_, LOCK_EX | LOCK_NB) != 0) {
     const bool taken = errno == EWOULDBLOCK;
@@ -117,8 +116,8 @@ FolderLock::FolderLock(const std::string& folder, const std::string& holder)
     throw refusal(folder,
                   taken
                       ? "is in use by " + (other.empty() ? std::string("another process") : other) +
-                            "; end that one, or give --state-dir another folder"
-                      : "cannot be locked: " + why + "; give --state-dir another one");
+                            "; stop that process, or use another --state-dir"
+                      : "cannot be locked: " + why + "; use another --state-dir");
   }
   write_line(fd_,
              std::string(kProcess) + std::to_string(::getpid()) +
@@ -143,7 +142,8 @@ void FolderLock::hold_also(const std::vector<std::string>& names) {
     // Not every file system locks folders; those that do not are used all the same.
     if (::flock(open.get(), LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK) {
       throw refusal(folder_,
-                    "shares " + name + "/ with another coordinator; give each a folder of its own");
+                    "shares " + name +
+                        "/ with another coordinator; each coordinator needs its own directory");
     }
     held_.push_back(std::move(open));
   }
@@ -157,7 +157,7 @@ HeldFolder::HeldFolder(const std::string& folder)
 void HeldFolder::require_in_place() const {
   if (identity_of(lock_file_) != lock_) {
     throw Error(ErrorCode::kFailed,
-                "the state folder is gone, or was replaced: restart the coordinator");
+                "the state directory was removed or replaced: restart the coordinator");
   }
 }
 

@@ -90,7 +90,7 @@ class ScratchFiles::Part final : public StoredBytes {
       block.resize(std::min(kBlockBytes, size_ - begin));
       fetch(begin, block);
       if (checksum(block) != checksums_[number]) {
-        throw failure("some of it has changed");
+        throw failure("checksum mismatch");
       }
       const std::size_t bytes = block.copy(to.data(), to.size(), offset - begin);
       offset += bytes;
@@ -100,8 +100,7 @@ class ScratchFiles::Part final : public StoredBytes {
 
  private:
   static Error failure(const std::string& why) {
-    return {ErrorCode::kFailed,
-            "the state folder's disk does not give back what it was given: " + why};
+    return {ErrorCode::kFailed, "cannot read back a temporary file in the state directory: " + why};
   }
 
   void fetch(std::uint64_t offset, std::span<char> to) const {

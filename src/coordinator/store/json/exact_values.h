@@ -26,7 +26,7 @@ requires(!std::same_as<T, bool>) void get_exactly(const nlohmann::json& value, T
                 value.get<std::int64_t>() >=
                     static_cast<std::int64_t>(std::numeric_limits<T>::min());
   if (!fits) {
-    throw Damage("no integer, or one out of range");
+    throw Damage("invalid or out-of-range integer");
   }
   value.get_to(number);
 }
@@ -34,7 +34,7 @@ requires(!std::same_as<T, bool>) void get_exactly(const nlohmann::json& value, T
 /// Reads a number that need not be an integer.
 inline void get_exactly(const nlohmann::json& value, double& number) {
   if (!value.is_number()) {
-    throw Damage("no number");
+    throw Damage("expected a number");
   }
   value.get_to(number);
 }
@@ -46,7 +46,7 @@ inline void get_exactly(const nlohmann::json& value, std::string& text) { value.
 template <class T>
 void get_exactly(const nlohmann::json& value, std::vector<T>& list) {
   if (!value.is_array()) {
-    throw Damage("no list");
+    throw Damage("expected an array");
   }
   list.clear();
   for (const nlohmann::json& element : value) {

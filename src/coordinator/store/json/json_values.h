@@ -59,7 +59,7 @@ inline double number_of(const nlohmann::json& value) {
     return std::numeric_limits<double>::quiet_NaN();
   }
   if (text != "inf" && text != "-inf") {
-    throw Damage("no number");
+    throw Damage("expected a number");
   }
   return text == "inf" ? std::numeric_limits<double>::infinity()
                        : -std::numeric_limits<double>::infinity();
@@ -89,13 +89,13 @@ inline unsigned nibble(char digit) {
   if (digit >= 'a' && digit <= 'f') {
     return static_cast<unsigned>(digit - 'a' + 10);
   }
-  throw Damage("no digest");
+  throw Damage("invalid digest");
 }
 
 inline Digest digest_of(const nlohmann::json& value) {
   const auto& hex = value.get_ref<const std::string&>();
   if (hex.size() != 2 * Digest::kBytes) {
-    throw Damage("no digest");
+    throw Damage("invalid digest");
   }
   Digest digest;
   for (std::size_t i = 0; i < Digest::kBytes; ++i) {

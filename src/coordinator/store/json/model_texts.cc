@@ -31,7 +31,7 @@ Confusion confusion_of(const json& object) {
     get_exactly(item.at(1), count.predicted);
     get_exactly(item.at(2), count.rows);
     if (count.label >= confusion.classes || count.predicted >= confusion.classes) {
-      throw Damage("no class");
+      throw Damage("invalid class index");
     }
   }
   return confusion;
@@ -144,9 +144,9 @@ NumberedModel model_of(std::string_view text) {
     version.lineage = lineage_of(object.at("lineage"));
     get(object, "created_ms", version.created_ms);
     if (version.version == 0 || ml::parameter_count(version.topology) == 0 ||
-        version.labels.size() + ml::amounts_of(version.objective, version.topology) !=
+        version.labels.size() + ml::regression_target_count(version.objective, version.topology) !=
             version.topology.outputs()) {
-      throw Damage("no version of a model");
+      throw Damage("invalid model version");
     }
     return model;
   });
@@ -186,7 +186,7 @@ ModelAliases aliases_of(std::string_view text) {
         check_model_alias(alias);
         get_exactly(stations, aliases.stations[alias]);
         if (stations.empty()) {
-          throw Damage("an alias that stands for nothing");
+          throw Damage("alias without a version");
         }
       }
     }

@@ -42,11 +42,11 @@ PredictionPlan plan_of(const json& object) {
   get(object, "model", model.model);
   check_model_name(model.model);
   get(object, "version", model.version);
-  require(model.version > 0, "no version of a model");
+  require(model.version > 0, "invalid model version");
   model.file = ref_of(object.at("file"));
-  require(model.file.bytes > 0, "an empty model file");
+  require(model.file.bytes > 0, "empty model file");
   get(object, "features", model.features);
-  require(model.features >= 1 && model.features <= ml::kUnitsMax, "no number of features");
+  require(model.features >= 1 && model.features <= ml::kUnitsMax, "invalid number of features");
   get(object, "labels", model.labels);
   if (object.contains("amounts")) {  // Older folders know classes alone.
     get(object, "amounts", model.layout.amounts);
@@ -55,12 +55,12 @@ PredictionPlan plan_of(const json& object) {
     get(object, "probabilities", model.layout.probabilities);
   }
   require(model.layout.probabilities == 0 || model.layout.probabilities == model.labels.size(),
-          "other probabilities than classes");
+          "the number of probabilities does not match the number of classes");
   require(model.layout.amounts <= ml::kUnitsMax && model.labels.size() <= ml::kUnitsMax &&
               model.labels.empty() == (model.layout.amounts > 0),
-          "no labels of a model");
+          "invalid class labels");
   get(object, "batch_rows", plan.batch_rows);
-  require(plan.batch_rows >= 1 && plan.batch_rows <= kBatchRowsMax, "no size of a batch");
+  require(plan.batch_rows >= 1 && plan.batch_rows <= kBatchRowsMax, "invalid batch size");
   get(object, "labelled", plan.labelled);
   return plan;
 }
@@ -86,12 +86,12 @@ PredictedRange range_of(std::string_view text) {
     }
     require(range.rows >= 1 && range.rows <= kRowsMax && range.first_row <= kRowsMax - range.rows &&
                 range.wrong <= range.rows && range.unlabelled <= range.rows - range.wrong,
-            "no range of rows");
+            "invalid row range");
     const std::uint64_t bytes = range.predictions.ref.bytes;
     const std::uint64_t of_row = bytes / range.rows;  // What exactly, the job's model says.
     require(
         bytes % range.rows == 0 && of_row >= sizeof(float) && of_row % sizeof(std::uint16_t) == 0,
-        "other predictions than rows");
+        "the number of predictions does not match the number of rows");
     return range;
   });
 }

@@ -30,14 +30,14 @@ double seconds_of(const json& value) {
   double seconds = 0;
   get_exactly(value, seconds);
   if (!(seconds >= 0)) {
-    throw Damage("no duration");
+    throw Damage("invalid duration");
   }
   return seconds;
 }
 
 DurationStatistics durations_of(const json& list) {
   if (list.size() != kFields.size()) {
-    throw Damage("no statistics of durations");
+    throw Damage("invalid duration statistics");
   }
   DurationStatistics durations;
   for (std::size_t n = 0; n < kFields.size(); ++n) {

@@ -149,7 +149,7 @@ JobSpecification specification_of(const json& object) {
   if (const auto plan = object.find("prediction"); plan != object.end()) {
     specification.plan = plan_of(*plan);
     if (specification.shards.empty() || specification.shards.size() > kShardsMax) {
-      throw Damage("no rows of a prediction job");
+      throw Damage("invalid number of shards in a prediction job");
     }
     return specification;
   }
@@ -243,14 +243,14 @@ Definition definition_of(std::string_view text) {
     get(object, "shard_rows", definition.shard_rows);
     if (definition.specification->prediction() &&
         definition.shard_rows.size() != definition.specification->shards.size()) {
-      throw Damage("other shards than numbers of their rows");
+      throw Damage("the row counts do not match the shards");
     }
     get(object, "submitted_ms", definition.submitted_ms);
     if (object.contains("priority")) {  // Older folders have neither.
       get(object, "priority", definition.priority.level);
       get(object, "weight", definition.priority.weight);
       if (!is_valid(definition.priority)) {
-        throw Damage("no share of a job");
+        throw Damage("invalid job priority or weight");
       }
     }
     if (object.contains("model")) {
@@ -336,7 +336,7 @@ StoredProgress progress_of(std::string_view text) {
     if (object.contains("batch_rows")) {
       get(object, "batch_rows", progress.batch_rows);
       if (progress.batch_rows > kBatchRowsMax) {
-        throw Damage("no size of a batch");
+        throw Damage("invalid batch size");
       }
     }
     if (object.contains("place")) {

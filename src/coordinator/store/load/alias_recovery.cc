@@ -70,12 +70,12 @@ void drop_missing(const std::vector<const ModelVersion*>& versions,
     const std::uint32_t present = stations.back();
     std::erase_if(stations, is_missing);
     if (stations.empty() || stations.back() != present) {
-      notes.push_back(
-          "the alias " + alias + " of the model " + aliases.model + " stood for version " +
-          std::to_string(present) + ", which is not there; " +
-          (stations.empty()
-               ? "it stood for no other"
-               : "it stands for version " + std::to_string(stations.back()) + ", as before that"));
+      notes.push_back("the alias " + alias + " of the model " + aliases.model +
+                      " pointed to version " + std::to_string(present) + ", which is missing; " +
+                      (stations.empty()
+                           ? "it has no previous version"
+                           : "it now points to version " + std::to_string(stations.back()) +
+                                 ", its previous target"));
     }
   }
   std::erase_if(aliases.stations, [](const auto& one) { return one.second.empty(); });
@@ -96,10 +96,10 @@ void mend_aliases(const std::vector<const ModelVersion*>& versions,
     // A model of doubted versions alone has no alias until somebody gives it one.
     const bool had_alias = !trusted.empty() || !aliases.stations.empty();
     if (had_alias && aliases.history.size() >= kHistoryMax) {
-      notes.push_back("of the model " + aliases.model + " the last " + std::to_string(kHistoryMax) +
-                      " changes are known: aliases that stood still since then are gone; client "
-                      "model promote " +
-                      as_argument(aliases.model) + "@VERSION --alias ALIAS makes them anew");
+      notes.push_back("the history of the model " + aliases.model + " holds only the last " +
+                      std::to_string(kHistoryMax) +
+                      " changes, so aliases set before them are lost; run gradmill model promote " +
+                      as_argument(aliases.model) + "@VERSION --alias ALIAS to recreate them");
     }
   }
   drop_missing(versions, aliases, notes);
@@ -111,10 +111,10 @@ void mend_aliases(const std::vector<const ModelVersion*>& versions,
   const std::uint32_t best = best_of(possible).version;
   aliases.stations[champion] = {best};
   if (possible.size() > 1) {
-    notes.push_back("which version is the champion of the model " + aliases.model +
-                    " is not known any more: it is version " + std::to_string(best) +
-                    " now, which has the lowest validation error; client model promote " +
-                    as_argument(aliases.model) + "@VERSION --force makes it another one");
+    notes.push_back("the champion alias of the model " + aliases.model +
+                    " was lost and now points to version " + std::to_string(best) +
+                    ", which has the lowest validation error; run gradmill model promote " +
+                    as_argument(aliases.model) + "@VERSION --force to choose another version");
   }
 }
 

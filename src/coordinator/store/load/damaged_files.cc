@@ -26,7 +26,7 @@ void keep_damaged(const StatePaths& paths,
     const std::string beside =
         std::filesystem::path(path).parent_path().filename().string() + "/damaged";
     move_into(paths.at(beside));
-    notes.push_back(name + " stays on its own disk, in " + beside + "/");
+    notes.push_back(name + " is kept on its own disk, in " + beside + "/");
   }
 }
 

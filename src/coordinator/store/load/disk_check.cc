@@ -79,8 +79,8 @@ void refuse_unless_gone(const StatePaths& paths,
                         const std::string& why) {
   if (!is_empty_file(paths.gone(folder))) {
     throw invalid_input(
-        "the state folder " + paths.root() + why +
-        "; mount the disk that has it, or if it is gone for good, say so by an empty file: touch " +
+        "the state directory " + paths.root() + why +
+        "; mount the disk that holds them, or confirm that they are permanently lost with: touch " +
         paths.gone(folder));
   }
 }
@@ -92,14 +92,15 @@ void require_disks(const StatePaths& paths, const DatabaseContent& content) {
   for (const auto& [folder, files] : listed_files(paths, content)) {
     if (!files.needed.empty() && std::ranges::none_of(files.needed, is_there)) {
       refuse_unless_gone(
-          paths, folder, " has nothing in " + folder + "/ of what its database lists");
+          paths, folder, " is missing all files in " + folder + "/ that its database lists");
     }
     if (!is_copy && is_another(paths, content, folder) &&
         !std::ranges::all_of(files.all, is_there)) {
-      refuse_unless_gone(paths,
-                         folder,
-                         " has another " + folder +
-                             "/ than at its last start, without some of what its database lists");
+      refuse_unless_gone(
+          paths,
+          folder,
+          " has a different " + folder +
+              "/ than at the last start and is missing files that its database lists");
     }
   }
 }

@@ -60,7 +60,7 @@ void ModelLoader::rebuild(DatabaseContent& content,
   for (const std::uint64_t number : found_.numbers) {
     if (!is_own_file(model_path(paths_, number))) {
       notes.push_back("models/" + std::to_string(number) +
-                      " is left alone: it is no model of gradmill's, or too damaged to tell");
+                      " was ignored: it is not a gradmill model, or is too damaged to recognise");
     } else if (auto file = read_model(paths_, number)) {
       commits = std::max(commits, file->commit);
       const ModelVersion& version = file->value.version;
@@ -71,7 +71,7 @@ void ModelLoader::rebuild(DatabaseContent& content,
       }
     } else {
       notes.push_back("the model in models/" + std::to_string(number) +
-                      " is left out: it is damaged; the file is kept in damaged/");
+                      " was skipped: it is damaged; the file is kept in damaged/");
       damaged_.push_back(number);
     }
   }
@@ -93,14 +93,14 @@ void ModelLoader::recover(DatabaseContent& content,
     ModelVersion& version = model.version;
     if (!std::binary_search(found_.numbers.begin(), found_.numbers.end(), model.number)) {
       if (is_empty_file(paths_.gone("models"))) {
-        loaded.state.notes.push_back(words_for(version) + " is left out: its file is gone");
+        loaded.state.notes.push_back(words_for(version) + " was skipped: its file is lost");
         left_out_.push_back(std::move(model));
         continue;
       }
       // It keeps its aliases: else another version would answer, also once the file is back.
       loaded.state.notes.push_back(
           words_for(version) + " cannot be used: its file models/" + std::to_string(model.number) +
-          " is missing; put that back, import a copy, or delete the version");
+          " is missing; restore the file, import a copy, or delete the version");
     }
     loaded.index.models[{version.model, version.version}] = model.number;
     aliases[version.model].model = version.model;

@@ -15,7 +15,7 @@ PredictedRange named(PredictedRange range) {
 }
 
 std::string from_row(std::uint64_t row) {
-  return row == 0 ? std::string("its start") : "row " + std::to_string(row);
+  return row == 0 ? std::string("the beginning") : "row " + std::to_string(row);
 }
 
 /// Whether the row may be that of the range in the file.
@@ -73,7 +73,7 @@ std::uint64_t PredictedLoader::rebuild(const FoundJob& found,
     progress.batch_rows = state->value.batch_rows;
   }
   if (found.predicted.lower_bound(row) != found.predicted.end()) {
-    notes_.push_back("job " + definition.job + " goes on from " + from_row(row) +
+    notes_.push_back("job " + definition.job + " resumes from " + from_row(row) +
                      ": its later predictions are damaged");
   }
   return newest;
@@ -119,8 +119,8 @@ bool PredictedLoader::go_back(const FoundJob& found,
   if (row == progress.predicted) {
     return false;
   }
-  notes_.push_back("job " + definition.job + " goes on from " + from_row(row) + " instead of row " +
-                   std::to_string(progress.predicted) + ": the predictions after that are damaged");
+  notes_.push_back("job " + definition.job + " resumes from " + from_row(row) + " instead of row " +
+                   std::to_string(progress.predicted) + ": its later predictions are damaged");
   progress.predicted = row;
   progress.tallies = std::move(tallies);
   trimmed_[definition.number] = row;

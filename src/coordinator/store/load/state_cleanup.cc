@@ -73,7 +73,7 @@ void StateLoader::tidy() {
     }
     find_left_shards();
   } catch (const std::system_error&) {
-    note("some files that are no longer needed cannot be removed");
+    note("cannot remove some obsolete files");
   }
 }
 
@@ -103,8 +103,8 @@ void StateLoader::tell_of_left_alone(const std::vector<std::string>& names) {
   }
   const std::size_t more = names.size() - 1;
   note(names.front() + (more == 0 ? "" : " (and " + std::to_string(more) + " more)") +
-       " is left alone: it is of a job or model that is not here, moved in from elsewhere or left "
-       "of a deletion; put it back where it came from, or delete it");
+       " was ignored: it belongs to an unknown job or model (copied from elsewhere, or left over "
+       "from a deletion); move it back or delete it");
 }
 
 void StateLoader::tidy_job(const Folder& folder, const StoreEntry& entry) {

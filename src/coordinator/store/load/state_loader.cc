@@ -24,7 +24,7 @@ constexpr std::uint64_t kIdentityBytesMax = 4096;
 std::uint64_t number_of(const std::string& text) {
   const auto number = parse_integer<std::uint64_t>(text);
   if (!number) {
-    throw Damage("a number of its table meta is none");
+    throw Damage("its meta table contains an invalid number");
   }
   return *number;
 }
@@ -32,7 +32,7 @@ std::uint64_t number_of(const std::string& text) {
 std::string value_of(const std::map<std::string, std::string>& meta, const std::string& name) {
   const auto found = meta.find(name);
   if (found == meta.end()) {
-    throw Damage("its table meta has no " + name);
+    throw Damage("its meta table has no " + name);
   }
   return found->second;
 }
@@ -45,16 +45,17 @@ SchedulingMode scheduling_in(const std::map<std::string, std::string>& meta) {
   }
   const std::optional<SchedulingMode> mode = scheduling_mode(found->second);
   if (!mode) {
-    throw Damage("its table meta names no mode of scheduling");
+    throw Damage("its meta table contains an invalid scheduling mode");
   }
   return *mode;
 }
 
 void check_format(const std::string& root, std::uint64_t format) {
   if (format > kStateFormat) {
-    throw invalid_input("the state folder " + root + " is of format " + std::to_string(format) +
-                        " and this gradmill knows " + std::to_string(kStateFormat) +
-                        "; run the newer gradmill, or give --state-dir another one");
+    throw invalid_input(
+        "the state directory " + root + " has format version " + std::to_string(format) +
+        ", but this gradmill supports only versions up to " + std::to_string(kStateFormat) +
+        "; upgrade gradmill, or use another --state-dir");
   }
 }
 
@@ -62,9 +63,9 @@ void check_format(const std::string& root, std::uint64_t format) {
 void check_kernel(const std::string& root, const std::string& kernel) {
   const std::string chosen(ml::name_of(ml::chosen_kernel()));
   if (kernel != chosen) {
-    throw invalid_input("the state folder " + root + " was begun with --kernel " + kernel +
-                        ", and this start has " + chosen + "; start with --kernel " + kernel +
-                        ", or give --state-dir another one");
+    throw invalid_input("the state directory " + root + " was created with --kernel " + kernel +
+                        ", but the coordinator was started with " + chosen +
+                        "; start with --kernel " + kernel + ", or use another --state-dir");
   }
 }
 
@@ -123,7 +124,7 @@ void StateLoader::read_identity() {
     last_start_ = sealed->commit;
     is_copy_ = !identity.folder.empty() && identity.folder != birth_of(paths_.lock());
   } catch (const Damage&) {
-    note("the file identity was damaged and is made anew");
+    note("the identity file was damaged and has been recreated");
   }
 }
 
@@ -204,7 +205,7 @@ void StateLoader::read_database() {
       loaded_.models_removed.insert(number_of(word));
     }
     if (is_behind()) {
-      throw Damage("it is older than the files beside it");
+      throw Damage("it is older than the other state files");
     }
     find_rows_left_behind();
   } catch (const Damage& damage) {
@@ -283,7 +284,7 @@ void StateLoader::recover_members() {
 void StateLoader::recover(const Definition& definition, StoredProgress progress) {
   const auto folder = folders_.find(definition.number);
   if (folder == folders_.end() || !is_folder_of(folder->second.found, definition)) {
-    leave_out(definition, "its folder is missing");
+    leave_out(definition, "its directory is missing");
     return;
   }
   StoredJob job;
@@ -305,8 +306,8 @@ void StateLoader::recover(const Definition& definition, StoredProgress progress)
     }
     job.checkpoint = std::move(generation->value.checkpoint);
     if (job.checkpoint.round != progress.round) {
-      note("job " + definition.job + " goes on from " + in_rounds(job.checkpoint.round) +
-           " instead of " + in_rounds(progress.round) + ": the weights after that are damaged");
+      note("job " + definition.job + " resumes from " + in_rounds(job.checkpoint.round) +
+           " instead of " + in_rounds(progress.round) + ": its later weights are damaged");
       generation->value.progress.state = progress.state;
       generation->value.progress.place = progress.place;
       progress = std::move(generation->value.progress);
@@ -385,7 +386,7 @@ std::optional<Blob> StateLoader::read_model_of_jobs(const BlobRef& ref) {
   for (auto model = content_.models.begin(); !file && model != content_.models.end(); ++model) {
     file = model->version.file == ref ? read_model_file(paths_, model->number, ref) : std::nullopt;
     if (file) {
-      note("the model file of prediction jobs was damaged and is mended from models/" +
+      note("the model file used by prediction jobs was damaged and has been restored from models/" +
            std::to_string(model->number));
       FileContent content;
       content.parts.emplace_back(*file->bytes);  // weights_ keeps them.
@@ -399,7 +400,7 @@ void StateLoader::mend_files(const Folder& folder, const StoreEntry& entry) {
   const Definition& definition = *entry.definition;
   if (!folder.definition || folder.definition->value.job != definition.job) {
     note("the specification of job " + definition.job +
-         " was damaged in its folder and is mended from the database");
+         " was damaged in its directory and has been restored from the database");
     batch_->add(definition_path(folder.found.path),
                 definition_file(commit_, owned_text(text_of(definition), owner_)));
   }
@@ -428,14 +429,14 @@ std::vector<RoundReport> StateLoader::reports_of(const StoreEntry& entry) {
     }
   }
   if (lost > 0 && !rebuilt_) {
-    note("the figures of " + std::to_string(lost) + " rounds of job " + entry.definition->job +
-         " are damaged and left out");
+    note("the metrics of " + std::to_string(lost) + " rounds of job " + entry.definition->job +
+         " are damaged and were skipped");
   }
   return reports;
 }
 
 std::string StateLoader::in_rounds(std::uint32_t round) {
-  return round == 0 ? std::string("its start") : "round " + std::to_string(round);
+  return round == 0 ? std::string("the beginning") : "round " + std::to_string(round);
 }
 
 std::string StateLoader::words_for_damaged_weights(const JobSpecification& job) {
@@ -446,8 +447,8 @@ std::string StateLoader::words_for_damaged_weights(const JobSpecification& job) 
 void StateLoader::leave_out(const Definition& definition, const std::string& why) {
   const auto folder = folders_.find(definition.number);
   const bool there = folder != folders_.end() && is_folder_of(folder->second.found, definition);
-  note("job " + definition.job + " is left out: " + why +
-       (there ? "; its folder is kept in damaged/" : ""));
+  note("job " + definition.job + " was skipped: " + why +
+       (there ? "; its directory is kept in damaged/" : ""));
   if (!there) {
     folders_.erase(definition.number);  // Of that number, but not of this job.
   }

@@ -26,8 +26,7 @@ void StateLoader::move_companions_aside() {
   for (const std::string& path : foreign_companions(paths_.database())) {
     const std::string aside = free_name(path + ".left-alone-");
     files_.rename(path, aside);
-    note("a file that has a name of the database's is damaged or none of gradmill's, and is now " +
-         aside);
+    note("a database file is damaged or was not created by gradmill; it was renamed to " + aside);
   }
 }
 
@@ -54,8 +53,8 @@ void StateLoader::rebuild(const std::string& why) {
       continue;
     }
     if (!folder.definition) {
-      note("the job in the folder jobs/" + folder.found.name +
-           " is left out: its specification is damaged; the folder is kept in damaged/");
+      note("the job in the directory jobs/" + folder.found.name +
+           " was skipped: its specification is damaged; the directory is kept in damaged/");
       left_out_.push_back(number);
       continue;
     }
@@ -86,9 +85,8 @@ void StateLoader::rebuild(const std::string& why) {
       std::max({loaded_.index.commits, last_start_, members_ ? members_->commit : 0}) +
       kBeyondAllOfOneRun;
   note("the database was damaged (" + why +
-       ") and is made anew from the files beside it: the figures of rounds and the events of jobs "
-       "are lost" +
-       (members_ ? "" : ", and so are the nodes that had joined"));
+       ") and has been rebuilt from the other state files: round metrics and job events are lost" +
+       (members_ ? "" : ", as is the list of joined nodes"));
 }
 
 std::optional<StoredProgress> StateLoader::progress_in(const Folder& folder) {
@@ -108,12 +106,12 @@ std::optional<StoredProgress> StateLoader::progress_in(const Folder& folder) {
       progress.end = {};
       progress.ended_ms = 0;
       if (round != generations.rbegin()) {
-        note("job " + folder.definition->value.job + " goes on from " + in_rounds(*round) +
+        note("job " + folder.definition->value.job + " resumes from " + in_rounds(*round) +
              ": its later weights are damaged");
       }
       if (!folder.state && is_there(state_path(folder.found.path))) {
         note("job " + folder.definition->value.job +
-             " goes on, though it may have been paused or have ended: its state is damaged");
+             " resumes, although it may have been paused or have ended: its state is damaged");
       }
       return progress;
     }

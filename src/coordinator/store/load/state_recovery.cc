@@ -22,8 +22,8 @@ std::string words_for_last_copies(const std::vector<std::string>& jobs) {
   const std::string others =
       jobs.size() > 1 ? " (and " + std::to_string(jobs.size() - 1) + " more)" : "";
   return "job " + jobs.front() + others +
-         " may have the last copy of a model that is not in the registry; it stays beside "
-         "--keep-jobs until 'job output' fetches that or 'job delete' removes it";
+         " may hold the last copy of an unregistered model; it is exempt from --keep-jobs until "
+         "'job output' fetches the model or 'job delete' removes the job";
 }
 
 }  // namespace

@@ -23,7 +23,7 @@ constexpr std::size_t kTimeDigits = 15;
 Address address_of(const std::string& text) {
   const std::size_t colon = text.rfind(':');
   if (colon == std::string::npos) {
-    throw Damage("no address");
+    throw Damage("invalid address");
   }
   return {text.substr(0, colon),
           static_cast<std::uint16_t>(std::strtoul(text.c_str() + colon + 1, nullptr, 10))};
@@ -68,7 +68,7 @@ void read_jobs(soci::session& session, DatabaseContent& content) {
   for (const auto& [number, text] : definitions) {
     const auto found = progress.find(number);
     if (found == progress.end()) {
-      throw Damage("a row of its table progress is missing");
+      throw Damage("a row is missing from the table progress");
     }
     content.jobs.emplace_back(definition_of(text), progress_of(found->second));
   }

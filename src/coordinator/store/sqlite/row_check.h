@@ -25,7 +25,7 @@ inline std::string key_of(long long job, long long number) {
 
 inline void require_sum(long long sum, long long expected, const std::string& table) {
   if (sum != expected) {
-    throw Damage("a row of its table " + table + " is damaged");
+    throw Damage("a row of the table " + table + " is damaged");
   }
 }
 

@@ -62,7 +62,8 @@ void set_up(soci::session& session) {
 void open_sqlite(soci::session& session, const std::string& path) {
   if (path.find('"') != std::string::npos) {
     // SOCI has no way to write such a name into its connection string.
-    throw invalid_input("the state folder's name has a '\"' in it: give --state-dir another one");
+    throw invalid_input(
+        "the path of the state directory must not contain '\"'; use another --state-dir");
   }
   make_private_file(path);  // SQLite says what is wrong if it cannot be made.
   session.open(soci::sqlite3,

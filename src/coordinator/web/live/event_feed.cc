@@ -123,7 +123,7 @@ void EventFeed::compare() try {
       "models", models_, by(&wire::ModelSummary::model, coordinator_.models().champions()));
   compare_jobs();
 } catch (const std::exception& error) {
-  rpc::warn_at_a_limited_rate(std::string("events are held up: ") + error.what());
+  rpc::warn_rate_limited(std::string("cannot publish events: ") + error.what());
 }
 
 void EventFeed::compare_jobs() {

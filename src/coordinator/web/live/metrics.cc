@@ -163,23 +163,23 @@ void ClusterMetrics::batched(const ServedModel& model, std::uint64_t rows) {
 void ClusterMetrics::add_counts(Families& all) const {
   for (const auto& [key, count] : completed_) {
     all.add("jobs_completed_total",
-            "Jobs that have ended.",
+            "Number of jobs that have ended, by kind and result.",
             {{"kind", key.first}, {"result", key.second}},
             count);
   }
   for (const auto& [key, count] : rejected_) {
     all.add("tasks_rejected_total",
-            "Offers of tasks that came to nothing.",
+            "Number of task attempts that produced no result, by node and reason.",
             {{"node", key.first}, {"reason", key.second}},
             count);
   }
   all.add("rpc_retries_total",
-          "Tasks to be offered again since the connection to their node broke.",
+          "Number of tasks retried after a lost connection to a node.",
           {},
           retries_);
   for (const auto& [phase, durations] : phases_) {
     all.add("round_duration_seconds",
-            "Phases of rounds; of those of tasks, the longest.",
+            "Duration of each phase of a round. Task phases report the slowest task.",
             {{"phase", std::string(phase)}},
             durations.Collect());
   }
@@ -202,22 +202,30 @@ void ClusterMetrics::add_requests(Families& all, const std::string& name) {
 
   for (const auto& [key, some] : requests) {
     all.add("inference_requests_total",
-            "Requests for predictions by any protocol, by their status in HTTP.",
+            "Number of prediction requests over all protocols, by HTTP status code.",
             {{"model", name},
              {"version", std::to_string(key.first)},
              {"code", std::to_string(key.second)}},
             some.count);
   }
   const Families::Labels labels = {{"model", name}};
-  all.add(
-      "inference_queue_duration_seconds", "How long requests waited for a node.", labels, queue);
-  all.add(
-      "inference_compute_duration_seconds", "How long nodes computed for them.", labels, compute);
-  all.add(
-      "inference_request_duration_seconds", "From their arrival to their answer.", labels, total);
-  all.add("inference_batch_size", "Rows of a call to a node.", labels, batch_rows);
-  all.add(
-      "inference_queue_depth", "Requests that wait for a node or its answer.", labels, in_flight);
+  all.add("inference_queue_duration_seconds",
+          "Time that prediction requests spent queued for a node.",
+          labels,
+          queue);
+  all.add("inference_compute_duration_seconds",
+          "Time that nodes spent computing predictions.",
+          labels,
+          compute);
+  all.add("inference_request_duration_seconds",
+          "End-to-end latency of prediction requests.",
+          labels,
+          total);
+  all.add("inference_batch_size", "Number of rows per batch sent to a node.", labels, batch_rows);
+  all.add("inference_queue_depth",
+          "Number of prediction requests queued or in flight.",
+          labels,
+          in_flight);
 }
 
 std::string ClusterMetrics::scrape(Coordinator& coordinator) {
@@ -245,11 +253,11 @@ std::string ClusterMetrics::make_text(Coordinator& coordinator) {
   const wire::CoordinatorStatus status = coordinator.status();
   all.add("build_info", "The version of the coordinator.", {{"version", status.version}}, 1);
   all.add("store_bytes",
-          "What the state folder takes.",
+          "Size of the state directory in bytes.",
           {{"node", "coordinator"}},
           static_cast<double>(status.folder_bytes));
   for (const auto& [state, count] : status.jobs) {
-    all.add("jobs", "Jobs that the coordinator knows.", {{"state", state}}, count);
+    all.add("jobs", "Number of jobs, by state.", {{"state", state}}, count);
   }
   const std::vector<wire::NodeStatus> members = coordinator.membership().nodes();
   // Counts stay under each name of a process, since the one that is watched may change.
@@ -263,7 +271,7 @@ std::string ClusterMetrics::make_text(Coordinator& coordinator) {
             {{"node", node.node}},
             node.state == wire::NodeState::ALIVE ? 1 : 0);
     all.add("node_load_probability",
-            "Share of its offers that simulated load meets.",
+            "Probability that simulated load affects a task attempt on the node.",
             {{"node", node.node}},
             node.load_probability);
   }
@@ -272,7 +280,7 @@ std::string ClusterMetrics::make_text(Coordinator& coordinator) {
     models.insert(model.model);
     if (model.__isset.validation_error) {
       all.add("validation_error",
-              "Of the champion: the share of wrong rows, or the RMSE of an amount.",
+              "Validation error of the champion: misclassification rate, or RMSE for regression.",
               {{"model", model.model}},
               model.validation_error);
     }

@@ -4,7 +4,7 @@
 #include "base/random_id.h"
 #include "coordinator/web/blob_intake.h"
 #include "coordinator/web/routes/routes.h"
-#include "engine/decimal_choice.h"
+#include "engine/decimal_separator.h"
 #include "engine/prediction_job.h"
 #include "engine/training_job.h"
 #include "ml/hyperparameters.h"
@@ -19,8 +19,7 @@ namespace {
 http::Response upload(Call& call) {
   const std::string type = call.request().media_type();
   if (type.starts_with("multipart/") || type == kJson) {
-    throw wrong_type(call.request(),
-                     "the bytes of the file as they are, as curl --data-binary @FILE sends them");
+    throw wrong_type(call.request(), "the raw file content, as sent by curl --data-binary @FILE");
   }
   call.subject = in_address<wire::UploadRequest>(call).name;
   return json_response(wire::to_json(call.backend.uploads.add(
@@ -54,7 +53,7 @@ wire::DataDescription describe_data(Call& call, const wire::DescribeDataRequest&
   description.names = names_in(table);
   try {
     description.__set_schema(
-        wire::to_wire(table::schema_of(table, wire::wishes_from(request.columns))));
+        wire::to_wire(table::infer_schema(table, wire::wishes_from(request.columns))));
   } catch (const Error& error) {
     description.obstacle = error.what();  // With the names, whoever asks can choose another label.
   }
@@ -66,20 +65,20 @@ wire::Nothing delete_data(Call& call, const wire::DataRequest& request) {
   return {};
 }
 
-engine::TrainingWishes wishes_in(const wire::TrainDataRequest& request) {
-  engine::TrainingWishes wishes;
+engine::TrainingOptions wishes_in(const wire::TrainDataRequest& request) {
+  engine::TrainingOptions wishes;
   wishes.columns = wire::wishes_from(request.columns);
   wishes.class_weights.balanced = request.balanced;
   wishes.metric = request.metric;
   wishes.effort = request.preset == wire::Preset::FAST       ? engine::Effort::kFast
                   : request.preset == wire::Preset::ACCURATE ? engine::Effort::kAccurate
                                                              : engine::Effort::kAuto;
-  wishes.rule = engine::rule_of_recipe();
+  wishes.rule = engine::default_recipe_rule();
   wishes.rule.seed = wire::unsigned_from<std::uint32_t>(request.seed, "'seed'");
   if (request.search != 0) {
     if (const NumberRange& range = ml::find_hyperparameter("search")->range;
         !range.contains(request.search)) {
-      throw invalid_input("'search' is not " + range.in_words());
+      throw invalid_input("'search' must be " + range.in_words());
     }
     wishes.rule.search = static_cast<std::uint32_t>(request.search);
     wishes.given.emplace("search");
@@ -140,7 +139,7 @@ std::string submit(Call& call,
 
 wire::JobAccepted train_data(Call& call, const wire::TrainDataRequest& request) {
   Uploads& uploads = call.backend.uploads;
-  engine::TrainingWishes wishes = wishes_in(request);
+  engine::TrainingOptions wishes = wishes_in(request);
   wishes.feature_bytes_max = call.backend.coordinator.data().bytes_max();
   const OpenTable file = uploads.open(request.data_id);
   const OpenTable validation =
@@ -157,9 +156,10 @@ wire::JobAccepted train_data(Call& call, const wire::TrainDataRequest& request) 
   data.training = uploads.read(file);
   if (!request.validation_id.empty()) {
     data.files.validation = {validation.about.name};
-    data.validation = engine::read_as_in_training(data.training, [&](table::DecimalSign sign) {
-      return uploads.read(validation, names_in(data.training), sign);
-    });
+    data.validation =
+        engine::read_like_training_data(data.training, [&](table::DecimalSeparator sign) {
+          return uploads.read(validation, names_in(data.training), sign);
+        });
   }
   const engine::TrainingJob job = engine::make_training_job(std::move(data), std::move(wishes));
   wire::JobAccepted accepted;
@@ -188,12 +188,12 @@ wire::JobAccepted predict_data(Call& call, const wire::PredictDataRequest& reque
                      call.backend.uploads.bytes_for_turn(file));
   const std::string name = file.about.name;
   const table::Encoder& encoder = model->signature.encoder;
-  table::Table table = engine::read_as_in_training(encoder, [&](table::DecimalSign sign) {
+  table::Table table = engine::read_like_training_data(encoder, [&](table::DecimalSeparator sign) {
     return call.backend.uploads.read(file, encoder.header().names, sign);
   });
-  model->signature.check_room(table.rows(), call.backend.coordinator.data().bytes_max());
+  model->signature.check_encoded_size(table.rows(), call.backend.coordinator.data().bytes_max());
   engine::Rows incomplete;
-  model->signature.adopt(table, name, &incomplete);
+  model->signature.prepare_table(table, name, &incomplete);
   const engine::PredictionJob job = engine::make_prediction_job(
       table, incomplete, model->signature, {.model = *model->served, .labelled = request.labelled});
   table = {};
@@ -228,33 +228,34 @@ wire::JobAccepted accept_once(Call& call, const Request& request) {
 
 Routes data_routes() {
   return {
-      body_route<wire::UploadRequest>("POST /api/v1/data",
-                                      "uploadData",
-                                      "Uploads a table: CSV and its kin, also packed by gzip.",
-                                      upload)
+      body_route<wire::UploadRequest>(
+          "POST /api/v1/data",
+          "uploadData",
+          "Upload a table as CSV or other delimited text, optionally gzip-compressed.",
+          upload)
           .taking({kCsv})
           .taking({kBytes})
           .giving({kJson, "DataFile"}),
-      route("GET /api/v1/data", "listData", "The tables that were uploaded.", list_data),
+      route("GET /api/v1/data", "listData", "List uploaded tables.", list_data),
       route("POST /api/v1/data/{data_id}:describe",
             "describeData",
-            "What is understood of a table, and what looks wrong.",
+            "Infer a table's schema and report likely problems.",
             describe_data)
           .reading(),
       route("DELETE /api/v1/data/{data_id}",
             "deleteData",
-            "Deletes a table; its jobs and models stay.",
+            "Delete a table, keeping its jobs and models.",
             delete_data),
       route("POST /api/v1/jobs",
             "submitJob",
-            "Trains a model of a table.",
+            "Train a model on a table.",
             accept_once<wire::TrainDataRequest, train_data>)
           .needing("data_id")
           .failing(404)
           .failing(503),
       route("POST /api/v1/jobs:predict",
             "submitJob.prediction",
-            "Predicts all rows of a table, as a job.",
+            "Start a batch prediction job on a table.",
             accept_once<wire::PredictDataRequest, predict_data>)
           .needing("data_id")
           .needing("model")

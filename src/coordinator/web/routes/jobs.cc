@@ -12,7 +12,7 @@ wire::JobPage list_jobs(Call& call, const wire::PageRequest& request) {
     const std::size_t dot = request.cursor.find('.');
     const auto time = parse_integer<std::int64_t>(request.cursor.substr(0, dot));
     if (!time || dot == std::string::npos) {
-      throw invalid_input("'cursor' is not the next_cursor of a page of jobs");
+      throw invalid_input("invalid 'cursor'; use the next_cursor of the previous page of jobs");
     }
     after = {request.cursor.substr(dot + 1), *time};
   }
@@ -45,7 +45,8 @@ wire::Residuals residuals(Call& call, const wire::GetJobRequest& request) {
   const wire::JobStatus& status = job.status;
   if (status.state != wire::JobState::SUCCEEDED ||
       job.specification.training.rule.objective != wire::Objective::SQUARED_ERROR) {
-    throw invalid_input("job '" + request.job_id + "' is no regression that has succeeded");
+    throw invalid_input("job '" + request.job_id +
+                        "' is not a successfully completed regression job");
   }
   const auto specification =
       std::make_shared<const JobSpecification>(wire::specification_from(job.specification));
@@ -83,56 +84,58 @@ wire::Residuals residuals(Call& call, const wire::GetJobRequest& request) {
 
 Routes job_routes() {
   return {
-      route("GET /api/v1/jobs", "listJobs", "Jobs, newest first.", list_jobs),
+      route("GET /api/v1/jobs", "listJobs", "List jobs, newest first.", list_jobs),
       route("GET /api/v1/jobs/{job_id}",
             "followJob",
-            "How a job stands, and its rounds.",
+            "Get a job's status and round reports.",
             &Service::followJob)
           .waiting(),
+      route("GET /api/v1/jobs/{job_id}/specification",
+            "getJob",
+            "Get a job's specification.",
+            &Service::getJob),
       route(
-          "GET /api/v1/jobs/{job_id}/specification", "getJob", "What a job is.", &Service::getJob),
-      route(
-          "GET /api/v1/jobs/{job_id}/logs", "jobLogs", "What happened to a job.", &Service::jobLogs)
+          "GET /api/v1/jobs/{job_id}/logs", "jobLogs", "Get a job's event log.", &Service::jobLogs)
           .waiting(),
       route("GET /api/v1/jobs/{job_id}/explanation",
             "explainJob",
-            "Which node has what of a job, and why the others do not.",
+            "Explain the placement of a job's tasks on nodes.",
             &Service::explainJob),
       route("GET /api/v1/jobs/{job_id}/statistics",
             "jobStatistics",
-            "How long its tasks took.",
+            "Get a job's task throughput and latency.",
             &Service::jobStatistics),
       route("GET /api/v1/jobs/{job_id}/residuals",
             "jobResiduals",
-            "What a regression says of its validation rows, beside the truth.",
+            "Get actual and predicted values for a regression job's validation rows.",
             residuals),
       route("POST /api/v1/jobs/{job_id}:pause",
             "controlJob.pause",
-            "Pauses a job.",
+            "Pause a job.",
             &control<JobCommand::kPause>),
       route("POST /api/v1/jobs/{job_id}:resume",
             "controlJob.resume",
-            "Lets a paused job go on.",
+            "Resume a paused job.",
             &control<JobCommand::kResume>),
       route("POST /api/v1/jobs/{job_id}:cancel",
             "controlJob.cancel",
-            "Ends a job.",
+            "Cancel a job.",
             &control<JobCommand::kCancel>),
       route("PATCH /api/v1/jobs/{job_id}",
             "setBatchRows",
-            "Gives the batches of a prediction job another size.",
+            "Change the batch size of a prediction job.",
             &Service::setBatchRows),
       route("DELETE /api/v1/jobs/{job_id}",
             "deleteJob",
-            "Deletes a job that has ended.",
+            "Delete a job that has ended.",
             &Service::deleteJob),
       route("POST /api/v1/jobs:collect",
             "collectGarbage",
-            "Deletes old jobs, and files that none needs.",
+            "Delete expired jobs and unreferenced files.",
             &Service::collectGarbage),
       route("GET /api/v1/timeline",
             "getTimeline",
-            "The last offers of tasks to nodes, and what became of each.",
+            "List recent task attempts and their outcomes.",
             timeline),
   };
 }

@@ -29,8 +29,8 @@ wire::ModelDetails model_details(Call& call, const wire::ServedModelRequest& req
 }
 
 /// The median, as a table would have it.
-std::string typical_of(const table::NumberInput& input) {
-  const double middle = input.middle.value_or(0);
+std::string typical_of(const table::NumericInput& input) {
+  const double middle = input.median.value_or(0);
   const auto seconds = static_cast<std::time_t>(std::clamp(middle, -1e12, 1e12));
   std::tm time{};
   if (input.date_format.empty() || ::gmtime_r(&seconds, &time) == nullptr) {
@@ -51,7 +51,7 @@ wire::ModelColumns model_columns(Call& call, const wire::ServedModelRequest& req
   for (const table::EncodedColumn& encoded : model->signature.encoder.columns()) {
     wire::ModelColumn& column = all.columns.emplace_back();
     column.name = encoded.name;
-    if (const auto* const number = std::get_if<table::NumberInput>(&encoded.input)) {
+    if (const auto* const number = std::get_if<table::NumericInput>(&encoded.input)) {
       column.type = number->date_format.empty() ? "number" : "date";
       column.typical = typical_of(*number);
       if (number->date_format.empty() && !number->edges.empty()) {
@@ -59,7 +59,7 @@ wire::ModelColumns model_columns(Call& call, const wire::ServedModelRequest& req
       }
     } else {
       column.type = "category";
-      column.values = std::get<table::CategoryInput>(encoded.input).values;
+      column.values = std::get<table::CategoricalInput>(encoded.input).values;
       column.typical = column.values.empty() ? "" : column.values.front();
     }
   }
@@ -72,7 +72,7 @@ http::Response model_file(Call& call, const wire::ModelFileRequest& request) {
       request.format == Format::UNKNOWN ? Format::SAFETENSORS : request.format;
   const std::shared_ptr<const ModelVersion> version =
       call.backend.coordinator.models().resolve(request.model);
-  call.exchange.take_room(4 * version->file.bytes);
+  call.exchange.reserve_memory(4 * version->file.bytes);
   std::string bytes = *call.backend.coordinator.results().get_blob(version->file).bytes;
   if (format != Format::SAFETENSORS) {
     const formats::ModelFile model = formats::decode_model(bytes, request.model);
@@ -80,15 +80,15 @@ http::Response model_file(Call& call, const wire::ModelFileRequest& request) {
   }
   const std::string name =
       version->model + '-' + std::to_string(version->version) + '.' + wire::word_of(format);
-  return {
-      .type = kBytes,
-      .body = std::move(bytes),
-      .headers = {{"Content-Disposition", "attachment; filename*=UTF-8''" + http::escaped(name)}}};
+  return {.type = kBytes,
+          .body = std::move(bytes),
+          .headers = {{"Content-Disposition",
+                       "attachment; filename*=UTF-8''" + http::percent_encode(name)}}};
 }
 
 void check_signature(const Blob& file) {
   formats::ModelFile model = formats::decode_model(*file.bytes, "the body");
-  formats::widen_logistic(model, "the body");
+  formats::convert_logistic_to_softmax(model, "the body");
   static_cast<void>(engine::Signature::of(model, "the body"));
 }
 
@@ -105,8 +105,8 @@ http::Response import_model(Call& call) {
   JobData& data = call.backend.coordinator.data();
   if (file.ref.bytes > data.bytes_max()) {
     throw invalid_input("the model file has " + std::to_string(file.ref.bytes) +
-                        " bytes; the coordinator keeps at most " +
-                        std::to_string(data.bytes_max()) + " (its --cache-bytes)");
+                        " bytes, which exceeds the coordinator's limit of " +
+                        std::to_string(data.bytes_max()) + "; raise --cache-bytes");
   }
   BlobIntake intake(data);
   while (!intake.try_to_put({&file, 1})) {
@@ -119,7 +119,7 @@ http::Response import_model(Call& call) {
 wire::DeleteModelResponse delete_model(Call& call, const wire::DeleteModelRequest& request) {
   if (request.version == 0 &&
       fields_in_address(call, wire::describe<wire::DeleteModelRequest>()).contains("version")) {
-    throw invalid_input("'version' counts from 1; without it, all versions are deleted");
+    throw invalid_input("'version' must be at least 1; omit it to delete all versions");
   }
   return call.ask(&Service::deleteModel, request);
 }
@@ -130,42 +130,48 @@ Routes model_routes() {
   Route import_route =
       body_route<wire::ServedModelRequest>("POST /api/v1/models",
                                            "importModel",
-                                           "Registers a safetensors file as a version of a model.",
+                                           "Import a safetensors file as a model version.",
                                            import_model)
           .taking({kBytes});
   import_route.response = &wire::describe<wire::ImportModelResponse>();
   return {
-      route("GET /api/v1/models", "listModels", "The champion of each model.", list_models),
+      route("GET /api/v1/models",
+            "listModels",
+            "List models with their champion versions.",
+            list_models),
       import_route,
       route("GET /api/v1/models/{model}",
             "getModel",
-            "Where a version comes from, and how good it is.",
+            "Get a model version's lineage and metrics.",
             model_details),
       route("GET /api/v1/models/{model}/versions",
             "listModels.versions",
-            "The versions of a model.",
+            "List a model's versions.",
             list_versions),
       route("GET /api/v1/models/{model}/columns",
             "servedModel",
-            "What a version takes and tells.",
+            "Get a model version's input and output columns.",
             model_columns),
-      route("GET /api/v1/models/{model}/file", "getModelFile", "A version as a file.", model_file)
+      route("GET /api/v1/models/{model}/file",
+            "getModelFile",
+            "Download a model version.",
+            model_file)
           .giving({kBytes}),
       route("GET /api/v1/models/{reference}/statistics",
             "modelStatistics",
-            "How long its predictions took.",
+            "Get a model version's prediction throughput and latency.",
             &Service::modelStatistics),
       route("POST /api/v1/models/{reference}:promote",
             "promoteModel",
-            "Makes a version the champion, or gives it another alias.",
+            "Promote a version to champion or to another alias.",
             &Service::promoteModel),
       route("POST /api/v1/models/{model}:rollback",
             "rollbackModel",
-            "Points an alias at the version that it stood for before.",
+            "Roll an alias back to its previous version.",
             &Service::rollbackModel),
       route("DELETE /api/v1/models/{model}",
             "deleteModel",
-            "Deletes a version, or a model with all of them.",
+            "Delete one version or all versions of a model.",
             delete_model),
   };
 }

@@ -57,7 +57,7 @@ class Subscription {
     for (const std::string_view topic : http::split(wishes.topics, ',')) {
       if (topic != "jobs" && topic != "nodes" && topic != "models") {
         throw invalid_input("'topics': " + quoted_value(topic, 40) +
-                            " is none of: jobs, nodes, models");
+                            " is not a topic; expected jobs, nodes or models");
       }
       topics_.emplace(topic);
     }
@@ -67,7 +67,7 @@ class Subscription {
     if (place_ == nullptr) {
       throw Error(
           ErrorCode::kUnavailable,
-          "too many follow events at a time (the coordinator's --max-http-clients); try again");
+          "too many open event streams; try again or raise the coordinator's --max-http-clients");
     }
   }
 
@@ -125,29 +125,26 @@ Routes monitoring_routes() {
   return {
       route("GET /api/v1/events",
             "followEvents",
-            "What changes, as it does: by WebSocket (status 101) if that is asked for, else as "
-            "server-sent "
-            "events.",
+            "Stream changes as server-sent events, or over a WebSocket if requested (status 101).",
             follow_events)
           .giving({kEventStream, "Event"})
           .failing(404)
           .failing(503),
       route("GET /api/v1/coordinator",
             "getCoordinator",
-            "How the coordinator itself stands.",
+            "Get the coordinator's status.",
             &Service::getCoordinator),
-      route("GET /metrics", "getMetrics", "For Prometheus.", metrics)
+      route("GET /metrics", "getMetrics", "Get metrics in Prometheus format.", metrics)
           .waiting()  // for a scrape that it shares with others
           .giving({"text/plain"}),
-      route("GET /livez", "getHealth.live", "Whether the process answers.", liveness)
-          .giving({"text/plain"}),
+      route("GET /livez", "getHealth.live", "Check liveness.", liveness).giving({"text/plain"}),
       route("GET /readyz",
             "getHealth.ready",
-            "Whether it can take jobs; else 503, with a line for each check.",
+            "Check readiness to accept jobs. A 503 response lists the result of each check.",
             readiness)
           .failing(503)
           .giving({"text/plain"}),
-      route("GET /healthz", "getHealth", "An older name of /readyz.", readiness)
+      route("GET /healthz", "getHealth", "Check readiness (alias of /readyz).", readiness)
           .failing(503)
           .giving({"text/plain"}),
   };

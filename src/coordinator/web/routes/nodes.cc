@@ -46,34 +46,33 @@ wire::SetFaultsResponse set_fault_preset(Call& call, const wire::FaultPresetRequ
 
 Routes node_routes() {
   return {
-      route("GET /api/v1/nodes", "listNodes", "Nodes, and how they stand.", list_nodes),
-      route("POST /api/v1/nodes", "addNode", "Adds a node that is running.", add_node),
+      route("GET /api/v1/nodes", "listNodes", "List nodes and their status.", list_nodes),
+      route("POST /api/v1/nodes", "addNode", "Add a running node.", add_node),
       route("DELETE /api/v1/nodes/{node}",
             "removeNode",
-            "Takes a node out: it finishes what it does, and gets no more.",
+            "Remove a node after it finishes its current tasks.",
             remove_node),
       route("PUT /api/v1/policy",
             "setPolicy",
-            "Places tasks by another policy, until the coordinator ends.",
+            "Set the scheduling policy until the coordinator restarts.",
             set_policy),
       route("GET /api/v1/scheduling",
             "getScheduling",
-            "How jobs share the nodes.",
+            "Get the scheduling mode.",
             &Service::getScheduling),
       route("PUT /api/v1/scheduling",
             "setScheduling",
-            "Lets jobs share all nodes, or have their own.",
+            "Set the scheduling mode: shared nodes (global) or dedicated nodes (local).",
             &Service::setScheduling),
       route("GET /api/v1/faults",
             "listFaults",
-            "The faults that are set, and how often each struck.",
+            "List fault injection settings and counts.",
             &Service::listFaults)
           .waiting(),
-      route(
-          "PUT /api/v1/faults", "setFaults", "Makes nodes break on purpose.", &Service::setFaults),
+      route("PUT /api/v1/faults", "setFaults", "Configure fault injection.", &Service::setFaults),
       route("POST /api/v1/faults:preset",
             "setFaults.preset",
-            "Makes nodes lose calls, or ends all their faults.",
+            "Make nodes drop RPCs at a preset rate, or clear their faults.",
             set_fault_preset),
   };
 }

@@ -90,7 +90,7 @@ std::vector<OutputTensor> outputs_wanted(const InferenceRequest& request,
         all.begin(), all.end(), [&](const OutputTensor& one) { return one.name == output.name; });
     if (found == all.end()) {
       throw invalid_input("the model has no output " + formats::in_quotes(output.name) +
-                          ", or it is named twice");
+                          ", or the output was requested twice");
     }
     wanted.emplace_back(*found).is_binary = output.is_binary.value_or(found->is_binary);
     all.erase(found);
@@ -106,8 +106,9 @@ std::size_t rows_of(const PredictionsView& said) {
 void require_all_rows(const PredictionsView& said) {
   for (std::size_t row = 0; row < rows_of(said); ++row) {
     if (!said.at(row)) {
-      throw invalid_input("row " + std::to_string(row + 1) + ": " + engine::why_none(said, row) +
-                          "; with 'error' among the outputs named, the other rows are answered");
+      throw invalid_input("row " + std::to_string(row + 1) + ": " +
+                          engine::prediction_error_message(said, row) +
+                          "; request the 'error' output to get predictions for the other rows");
     }
   }
 }
@@ -123,7 +124,7 @@ void visit_elements(const OutputTensor& output,
   for (std::size_t row = 0; row < rows_of(said); ++row) {
     const std::optional<RowPrediction> one = said.at(row);
     if (output.name == kErrorOutput.name) {
-      text(one ? "" : engine::why_none(said, row));
+      text(one ? "" : engine::prediction_error_message(said, row));
     } else if (output.name == "label") {
       one ? label(one->index) : text("");
     } else if (!one) {
@@ -293,7 +294,7 @@ wire::InferenceHealth server_live(Call& call, const wire::Nothing& /*request*/) 
 wire::InferenceHealth server_ready(Call& call, const wire::Nothing& request) {
   wire::InferenceHealth health = server_live(call, request);
   if (!health.ready) {
-    throw Error(ErrorCode::kUnavailable, "no node is alive that could predict");
+    throw Error(ErrorCode::kUnavailable, "no live node is available to serve predictions");
   }
   return health;
 }
@@ -303,8 +304,8 @@ wire::InferenceHealth model_ready(Call& call, const Path& /*path*/) {
   const std::string name = call.backend.predictor.served(reference_in(call))->model;
   if (!call.backend.coordinator.models().has_file(reference_in(call))) {
     throw Error(ErrorCode::kUnavailable,
-                "the file of this version is missing in the state folder, or cut short; "
-                "importing a copy of it mends it");
+                "the model file in the state directory is missing or truncated; "
+                "repair it by importing a copy");
   }
   wire::InferenceHealth health = server_ready(call, {});
   health.name = name;
@@ -365,54 +366,52 @@ Routes open_inference_routes() {
   return {
       as_inference(body_route<Model>("POST /v2/models/{model}/infer",
                                      "predict.tensors",
-                                     "What the champion says of tensors.",
+                                     "Run inference with the champion version.",
                                      infer)),
       as_inference(body_route<Version>("POST /v2/models/{model}/versions/{version}/infer",
                                        "predict.tensorsByVersion",
-                                       "What a version says of tensors.",
+                                       "Run inference with a specific version.",
                                        infer)),
       route("GET /v2",
             "getCoordinator.metadata",
-            "The name and version of the server.",
+            "Get the server's name and version.",
             server_metadata),
-      route("GET /v2/health/live",
-            "getHealth.inferenceLive",
-            "Whether the server answers.",
-            server_live),
+      route(
+          "GET /v2/health/live", "getHealth.inferenceLive", "Check server liveness.", server_live),
       route("GET /v2/health/ready",
             "getHealth.inferenceReady",
-            "Whether a node is there to predict.",
+            "Check whether a node is available to serve predictions.",
             server_ready)
           .failing(503),
       route("GET /v2/models/stats",
             "modelStatistics.allSums",
-            "Counts and times of all champions.",
+            "Get inference statistics for all champion versions.",
             all_statistics),
       route("GET /v2/models/{model}",
             "servedModel.metadata",
-            "The inputs and outputs of the champion.",
+            "Get the champion version's input and output metadata.",
             &model_metadata<Model>),
       route("GET /v2/models/{model}/ready",
             "servedModel.ready",
-            "Whether the champion can predict.",
+            "Check whether the champion version is ready.",
             &model_ready<Model>)
           .failing(503),
       route("GET /v2/models/{model}/stats",
             "modelStatistics.sums",
-            "Counts and times of the champion, as Triton has them.",
+            "Get the champion version's inference statistics in Triton's format.",
             &model_statistics<Model>),
       route("GET /v2/models/{model}/versions/{version}",
             "servedModel.versionMetadata",
-            "The inputs and outputs of a version.",
+            "Get a version's input and output metadata.",
             &model_metadata<Version>),
       route("GET /v2/models/{model}/versions/{version}/ready",
             "servedModel.versionReady",
-            "Whether a version can predict.",
+            "Check whether a version is ready.",
             &model_ready<Version>)
           .failing(503),
       route("GET /v2/models/{model}/versions/{version}/stats",
             "modelStatistics.versionSums",
-            "Counts and times of a version.",
+            "Get a version's inference statistics.",
             &model_statistics<Version>),
   };
 }

@@ -3,7 +3,7 @@
 #include "coordinator/web/json_body.h"
 #include "coordinator/web/json_rows.h"
 #include "coordinator/web/routes/routes.h"
-#include "engine/decimal_choice.h"
+#include "engine/decimal_separator.h"
 #include "engine/local_prediction.h"
 #include "engine/prediction_json.h"
 #include "table/read_table.h"
@@ -39,17 +39,18 @@ http::Response predictions_response(const TableModel& model,
 table::Table table_for(const Call& call,
                        const engine::Signature& signature,
                        const std::string& body,
-                       table::WrittenRows& written,
+                       table::RawRows& written,
                        engine::Rows& incomplete) {
   constexpr std::size_t kOfFewRows = 2048;
   std::optional<Uploads::Turn> turn;
   if (body.size() > kOfFewRows) {
     turn.emplace(call.backend.uploads, call.caller(), Uploads::Purpose::kAnswer, body.size());
   }
-  table::Table whole = engine::read_as_in_training(signature.encoder, [&](table::DecimalSign sign) {
-    return table::read_received_table(
-        {body, "the file"}, signature.encoder.header().names, written, sign);
-  });
+  table::Table whole =
+      engine::read_like_training_data(signature.encoder, [&](table::DecimalSeparator sign) {
+        return table::read_untrusted_table(
+            {body, "the file"}, signature.encoder.header().names, written, sign);
+      });
   try {
     signature.encoder.name_columns(whole);
   } catch (const Error& error) {
@@ -63,7 +64,7 @@ table::Table table_for(const Call& call,
                 [&](const table::Column& column) { return !names.contains(column.name); });
   whole.columns.shrink_to_fit();
   turn.reset();
-  signature.adopt(whole, "the file", &incomplete);
+  signature.prepare_table(whole, "the file", &incomplete);
   return whole;
 }
 
@@ -82,7 +83,7 @@ http::Response predict_table(Call& call,
                              std::vector<std::string> notes) {
   const table::Encoder& encoder = model.signature.encoder;
   engine::Rows incomplete;
-  table::WrittenRows written;
+  table::RawRows written;
   const table::Table table = table_for(call, model.signature, body, written, incomplete);
   const auto encode = [&](std::size_t first, std::size_t count) {
     return encoder.encode(table, engine::rows_from(first, count));
@@ -91,7 +92,8 @@ http::Response predict_table(Call& call,
   const std::uint64_t answer_bytes = wants_table ? model.table_answer_bytes : model.answer_bytes;
   Predictions said = call.backend.models.predict(
       model, table.rows(), encode, {call.caller(), call.exchange, body.size(), answer_bytes});
-  engine::withhold(said, model.served->layout, engine::rows_from(0, table.rows()), incomplete);
+  engine::invalidate_incomplete_rows(
+      said, model.served->layout, engine::rows_from(0, table.rows()), incomplete);
   notes.insert(notes.end(), table.notes.begin(), table.notes.end());
   if (wants_table) {
     return {.type = "text/csv; charset=utf-8",
@@ -139,7 +141,8 @@ http::Response predict_json(Call& call,
   Predictions said = call.backend.models.predict(
       model, cells, {call.caller(), call.exchange, body_bytes, model.answer_bytes});
   if (!odd.empty()) {
-    engine::withhold(said, model.served->layout, engine::rows_from(0, count), odd);
+    engine::invalidate_incomplete_rows(
+        said, model.served->layout, engine::rows_from(0, count), odd);
   }
   return predictions_response(model, said, notes);
 }
@@ -157,14 +160,14 @@ http::Response predict_rows(Call& call) {
     if (name == "model" && value.is_string() && reference.empty()) {
       reference = value;
     } else if (name != "rows") {
-      throw invalid_input(name == "model" ? "'model' is a text, and given once"
+      throw invalid_input(name == "model" ? "'model' must be a string and be given only once"
                                           : quoted_value(name, 100) +
-                                                " is unknown; this takes 'model' and 'rows'");
+                                                " is unknown; expected 'model' and 'rows'");
     }
   }
   if (reference.empty()) {
     throw invalid_input(
-        "'model' is missing, in the body or the query: NAME, NAME@VERSION or NAME@ALIAS");
+        "'model' is missing; give NAME, NAME@VERSION or NAME@ALIAS in the body or query string");
   }
   const std::shared_ptr<const TableModel> model =
       call.backend.models.find(reference, call.caller());
@@ -189,7 +192,7 @@ JobPredictions known_predictions(const Call& call,
         job.job_id, first_row + all.rows, rows - all.rows, {}, call.caller());
     if (part.submitted_ms != job.submitted) {
       throw Error(ErrorCode::kNotFound,
-                  "job '" + job.job_id + "' is gone; another one has its id now");
+                  "job '" + job.job_id + "' was deleted and its ID has been reused");
     }
     all.predictions.classes += part.predictions.classes;
     all.predictions.values += part.predictions.values;
@@ -203,13 +206,13 @@ JobPredictions known_predictions(const Call& call,
 http::Response job_output(Call& call, const wire::JobOutputRequest& request) {
   const wire::GetJobResponse job = call.backend.coordinator.jobs().details(request.job_id);
   if (!job.specification.__isset.prediction) {
-    throw invalid_input("job '" + request.job_id + "' is no prediction job");
+    throw invalid_input("job '" + request.job_id + "' is not a prediction job");
   }
   const TableModel model =
       spelled(std::make_shared<ServedModel>(wire::plan_from(job.specification.prediction).model));
   const auto rows = static_cast<std::uint32_t>(std::clamp<std::uint64_t>(
       kAnswerBytesMax / model.answer_bytes, 1, wire::rows_max_from(request.rows_max)));
-  call.exchange.take_room(rows * model.answer_bytes);
+  call.exchange.reserve_memory(rows * model.answer_bytes);
   const JobPredictions known =
       known_predictions(call,
                         job.status,
@@ -232,8 +235,8 @@ Routes prediction_routes() {
       body_route<wire::ServedModelRequest>(
           "POST /api/v1/predictions",
           "predict",
-          "What a model says of rows, or of a table of up to 8 MiB, which Accept: text/csv gives "
-          "back with its answers.",
+          "Predict JSON rows or a CSV table of up to 8 MiB. With Accept: text/csv, the response is "
+          "the table with predictions appended.",
           predict_rows)
           .taking({kJson, "PredictionRequest"})
           .taking({kCsv})
@@ -244,7 +247,7 @@ Routes prediction_routes() {
           .reading(),
       route("GET /api/v1/jobs/{job_id}/predictions",
             "jobPredictions",
-            "What a prediction job knows so far, in the order of its rows.",
+            "Get a prediction job's output so far, in input order.",
             job_output)
           .giving({kJson, "Predictions"}),
   };

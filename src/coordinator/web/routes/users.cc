@@ -5,7 +5,8 @@ namespace {
 
 const Principal& signed_in(const Call& call) {
   if (call.principal.user.empty()) {
-    throw invalid_input("the coordinator has no users, and asks for neither passwords nor tokens");
+    throw invalid_input(
+        "passwords and tokens require a user account; create one with gradmill user add NAME");
   }
   return call.principal;
 }
@@ -53,7 +54,7 @@ wire::UserPage list_users(Call& call, const wire::PageRequest& request) {
 wire::User add_user(Call& call, const wire::AddUserRequest& request) {
   if (!call.backend.accounts.has_users() && request.role != Role::UNKNOWN &&
       request.role != Role::ADMIN) {
-    throw invalid_input("the first user is an admin, or nobody could add the second");
+    throw invalid_input("the first user must be an admin");
   }
   return call.backend.accounts.add(request, call.principal);
 }
@@ -66,7 +67,7 @@ wire::User delete_user(Call& call, const wire::DeleteUserRequest& request) {
   // So the last user never goes by a click, which could open the page to all.
   if (request.name == call.principal.user) {
     throw invalid_input(
-        "you cannot delete your own user here; another admin can, or gradmill user delete");
+        "you cannot delete your own account here; ask another admin or run gradmill user delete");
   }
   return call.backend.accounts.remove(request, call.principal);
 }
@@ -97,7 +98,7 @@ http::Response web_keys(Call& call, const wire::Nothing& /*request*/) {
 }
 
 wire::AuditPage list_audit(Call& call, const wire::PageRequest& request) {
-  call.exchange.take_room(32 << 20);  // Both files of the log, twice.
+  call.exchange.reserve_memory(32 << 20);  // Both files of the log, twice.
   return call.backend.audit.page(limit_of(request.limit), request.cursor);
 }
 
@@ -105,43 +106,47 @@ wire::AuditPage list_audit(Call& call, const wire::PageRequest& request) {
 
 Routes user_routes() {
   return {
-      route("GET /api/v1/session", "getSession", "Who the caller is.", session),
-      route("POST /api/v1/session", "signIn", "Signs in; the session is a cookie.", sign_in)
+      route("GET /api/v1/session", "getSession", "Get the current user and role.", session),
+      route("POST /api/v1/session", "signIn", "Sign in and set a session cookie.", sign_in)
           .failing(401)
           .failing(429),
-      route("DELETE /api/v1/session", "signOut", "Ends the session.", sign_out),
+      route("DELETE /api/v1/session", "signOut", "Sign out.", sign_out),
       route("PUT /api/v1/session/password",
             "changePassword",
-            "Changes the caller's password, and ends his other sessions.",
+            "Change the caller's password and end the caller's other sessions.",
             change_password)
           .failing(429),
-      route("GET /api/v1/users", "listUsers", "Users, and their roles.", list_users),
+      route("GET /api/v1/users", "listUsers", "List users and their roles.", list_users),
       route("POST /api/v1/users",
             "addUser",
-            "Adds a user. From the first on, everybody has to sign in.",
+            "Create a user. Once a user exists, authentication is required.",
             add_user),
       route("PATCH /api/v1/users/{name}",
             "changeUser",
-            "Gives a user another role or password.",
+            "Change a user's role or password.",
             change_user),
       route("DELETE /api/v1/users/{name}",
             "deleteUser",
-            "Deletes a user, with his sessions and tokens.",
+            "Delete a user and revoke the user's sessions and tokens.",
             delete_user),
-      route("GET /api/v1/tokens", "listTokens", "API tokens, without their secrets.", list_tokens),
+      route("GET /api/v1/tokens",
+            "listTokens",
+            "List API tokens, without their secrets.",
+            list_tokens),
       route("POST /api/v1/tokens",
             "addToken",
-            "Makes an API token, in a session or by name and password.",
+            "Create an API token. Requires a session or HTTP Basic authentication.",
             add_token)
           .by_password()
           .failing(429),
-      route("DELETE /api/v1/tokens/{token_id}", "revokeToken", "Revokes a token.", revoke_token),
+      route(
+          "DELETE /api/v1/tokens/{token_id}", "revokeToken", "Revoke an API token.", revoke_token),
       route("GET /.well-known/jwks.json",
             "getKeys",
-            "The key by which other services verify tokens: ES256, for the audience gradmill.",
+            "Get the public key for verifying tokens (ES256, audience gradmill).",
             web_keys)
           .giving({kJson, "WebKeys"}),
-      route("GET /api/v1/audit", "listAudit", "Who changed what.", list_audit),
+      route("GET /api/v1/audit", "listAudit", "List audit log entries.", list_audit),
   };
 }
 

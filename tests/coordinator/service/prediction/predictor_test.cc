@@ -98,7 +98,7 @@ class FakeLink final : public NodeLink {
       throw Error(ErrorCode::kUnreachable, "closed the connection");
     }
     if (node_.mumbles) {
-      throw invalid_input("the time of the computation is negative");
+      throw invalid_input("the compute time is negative");
     }
     const std::lock_guard lock(node_.mutex);
     if (!node_.models.contains(model)) {
@@ -137,7 +137,7 @@ class FakeModels final : public ModelSource {
  public:
   std::shared_ptr<const ServedModel> resolve(const std::string& reference) override {
     if (reference != "m" && reference != "m@7" && reference != "large") {
-      throw Error(ErrorCode::kNotFound, "there is no model '" + reference + "'");
+      throw Error(ErrorCode::kNotFound, "no such model '" + reference + "'");
     }
     return reference == "large" ? large_ : model_;
   }
@@ -276,7 +276,7 @@ TEST_F(PredictorTest, SaysWhatIsWrongWithARequest) {
     FAIL();
   } catch (const Error& error) {
     EXPECT_EQ(error.code(), ErrorCode::kInvalidInput);
-    EXPECT_STREQ(error.what(), "the rows have 3 features; model m@7 takes 2");
+    EXPECT_STREQ(error.what(), "the rows have 3 features; model m@7 expects 2");
   }
   EXPECT_EQ(nodes_[0].begun, 0);
 }
@@ -337,7 +337,7 @@ TEST_F(PredictorTest, RowsOfACallerWhoHasLeftGoToNoNodeAndThoseBesideThemDo) {
         EXPECT_FALSE(has_left);
         awaited_rows += count;
       } catch (const Error& error) {
-        if (std::string_view(error.what()).starts_with("too many")) {
+        if (std::string_view(error.what()).starts_with("the prediction queue is full")) {
           ++turned_away;
           turned_away.notify_all();
         } else {
@@ -368,7 +368,7 @@ TEST_F(PredictorTest, TurnsAwayWhatIsTooMuchAtOnce) {
     others.emplace_back([&] {
       const auto [code, why] = failure({3});
       if (code == ErrorCode::kUnavailable) {
-        EXPECT_NE(why.find("too many predictions wait"), std::string::npos) << why;
+        EXPECT_NE(why.find("the prediction queue is full"), std::string::npos) << why;
         ++turned_away;
         turned_away.notify_all();
       }
@@ -546,7 +546,7 @@ TEST_F(PredictorTest, TellsWhichNodesFail) {
   nodes_[0].breaks = true;
   ASSERT_EQ(ask({1}), (std::vector{1}));
   predictor_->tell_of_answers(status);
-  EXPECT_EQ(status[0].trouble, "fails to predict: closed the connection");
+  EXPECT_EQ(status[0].trouble, "failed to predict: closed the connection");
   EXPECT_EQ(status[1].trouble, "");
   nodes_[0].breaks = false;
   predictor_->node_gone(1);

@@ -1,0 +1,39 @@
+// Formatting numbers, sizes and times.
+#pragma once
+
+#include <algorithm>
+#include <array>
+#include <cstdint>
+#include <cstdio>
+#include <string>
+
+namespace gradmill::client {
+
+/// Formats like printf and returns the result, truncated to 255 bytes.
+template <class... A>
+[[nodiscard]] std::string string_printf(const char* format, A... values) {
+  std::array<char, 256> text{};
+  const int length = std::snprintf(text.data(), text.size(), format, values...);
+  return {text.data(), static_cast<std::size_t>(std::clamp(length, 0, 255))};
+}
+
+/// Formats a long duration coarsely, for example "3 s", "5 min", "1.5 h" or "2.0 d".
+[[nodiscard]] std::string time_text(double seconds);
+
+/// Formats a latency to about three significant digits, for example "17 ns" or "12.4 ms".
+[[nodiscard]] std::string duration_text(double seconds);
+
+/// Formats a validation error (an error rate or RMSE) with six decimals, or in scientific notation
+/// if it is very small or very large.
+[[nodiscard]] std::string error_text(double error);
+
+/// Formats a byte count in decimal (SI) units, for example "17 B", "1.2 kB" or "3.4 MB".
+[[nodiscard]] std::string bytes_text(std::uint64_t bytes);
+
+/// Formats a Unix time in milliseconds as YYYY-MM-DD HH:MM:SS in the local time zone.
+[[nodiscard]] std::string local_time_text(std::int64_t ms);
+
+/// Returns `text` as a CSV field, quoted if RFC 4180 requires it.
+[[nodiscard]] std::string csv_field(const std::string& text);
+
+}  // namespace gradmill::client

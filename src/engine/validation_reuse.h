@@ -1,0 +1,18 @@
+// Reuses one model's validation rows to evaluate another model. Validation rows are stored only as
+// encoded features, so anything that the first model's encoder discarded is lost.
+#pragma once
+
+#include "table/encoder.h"
+
+namespace gradmill::engine {
+
+/// Adapts rows decoded from the features of `source` so that `destination` can encode them.
+///
+/// Columns are matched by name if both encoders were fitted on tables with a header, and by
+/// position otherwise. Throws Error(kInvalidInput) if the rows have lost columns, categories,
+/// precision or missing values that `destination` depends on.
+[[nodiscard]] table::Table adapt_validation_rows(table::Table rows,
+                                                 const table::Encoder& source,
+                                                 const table::Encoder& destination);
+
+}  // namespace gradmill::engine

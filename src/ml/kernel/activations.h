@@ -1,0 +1,58 @@
+// Vectorised activation functions. Each derivative is computed from the function's output.
+#pragma once
+
+#include "ml/kernel/lane_math.h"
+
+namespace gradmill::ml {
+inline namespace GRADMILL_ISA {
+
+/// The ReLU activation. Negative inputs give -0, so the output's sign bit shows where the
+/// derivative is 0. NaN propagates.
+struct Relu {
+  template <class T>
+  [[gnu::always_inline]] static Lanes<T> forward(Lanes<T> sum) {
+    return max(Lanes<T>::splat(T(-0.0)), sum);
+  }
+  template <class T>
+  [[gnu::always_inline]] static Lanes<T> backward(Lanes<T> output, Lanes<T> delta) {
+    return where_sign_clear(output, delta);
+  }
+};
+
+struct Tanh {
+  template <class T>
+  [[gnu::always_inline]] static Lanes<T> forward(Lanes<T> sum) {
+    return tanh_of(sum);
+  }
+  template <class T>
+  [[gnu::always_inline]] static Lanes<T> backward(Lanes<T> output, Lanes<T> delta) {
+    return delta * fma(Lanes<T>::zero() - output, output, Lanes<T>::splat(1));
+  }
+};
+
+struct Sigmoid {
+  template <class T>
+  [[gnu::always_inline]] static Lanes<T> forward(Lanes<T> sum) {
+    return sigmoid_of(sum);
+  }
+  template <class T>
+  [[gnu::always_inline]] static Lanes<T> backward(Lanes<T> output, Lanes<T> delta) {
+    return delta * fma(Lanes<T>::zero() - output, output, output);
+  }
+};
+
+/// The identity in the forward pass, with ReLU's derivative in the backward pass, as in the
+/// original Python implementation. Output layers also use its forward pass.
+struct MlPy {
+  template <class T>
+  [[gnu::always_inline]] static Lanes<T> forward(Lanes<T> sum) {
+    return sum;
+  }
+  template <class T>
+  [[gnu::always_inline]] static Lanes<T> backward(Lanes<T> output, Lanes<T> delta) {
+    return where_not_negative(output, delta);
+  }
+};
+
+}  // namespace GRADMILL_ISA
+}  // namespace gradmill::ml

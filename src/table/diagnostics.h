@@ -1,0 +1,29 @@
+// Data quality checks that run during schema inference.
+#pragma once
+
+#include <span>
+
+#include "table/schema.h"
+#include "table/table.h"
+#include "table/value_counts.h"
+
+namespace gradmill::table {
+
+/// Throws Error(kInvalidInput) if the label or a feature has 100,000 or more categories.
+void check_categories(const Schema& schema);
+
+/// Appends to schema.warnings the data problems that would silently produce a poor model, such as
+/// label leakage or very rare classes, and sets schema.total if there is a totals row.
+/// `column_stats` has one entry per column; `label_counts` describes the first label column.
+void add_data_warnings(const Table& table,
+                       std::span<const ValueStats> column_stats,
+                       const ValueCounts& label_counts,
+                       Schema& schema);
+
+/// Appends a warning for the first numeric feature that has an extreme outlier. Standardising such
+/// a column makes its other values nearly equal, and leaving it unscaled can make training diverge.
+void warn_about_feature_outliers(const Table& table,
+                                 std::span<const ValueStats> column_stats,
+                                 Schema& schema);
+
+}  // namespace gradmill::table

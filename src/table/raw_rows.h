@@ -1,0 +1,26 @@
+// Keeps the original text of each row, so that a file can be returned with columns appended.
+#pragma once
+
+#include <cstddef>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "table/dialect.h"
+
+namespace gradmill::table {
+
+/// The unparsed text of a table's data rows, recorded by the reader. Uses about as much memory as
+/// the uncompressed file.
+struct RawRows {
+  Dialect dialect;
+  std::optional<char> decimal;  ///< The file's decimal separator, if known.
+  Fields names;                 ///< One name per field; empty strings if there is no header.
+  std::string text;
+  std::vector<std::size_t> starts;  ///< The offset of each table row in `text`.
+
+  /// Returns the original fields of the given table row, with quoting removed.
+  [[nodiscard]] Fields fields_of(std::size_t row) const;
+};
+
+}  // namespace gradmill::table
