@@ -1,23 +1,25 @@
 cmake_minimum_required(VERSION 3.25)
-project(gradmill VERSION 0.1.0 DESCRIPTION "Trains perceptrons across machines, bit for bit"
+project(gradmill VERSION 0.1.0 DESCRIPTION "Reproducible machine learning on CPU clusters"
         LANGUAGES CXX)
 
 set(CMAKE_CXX_STANDARD 20)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
-# What calculates asks for more (src/ml); elsewhere it would only take time to compile.
-set(CMAKE_CXX_FLAGS_RELEASE "-O1 -DNDEBUG")
+set(CMAKE_CXX_FLAGS_RELEASE "-O2 -DNDEBUG")
 
-set(GRADMILL_MARCH "native" CACHE STRING "Instruction set (-march) of all but the kernels, which choose at start; empty: the compiler's own")
-set(GRADMILL_SANITIZE "" CACHE STRING "Sanitizers of the whole build (-fsanitize)")
-set(GRADMILL_TESTS "none" CACHE STRING "Tests to build: none, usual (unit and system tests), all, or threads (what a thread sanitizer can judge)")
-set(GRADMILL_BATCH 200 CACHE STRING "Sources compiled as one: many make the first build fast, and few, such as 12, that after a change")
-option(GRADMILL_WERROR "Warnings are errors; without it only a build of all tests shows any" OFF)
+set(GRADMILL_MARCH "" CACHE STRING "Value of -march, such as native; empty builds portable binaries. The tuned kernels are always selected at run time")
+set(GRADMILL_SANITIZE "" CACHE STRING "Value of -fsanitize")
+set(GRADMILL_TESTS "none" CACHE STRING "Tests to build: none, standard, all, or threads (those that are useful under ThreadSanitizer)")
+set(GRADMILL_BATCH 200 CACHE STRING "Sources per unity batch: large batches shorten a full build, small ones a rebuild")
+option(GRADMILL_BENCHMARKS "Build the micro-benchmarks; implied by GRADMILL_TESTS=all" OFF)
+option(GRADMILL_PRECOMPILE "Precompile common headers, which pays off with small unity batches" OFF)
+option(GRADMILL_WERROR "Treat compiler warnings as errors" OFF)
 
 list(APPEND CMAKE_MODULE_PATH "${PROJECT_SOURCE_DIR}/cmake")
 include(GNUInstallDirs)
 include(ModelFormats)
+include(OpenMPRuntime)
 include(Options)
 include(Soci)
 include(Thrift)
@@ -43,6 +45,8 @@ if(NOT GRADMILL_TESTS STREQUAL "none")
 endif()
 if(GRADMILL_TESTS STREQUAL "all" AND NOT GRADMILL_SANITIZE)
   add_subdirectory(bench)
+elseif(GRADMILL_BENCHMARKS)
+  add_subdirectory(bench/micro)
 endif()
 
 install(FILES README.md LICENSE CHANGELOG.md DESTINATION ${CMAKE_INSTALL_DOCDIR})

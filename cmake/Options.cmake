@@ -1,22 +1,26 @@
-# A compiler cache, where there is one. What is compiled does not depend on where the checkout lies, so
-# all of them share it: CMakePresets.json has its settings.
+# Use ccache if it is installed. The settings in CMakePresets.json let checkouts share one cache.
 find_program(GRADMILL_CCACHE ccache)
 if(GRADMILL_CCACHE)
   set(CMAKE_CXX_COMPILER_LAUNCHER "${GRADMILL_CCACHE}")
 endif()
 
-# What every target of ours is compiled with: gradmill_options (flags that change the code, for all)
-# and gradmill_warnings (for our own sources, not for generated ones).
+# Use mold if it is installed: linking would otherwise dominate a rebuild.
+find_program(GRADMILL_MOLD mold)
+if(GRADMILL_MOLD)
+  add_link_options(-fuse-ld=mold)
+endif()
+
+# gradmill_options has the flags that affect code generation and applies to every target.
+# gradmill_warnings applies to hand-written sources only.
 add_library(gradmill_options INTERFACE)
 target_include_directories(gradmill_options INTERFACE "${PROJECT_SOURCE_DIR}/src")
-# One instruction set for all files but the kernels (src/ml): inline code may not differ between them.
-# Contraction is explicit in the kernels, so the compiler never fuses on its own.
+# The kernels use fused multiply-add explicitly. Contraction by the compiler would change results.
 target_compile_options(gradmill_options INTERFACE -ffp-contract=off)
 target_compile_definitions(gradmill_options INTERFACE GRADMILL_VERSION="${PROJECT_VERSION}")
-# clang's precompiled headers hold the time when they were made, unless told otherwise; ccache compares them.
+# A timestamp in clang's precompiled headers would defeat ccache.
 target_compile_options(gradmill_options INTERFACE
                        "$<$<CXX_COMPILER_ID:Clang>:SHELL:-Xclang -fno-pch-timestamp>")
-# g++ collects its garbage from 128 MB on, which a batch has after its headers; this lets it have 1024.
+# Let g++ use 1 GB before it collects garbage; a unity batch exceeds the default with its headers alone.
 add_library(gradmill_compiler_memory INTERFACE)
 target_compile_options(gradmill_compiler_memory INTERFACE
                        $<$<CXX_COMPILER_ID:GNU>:--param=ggc-min-heapsize=1048576>)
@@ -27,16 +31,15 @@ endif()
 if(GRADMILL_SANITIZE)
   target_compile_options(gradmill_options INTERFACE -fsanitize=${GRADMILL_SANITIZE}
                          -fno-omit-frame-pointer -fno-sanitize-recover=all)
-  if(GRADMILL_SANITIZE MATCHES fuzzer)  # To count edges is enough, and costs little beside that.
+  if(GRADMILL_SANITIZE MATCHES fuzzer)  # Edge coverage is enough, and is cheap.
     target_compile_options(gradmill_options INTERFACE
                            -fno-sanitize-coverage=trace-cmp,indirect-calls)
   endif()
-  if(GRADMILL_SANITIZE MATCHES address)  # What g++ says of itself, and clang 14 does not.
+  if(GRADMILL_SANITIZE MATCHES address)  # g++ defines this macro; clang 14 does not.
     target_compile_definitions(gradmill_options INTERFACE
                                $<$<CXX_COMPILER_ID:Clang>:__SANITIZE_ADDRESS__>)
   endif()
-  # Each check has a record with addresses in it. At addresses that are fixed, a program need not
-  # correct a million of them whenever it starts, and tests start thousands.
+  # Without PIE, a process need not relocate a million sanitizer records at start-up.
   target_link_options(gradmill_options INTERFACE -fsanitize=${GRADMILL_SANITIZE} -no-pie)
 endif()
 
@@ -45,17 +48,14 @@ target_compile_options(gradmill_warnings INTERFACE -Wall -Wextra -Wpedantic -Wsh
                        -Wnon-virtual-dtor -Wold-style-cast)
 # g++ 12 sees overlaps in inlined std::string concatenation that are not there (GCC PR 105651).
 target_compile_options(gradmill_warnings INTERFACE $<$<CXX_COMPILER_ID:GNU>:-Wno-restrict>)
-# clang has a wider notion of both than g++, and of the second takes all sources of a batch for one.
+# clang applies both more widely than g++, and reports shadowing across the sources of a batch.
 target_compile_options(gradmill_warnings INTERFACE
                        $<$<CXX_COMPILER_ID:Clang>:-Wno-sign-conversion;-Wno-shadow>)
 if(GRADMILL_WERROR)
   target_compile_options(gradmill_warnings INTERFACE -Werror)
-elseif(NOT GRADMILL_TESTS STREQUAL all)
-  # To look for warnings takes a twentieth of a first build. scripts/test --all makes errors of them.
-  set_property(TARGET gradmill_warnings PROPERTY INTERFACE_COMPILE_OPTIONS -w)
 endif()
 
-# A compiler for each processor, as far as the memory goes: the largest batch takes 3 GB, most half of that.
+# One compiler per core, limited by memory: the largest batch needs 3 GB, most need half of that.
 cmake_host_system_information(RESULT machine QUERY NUMBER_OF_LOGICAL_CORES TOTAL_PHYSICAL_MEMORY)
 list(POP_FRONT machine processors megabytes)
 math(EXPR compilers "(${megabytes} + 500) / 2500")
@@ -67,10 +67,9 @@ endif()
 set_property(GLOBAL PROPERTY JOB_POOLS compilers=${compilers})
 set(CMAKE_JOB_POOL_COMPILE compilers)
 
-# gradmill_compile_together(TARGET): compiles its sources GRADMILL_BATCH at a time, since most of what a
-# compiler does for one is to read the same headers and instantiate the same templates again.
-# Names in anonymous namespaces are thus unique within a target. Unlike CMake's own unity build, this
-# names sources relative to the batch, so that a compiler cache knows it in every checkout.
+# gradmill_compile_together(TARGET): a unity build in batches of GRADMILL_BATCH sources, which avoids
+# parsing the same headers repeatedly. Names in anonymous namespaces must be unique within a target.
+# Unlike CMake's own unity build it includes sources by relative path, so checkouts can share ccache.
 function(gradmill_compile_together target)
   get_target_property(sources ${target} SOURCES)
   get_target_property(folder ${target} SOURCE_DIR)
@@ -96,18 +95,18 @@ function(gradmill_compile_together target)
   set_property(TARGET ${target} PROPERTY SOURCES ${kept})
 endfunction()
 
-# gradmill_sources(LIBRARY SOURCES … LINK …): what a folder adds to a library of src/CMakeLists.txt, and
-# what it needs of others for that.
+# gradmill_sources(LIBRARY SOURCES … LINK …): adds a directory's sources and dependencies to one of the
+# libraries of src/CMakeLists.txt.
 function(gradmill_sources library)
   cmake_parse_arguments(ARG "" "" "SOURCES;LINK" ${ARGN})
   target_sources(${library} PRIVATE ${ARG_SOURCES})
   target_link_libraries(${library} PUBLIC ${ARG_LINK})
 endfunction()
 
-# Of the man pages; SOURCE_DATE_EPOCH sets it.
+# The date in the man pages; SOURCE_DATE_EPOCH overrides it.
 string(TIMESTAMP GRADMILL_DATE "%Y-%m-%d" UTC)
 
-# gradmill_program(NAME LINK …): main.cc and its library, and its man page, which it tells.
+# gradmill_program(NAME LINK …): an executable from main.cc, with a man page generated from --help.
 function(gradmill_program name)
   cmake_parse_arguments(ARG "" "" "LINK" ${ARGN})
   add_executable(${name} main.cc)
@@ -116,7 +115,7 @@ function(gradmill_program name)
   install(TARGETS ${name} DESTINATION ${CMAKE_INSTALL_BINDIR})
   install(FILES "${PROJECT_SOURCE_DIR}/completions/gradmill.bash" RENAME ${name}
           DESTINATION ${CMAKE_INSTALL_DATADIR}/bash-completion/completions)
-  if(NOT GRADMILL_SANITIZE)
+  if(NOT CMAKE_BUILD_TYPE STREQUAL "Debug")
     set(page "${PROJECT_BINARY_DIR}/man/${name}.1")
     set(maker "${PROJECT_SOURCE_DIR}/docs/man/page.sh")
     set(template "${PROJECT_SOURCE_DIR}/docs/man/${name}.1.in")

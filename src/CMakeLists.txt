@@ -1,23 +1,29 @@
-# Few libraries, since each is compiled as a whole; tests/layering.sh keeps the folders within them apart.
-# A node links the last two and its own, and so none of what reads tables.
-set(libraries coordinator client engine http node common ml)
+# There are few libraries because each is a unity build; tests/layering.sh checks the dependencies between
+# the directories inside them. A library may link only those that come later in this list.
+set(libraries coordinator client engine http node common ml base)
 list(TRANSFORM libraries PREPEND gradmill_)
+set_property(GLOBAL PROPERTY GLOBAL_DEPENDS_NO_CYCLES ON)
 foreach(library IN LISTS libraries)
   add_library(${library} STATIC)
   target_link_libraries(${library} PUBLIC gradmill_options PRIVATE gradmill_warnings)
-  # To copy all but the smallest functions into their callers costs a sixth of the time to compile, and
-  # to find out what pointers may point to a tenth.
-  if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND NOT library STREQUAL "gradmill_ml")
-    target_compile_options(${library} PRIVATE
-      "$<$<CONFIG:Release>:--param=max-inline-insns-single=10;-fno-ipa-modref;-fno-tree-pta>")
-  endif()
 endforeach()
 target_link_libraries(gradmill_coordinator PUBLIC gradmill_engine gradmill_http)
 target_link_libraries(gradmill_client PUBLIC gradmill_engine)
-foreach(library IN ITEMS gradmill_engine gradmill_http gradmill_node gradmill_ml)
+foreach(library IN ITEMS gradmill_engine gradmill_http gradmill_node)
   target_link_libraries(${library} PUBLIC gradmill_common)
 endforeach()
-target_link_libraries(gradmill_common PUBLIC gradmill_ml nlohmann_json::nlohmann_json Threads::Threads)
+target_link_libraries(gradmill_common PUBLIC gradmill_ml)
+target_link_libraries(gradmill_ml PUBLIC gradmill_base PRIVATE gradmill_openmp)
+target_link_libraries(gradmill_base PUBLIC nlohmann_json::nlohmann_json Threads::Threads)
+
+if(GRADMILL_PRECOMPILE)
+  foreach(library IN ITEMS gradmill_coordinator gradmill_client gradmill_engine gradmill_common)
+    target_precompile_headers(${library} PRIVATE
+      <algorithm> <chrono> <condition_variable> <deque> <filesystem> <functional> <map> <memory> <mutex>
+      <optional> <random> <set> <span> <sstream> <thread> <variant> <nlohmann/json.hpp>
+      <wire/coordinator_types.h>)
+  endforeach()
+endif()
 
 add_subdirectory(base)
 add_subdirectory(ml)

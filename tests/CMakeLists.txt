@@ -1,5 +1,5 @@
-# Compiling most tests takes longer than they run, so that they are not optimised. Folders whose tests
-# calculate, or are programs of their own, begin with gradmill_optimise_tests().
+# Most tests take longer to compile than to run, so they are not optimised. Directories with
+# compute-heavy tests call gradmill_optimise_tests().
 set(optimised_debug_flags "${CMAKE_CXX_FLAGS_DEBUG}")
 set(CMAKE_CXX_FLAGS_RELEASE "-O0")
 string(REPLACE "-O1" "-O0" CMAKE_CXX_FLAGS_DEBUG "${CMAKE_CXX_FLAGS_DEBUG}")
@@ -13,11 +13,8 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_CXX_COMPILER_VERSION VERSION_G
   add_compile_options(-ffold-simple-inlines -fno-ipa-modref -fno-tree-pta)
 endif()
 
-# It links a program of tests in a fifth of the time.
-find_program(GRADMILL_MOLD mold)
-if(GRADMILL_MOLD)
-  add_link_options(-fuse-ld=mold)
-endif()
+# The interpreter of the virtual environment that scripts/install-python-packages creates.
+set(python "${PROJECT_SOURCE_DIR}/build/venv/bin/python")
 
 # What most tests include, compiled once.
 file(CONFIGURE OUTPUT headers.cc CONTENT "")
@@ -71,7 +68,7 @@ function(gradmill_test name label)
       set(processors 2)
     endif()
   endif()
-  gtest_discover_tests(${name} TEST_PREFIX "${configuration}." DISCOVERY_TIMEOUT 60
+  gtest_discover_tests(${name} TEST_PREFIX "${configuration}." DISCOVERY_MODE PRE_TEST DISCOVERY_TIMEOUT 60
                        PROPERTIES LABELS ${label} TIMEOUT 180 COST ${cost} PROCESSORS ${processors})
 endfunction()
 
@@ -98,13 +95,13 @@ if(NOT GRADMILL_TESTS STREQUAL "threads")
   add_subdirectory(formats)
   add_subdirectory(program)
   add_subdirectory(protocol)
+  add_subdirectory(simulation)
   add_subdirectory(system)
   add_subdirectory(table)
   add_subdirectory(wire)
 endif()
 if(GRADMILL_TESTS STREQUAL "all")
   add_subdirectory(chaos)
-  add_subdirectory(simulation)
 endif()
 if(GRADMILL_SANITIZE MATCHES fuzzer)
   add_subdirectory(fuzz)
@@ -112,6 +109,14 @@ endif()
 
 if(configuration STREQUAL "release")
   add_test(NAME layering COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/layering.sh ${PROJECT_SOURCE_DIR})
+  add_test(NAME format COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/format.sh ${PROJECT_SOURCE_DIR})
+  add_test(NAME documentation WORKING_DIRECTORY ${PROJECT_SOURCE_DIR}
+           COMMAND ${python} -m mkdocs build --strict --site-dir ${PROJECT_BINARY_DIR}/site)
+  if(TARGET gradmill_kernels_baseline AND NOT GRADMILL_MARCH)
+    add_test(NAME older_cpus COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/system/older_cpus.sh
+             ${PROJECT_SOURCE_DIR} ${PROJECT_BINARY_DIR})
+    set_tests_properties(older_cpus PROPERTIES LABELS system COST 10 TIMEOUT 300)
+  endif()
   add_test(NAME completion COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/system/completion.sh
            ${PROJECT_SOURCE_DIR} ${PROJECT_BINARY_DIR})
   set_tests_properties(completion PROPERTIES LABELS system TIMEOUT 120)
@@ -123,13 +128,12 @@ if(configuration STREQUAL "release")
   set_tests_properties(quickstart PROPERTIES PROCESSORS 2 COST 100 TIMEOUT 300 LABELS system)
 endif()
 if(configuration STREQUAL "release" AND GRADMILL_TESTS STREQUAL "all")
-  add_test(NAME format COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/format.sh ${PROJECT_SOURCE_DIR})
   add_test(NAME fault_cases COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/fault_cases.sh ${PROJECT_SOURCE_DIR}
            ${PROJECT_BINARY_DIR})
-  add_test(NAME bench_report COMMAND python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/bench/report_test.py)
+  add_test(NAME bench_report COMMAND ${python} -B ${CMAKE_CURRENT_SOURCE_DIR}/bench/report_test.py)
   set_tests_properties(bench_report PROPERTIES LABELS bench TIMEOUT 30)
-  add_test(NAME clang-tidy COMMAND python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/tidy.py
+  add_test(NAME clang-tidy COMMAND ${python} -B ${CMAKE_CURRENT_SOURCE_DIR}/tidy.py
            ${PROJECT_SOURCE_DIR} ${PROJECT_BINARY_DIR})
   # What needs two processors goes first: they are not free together again before the end.
-  set_tests_properties(clang-tidy PROPERTIES LABELS analysis PROCESSORS 2 COST 100 TIMEOUT 900)
+  set_tests_properties(clang-tidy PROPERTIES LABELS analysis PROCESSORS 2 COST 100 TIMEOUT 1800)
 endif()

@@ -17,6 +17,8 @@ gradmill_test(ml_test unit
     train_batches_test.cc train_shard_test.cc trainer_test.cc unit_tiles_test.cc
   LINK gradmill_ml gradmill_common)
 target_compile_definitions(ml_test PRIVATE GRADMILL_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
+# Some tests instantiate the kernels' templates directly; use this machine's widest registers for them.
+target_compile_options(ml_test PRIVATE -march=native)
 # Under sanitizers, optimising the kernels' tiles that it instantiates takes minutes.
 target_compile_options(ml_test PRIVATE $<$<CONFIG:Debug>:-O0>)
 

@@ -12,8 +12,8 @@ target_link_libraries(gradmill_simulation PUBLIC gradmill_coordinator gradmill_o
 add_executable(simulation)
 target_link_libraries(simulation PRIVATE gradmill_simulation)
 
-# A history with a sanitizer takes as long as dozens without, so the long search is for releases.
-if(NOT configuration STREQUAL "release")
+# The long search and the planted defects are for the full test tier, without sanitizers.
+if(NOT (configuration STREQUAL "release" AND GRADMILL_TESTS STREQUAL "all"))
   add_test(NAME ${configuration}.simulation.histories COMMAND simulation --histories 2000)
   set_tests_properties(${configuration}.simulation.histories PROPERTIES LABELS simulation
                        PROCESSORS 2 COST 100 TIMEOUT 180)

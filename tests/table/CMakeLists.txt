@@ -5,6 +5,6 @@ gradmill_test(table_test unit
 add_executable(print_table print_table.cc)
 target_link_libraries(print_table PRIVATE gradmill_engine gradmill_warnings)
 add_test(NAME ${configuration}.table_other_readers
-         COMMAND /usr/bin/python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/other_readers_test.py
+         COMMAND ${python} -B ${CMAKE_CURRENT_SOURCE_DIR}/other_readers_test.py
                  $<TARGET_FILE:print_table>)
 set_tests_properties(${configuration}.table_other_readers PROPERTIES LABELS system TIMEOUT 120)

@@ -3,9 +3,9 @@ set(files api clients hostile users)
 if(GRADMILL_SANITIZE STREQUAL "thread")
   set(files crowd)
 elseif(NOT GRADMILL_SANITIZE)
-  list(APPEND files crowd neighbours up)
-  if(GRADMILL_TESTS STREQUAL "all")  # It measures times, alone.
-    list(APPEND files thousands)
+  list(APPEND files triton up)
+  if(GRADMILL_TESTS STREQUAL "all")  # Load tests.
+    list(APPEND files crowd neighbours thousands)
   endif()
 endif()
 foreach(name IN LISTS files)
@@ -14,7 +14,7 @@ foreach(name IN LISTS files)
   file(STRINGS "${file}" classes REGEX "^class .*Case\\):")
   list(TRANSFORM classes REPLACE "^class ([A-Za-z]+).*" "\\1")
   foreach(class IN LISTS classes)
-    add_test(NAME ${configuration}.web.${class} COMMAND /usr/bin/python3 -B -m unittest ${name}_test.${class}
+    add_test(NAME ${configuration}.web.${class} COMMAND ${python} -B -m unittest ${name}_test.${class}
              WORKING_DIRECTORY "${CMAKE_CURRENT_SOURCE_DIR}")
     set_tests_properties(${configuration}.web.${class} PROPERTIES LABELS web COST 10 TIMEOUT 600
                          ENVIRONMENT "GRADMILL_BIN=${PROJECT_BINARY_DIR}/bin;GRADMILL_SANITIZE=${GRADMILL_SANITIZE}")

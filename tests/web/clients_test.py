@@ -218,8 +218,8 @@ class Events(Case):
             self.assertEqual(json.loads(await socket.recv())["topic"], "reset")
             self.add_user("admin")  # Who may no longer look is told no more.
             await asyncio.wait_for(socket.wait_closed(), 30)
-        with self.assertRaisesRegex(websockets.InvalidStatusCode, "403"):
-            await self.socket(origin="http://evil.example", extra_headers=self.sign_in("admin"))
+        with self.assertRaisesRegex(websockets.InvalidStatus, "403"):
+            await self.socket(origin="http://evil.example", additional_headers=self.sign_in("admin"))
 
     def test_a_client_resumes_without_a_gap(self):
         self.start()

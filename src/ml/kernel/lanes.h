@@ -49,6 +49,19 @@ struct RegisterOf<double> {
   static constexpr std::int64_t kExponentBias = 1023;
 };
 
+/// Computes fused_multiply_add() element by element. Without an FMA instruction each element is a
+/// library call, so inlining would only lengthen the build.
+template <class T, class R>
+#ifndef FP_FAST_FMA
+[[gnu::noinline]]
+#endif
+R scalar_multiply_add(R x, R y, R z) {
+  for (std::size_t i = 0; i < sizeof(R) / sizeof(T); ++i) {
+    z[i] = std::fma(x[i], y[i], z[i]);
+  }
+  return z;
+}
+
 /// Returns x * y + z with a single rounding.
 template <class R>
 [[gnu::always_inline]] inline R fused_multiply_add(R x, R y, R z) {
@@ -66,10 +79,7 @@ template <class R>
     return _mm256_fmadd_pd(x, y, z);
   }
 #else
-  for (std::size_t i = 0; i < sizeof(R) / sizeof(T); ++i) {
-    z[i] = std::fma(x[i], y[i], z[i]);
-  }
-  return z;
+  return scalar_multiply_add<T>(x, y, z);
 #endif
 }
 
