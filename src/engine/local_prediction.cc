@@ -50,8 +50,7 @@ Predictions LocalModel::predict(const table::Table& table,
                                 int threads) const {
   constexpr std::size_t kChunkRows = 1024;
   std::vector<Predictions> parts((rows.size() + kChunkRows - 1) / kChunkRows);
-  ml::parallel_for(parts.size(), threads, [&](std::size_t n, int /*worker*/) {
-    const ml::KeepSubnormals keep;
+  ml::coarse_parallel_for(parts.size(), threads, [&](std::size_t n, int /*worker*/) {
     const ml::Shard features = signature_.features(
         table, rows.subspan(n * kChunkRows, std::min(kChunkRows, rows.size() - n * kChunkRows)));
     ml::Predictor predictor(network_);

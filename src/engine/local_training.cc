@@ -88,9 +88,8 @@ class LocalTraining {
     std::mutex mutex;  // Guards `results` and the state that finish_round() updates.
     // Fits start in index order because they are added to the model in that order.
     std::atomic<std::uint32_t> next = rounds_;
-    ml::parallel_for(
+    ml::coarse_parallel_for(
         results.size() - rounds_, options_.threads, [&](std::size_t /*task*/, int /*worker*/) {
-          const ml::KeepSubnormals keep;
           const std::uint32_t fit = next++;
           ml::TrainingResult trained =
               ml::train_shard(plan_.rule, all, start, {1, plan_.rounds, fit}, 1, options_.stop);
@@ -141,8 +140,7 @@ class LocalTraining {
     ml::ServerState server;
     while (rounds_ < plan_.rounds && !result_.diverged &&
            (plan_.early_stop == 0 || rounds_ - result_.outcome.round < plan_.early_stop)) {
-      ml::parallel_for(shards, options_.threads, [&](std::size_t n, int worker) {
-        const ml::KeepSubnormals keep;
+      ml::coarse_parallel_for(shards, options_.threads, [&](std::size_t n, int worker) {
         results[n] = train_task(n, trainers[static_cast<std::size_t>(worker)]);
       });
       std::vector<ml::WeightedDelta> deltas;

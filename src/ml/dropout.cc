@@ -3,6 +3,7 @@
 #include <bit>
 #include <type_traits>
 
+#include "ml/cpu_dispatch.h"
 #include "ml/split_mix.h"
 
 namespace gradmill::ml {
@@ -18,6 +19,20 @@ std::uint32_t draw_at(std::uint32_t key, std::uint32_t n) {
   z = (z ^ (z >> 16U)) * 0x85EBCA6BU;
   z = (z ^ (z >> 13U)) * 0xC2B2AE35U;
   return z ^ (z >> 16U);
+}
+
+/// Zeroes the units whose random number is below `bound` and multiplies the others by `scale`.
+template <class T>
+GRADMILL_CPU_DISPATCH("avx2", "avx512f")
+void mask_units(
+    std::span<T> units, std::uint32_t first, std::uint32_t key, std::uint32_t bound, T scale) {
+  std::uint32_t unit = first;
+  for (T& value : units) {
+    // A branch here would prevent auto-vectorisation.
+    using Bits = std::conditional_t<sizeof(T) == 4, std::uint32_t, std::uint64_t>;
+    value *= std::bit_cast<T>(std::bit_cast<Bits>(scale) &
+                              -static_cast<Bits>(draw_at(key, unit++) >= bound));
+  }
 }
 
 }  // namespace
@@ -43,14 +58,7 @@ void Dropout::apply(std::span<T> units,
                     std::size_t row) const {
   const std::uint64_t row_key = SplitMix64(key_ ^ (rows_before_ + row)).next();
   const auto key = static_cast<std::uint32_t>(SplitMix64(row_key ^ layer).next());
-  auto unit = static_cast<std::uint32_t>(first);
-  const auto scale = static_cast<T>(scale_);
-  for (T& value : units) {
-    // A branch here would prevent auto-vectorisation.
-    using Bits = std::conditional_t<sizeof(T) == 4, std::uint32_t, std::uint64_t>;
-    value *= std::bit_cast<T>(std::bit_cast<Bits>(scale) &
-                              -static_cast<Bits>(draw_at(key, unit++) >= bound_));
-  }
+  mask_units(units, static_cast<std::uint32_t>(first), key, bound_, static_cast<T>(scale_));
 }
 
 template void Dropout::apply(std::span<float>, std::size_t, std::size_t, std::size_t) const;

@@ -1,9 +1,9 @@
 // The formulas, for a block of samples. A row of X, Y, Z, A, P and D is a sample; A_0 = X.
 //
-//   forward    Z_n = A_{n-1} W_n' + b_n     A_n = f(Z_n)     P = softmax(Z_N), or Z_N for amounts
-//   loss       the sum of -log(P + 1e-6) at the labels, or half the sum of (Y - P)^2 for amounts
+//   forward    Z_n = A_{n-1} W_n' + b_n     A_n = f(Z_n)     P = softmax(Z_N), or Z_N (regression)
+//   loss       the sum of -log(P + 1e-6) at the labels, or half the sum of (Y - P)^2 (regression)
 //   backward   D_N = Y - P                  D_{n-1} = (D_n W_n) * f'(Z_{n-1})
-//   descent    dW_n = D_n' A_{n-1}          db_n = the sum of D_n's rows
+//   -gradient  dW_n = D_n' A_{n-1}          db_n = the sum of D_n's rows
 //
 // With dropout, A_n and D_n of hidden layers are multiplied by a mask M_n, drawn for each step.
 #include "ml/eigen_gradient.h"
@@ -26,9 +26,9 @@ template <class T>
 using Row = Eigen::Matrix<T, 1, Eigen::Dynamic>;
 using Eigen::Index;
 
-/// X: the rows, and zeros up to a whole number of steps, for then Eigen treats all rows alike.
+/// Returns X, padded with zero rows so that Eigen uses the same code path for every real row.
 template <class T, class RowAt>
-Matrix<T> block_of(std::size_t rows, std::size_t features, const RowAt& row) {
+Matrix<T> padded_block(std::size_t rows, std::size_t features, const RowAt& row) {
   constexpr std::size_t kStep = 32;
   Matrix<T> x = Matrix<T>::Zero(rounded_up(rows, kStep), features);
   for (std::size_t r = 0; r < rows; ++r) {
@@ -44,7 +44,7 @@ auto weights(const LayerView& layer, const T* parameters) {
 
 /// f(Z)
 template <class T>
-Matrix<T> unit(Activation activation, const Matrix<T>& z) {
+Matrix<T> activate(Activation activation, const Matrix<T>& z) {
   switch (activation) {
     case Activation::kRelu:
       return (z.array() < 0).select(T(0), z);  // NaN stays NaN.
@@ -60,11 +60,11 @@ Matrix<T> unit(Activation activation, const Matrix<T>& z) {
 
 /// D * f'(Z)
 template <class T>
-Matrix<T> passed_back(Activation activation, const Matrix<T>& z, const Matrix<T>& d) {
+Matrix<T> backpropagate_activation(Activation activation, const Matrix<T>& z, const Matrix<T>& d) {
   if (activation == Activation::kRelu || activation == Activation::kMlPy) {
     return (z.array() >= 0).select(d, T(0));
   }
-  const Matrix<T> a = unit(activation, z);
+  const Matrix<T> a = activate(activation, z);
   if (activation == Activation::kTanh) {
     return d.array() * (1 - a.array().square());
   }
@@ -85,7 +85,7 @@ Matrix<T> softmax(Matrix<T> z) {
 
 /// A_n or D_n, multiplied by M_n.
 template <class T>
-void leave_out(const Dropout& dropout, std::size_t layer, Matrix<T>& units) {
+void apply_dropout(const Dropout& dropout, std::size_t layer, Matrix<T>& units) {
   for (Index r = 0; r < units.rows() && !dropout.is_disabled(); ++r) {
     dropout.apply(std::span(&units(r, 0), units.cols()), 0, layer, r);
   }
@@ -100,7 +100,7 @@ struct Layers {
 };
 
 template <class T>
-Layers<T> forward(const PlacedNet& net,
+Layers<T> forward(const NetworkLayout& net,
                   Matrix<T> x,
                   const T* parameters,
                   const Dropout& dropout = {}) {
@@ -108,8 +108,8 @@ Layers<T> forward(const PlacedNet& net,
   result.a.push_back(std::move(x));
   for (const LayerView& layer : net.layers) {
     if (!result.z.empty()) {
-      result.a.push_back(unit(net.activation, result.z.back()));
-      leave_out(dropout, result.z.size() - 1, result.a.back());
+      result.a.push_back(activate(net.activation, result.z.back()));
+      apply_dropout(dropout, result.z.size() - 1, result.a.back());
     }
     Matrix<T>& z = result.z.emplace_back(result.a.back() * weights(layer, parameters).transpose());
     z.rowwise() += Eigen::Map<const Row<T>>(parameters + layer.bias, layer.out);
@@ -118,12 +118,12 @@ Layers<T> forward(const PlacedNet& net,
   return result;
 }
 
-/// D_N; adds to the loss.
+/// Returns D_N and adds the batch's loss to `loss`.
 template <class T>
-Matrix<T> off_truth(const PlacedNet& net,
-                    const RowBatch<T>& batch,
-                    const Matrix<T>& p,
-                    double& loss) {
+Matrix<T> output_error(const NetworkLayout& net,
+                       const RowBatch<T>& batch,
+                       const Matrix<T>& p,
+                       double& loss) {
   Matrix<T> d = Matrix<T>::Zero(p.rows(), p.cols());
   const double off = net.label_smoothing / static_cast<double>(p.cols());
   Row<T> y(p.cols());
@@ -146,46 +146,53 @@ Matrix<T> off_truth(const PlacedNet& net,
 }  // namespace
 
 template <class T>
-double eigen_gradient(const PlacedNet& net,
+double eigen_gradient(const NetworkLayout& net,
                       const RowBatch<T>& batch,
                       const T* parameters,
                       T* negative_gradient) {
   const auto row = [&](std::size_t r) { return batch.samples.row(batch.rows[r]); };
   const auto [a, z, p] = forward(net,
-                                 block_of<T>(batch.rows.size(), batch.samples.features(), row),
+                                 padded_block<T>(batch.rows.size(), batch.samples.features(), row),
                                  parameters,
                                  batch.dropout);
   double loss = 0;
-  Matrix<T> d = off_truth(net, batch, p, loss);
+  Matrix<T> d = output_error(net, batch, p, loss);
   for (std::size_t n = net.layers.size(); n-- > 0;) {
     const LayerView& layer = net.layers[n];
     Eigen::Map<Matrix<T>>(negative_gradient + layer.weight, layer.out, layer.in).noalias() =
         d.transpose() * a[n];
     Eigen::Map<Row<T>>(negative_gradient + layer.bias, layer.out) = d.colwise().sum();
     if (n > 0) {
-      // Not as an argument: Eigen would compute it by rows, not by columns, which rounds otherwise.
+      // Assigned first: as an argument, the product would be evaluated in another order.
       d = d * weights(layer, parameters);
-      d = passed_back(net.activation, z[n - 1], d);
-      leave_out(batch.dropout, n - 1, d);
+      d = backpropagate_activation(net.activation, z[n - 1], d);
+      apply_dropout(batch.dropout, n - 1, d);
     }
   }
   return loss;
 }
 
 template <class T>
-void eigen_outputs(const PlacedNet& net,
+void eigen_outputs(const NetworkLayout& net,
                    const FeatureRows<T>& samples,
                    const T* parameters,
-                   T* to) {
+                   OutputKind kind,
+                   T* outputs) {
   const auto row = [&](std::size_t r) { return samples.features + r * samples.stride; };
-  Matrix<T> x = block_of<T>(samples.rows, net.layers.front().in, row);
-  const Matrix<T> p = forward(net, std::move(x), parameters).p;
-  std::copy_n(p.data(), samples.rows * p.cols(), to);
+  Matrix<T> x = padded_block<T>(samples.rows, net.layers.front().in, row);
+  const Layers<T> layers = forward(net, std::move(x), parameters);
+  const Matrix<T>& result = kind == OutputKind::kRaw ? layers.z.back() : layers.p;
+  std::copy_n(result.data(), samples.rows * result.cols(), outputs);
 }
 
-template double eigen_gradient(const PlacedNet&, const RowBatch<float>&, const float*, float*);
-template double eigen_gradient(const PlacedNet&, const RowBatch<double>&, const double*, double*);
-template void eigen_outputs(const PlacedNet&, const FeatureRows<float>&, const float*, float*);
-template void eigen_outputs(const PlacedNet&, const FeatureRows<double>&, const double*, double*);
+template double eigen_gradient(const NetworkLayout&, const RowBatch<float>&, const float*, float*);
+template double eigen_gradient(const NetworkLayout&,
+                               const RowBatch<double>&,
+                               const double*,
+                               double*);
+template void eigen_outputs(
+    const NetworkLayout&, const FeatureRows<float>&, const float*, OutputKind, float*);
+template void eigen_outputs(
+    const NetworkLayout&, const FeatureRows<double>&, const double*, OutputKind, double*);
 
 }  // namespace gradmill::ml

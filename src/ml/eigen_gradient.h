@@ -1,4 +1,4 @@
-// The gradient by Eigen's products: the formulas as they are, and fast enough to train with.
+// An MLP's forward and backward pass as Eigen matrix expressions.
 #pragma once
 
 #include <cstddef>
@@ -13,35 +13,35 @@
 
 namespace gradmill::ml {
 
-/// A perceptron, and where its tensors lie in a block of parameters.
-struct PlacedNet {
+/// Describes an MLP and the offsets of its tensors in a parameter buffer.
+struct NetworkLayout {
   std::vector<LayerView> layers;
   Activation activation = Activation::kRelu;
   double label_smoothing = 0;
   Objective objective = Objective::kCrossEntropy;
 };
 
-/// Rows of a step.
+/// The training rows of one optimiser step.
 template <class T>
 struct RowBatch {
   const SampleRows<T>& samples;
-  std::span<const std::uint32_t> rows;  ///< Their indices.
+  std::span<const std::uint32_t> rows;  ///< Row indices into `samples`.
   Dropout dropout{};
 };
 
-/// Rows that the functions below take at a time.
+/// The number of rows that one thread processes per call of eigen_gradient() or eigen_outputs().
 inline constexpr std::size_t kEigenRows = 128;
 
-/// As gradient_reference() for the rows of the batch: overwrites the tensors in `negative_gradient`
-/// with minus the gradient of the loss summed over them, and returns the loss. Hidden units take no
-/// part where the dropout leaves them out. The bits depend on eigen_id().
+/// Returns the loss summed over `batch` and writes its negative gradient to `negative_gradient`, in
+/// the same layout as `parameters`. Applies the batch's dropout to hidden units. Results are
+/// bit-identical for equal eigen_id(). Thread-safe.
 template <class T>
-[[nodiscard]] double eigen_gradient(const PlacedNet& net,
+[[nodiscard]] double eigen_gradient(const NetworkLayout& net,
                                     const RowBatch<T>& batch,
                                     const T* parameters,
                                     T* negative_gradient);
 
-/// Rows one after the other, `stride` elements apart.
+/// A view of a row-major feature matrix whose rows start `stride` elements apart.
 template <class T>
 struct FeatureRows {
   const T* features = nullptr;
@@ -49,16 +49,19 @@ struct FeatureRows {
   std::size_t rows = 0;
 };
 
-/// What the network says of each row [rows, outputs]: the probability of each class, all of them
-/// NaN where values are too large, or the amounts. What it says of a row does not depend on other
-/// rows.
+/// Selects the output layer's raw values (logits or regression outputs) or their softmax.
+enum class OutputKind { kRaw, kProbabilities };
+
+/// Runs the forward pass and writes `outputs`, [rows, output units]. Numeric overflow gives
+/// non-finite values. A row's result does not depend on the other rows. Thread-safe.
 template <class T>
-void eigen_outputs(const PlacedNet& net,
+void eigen_outputs(const NetworkLayout& net,
                    const FeatureRows<T>& samples,
                    const T* parameters,
+                   OutputKind kind,
                    T* outputs);
 
-/// Names the arithmetic: Eigen's version, and the instructions that it was compiled for.
+/// Returns Eigen's version and instruction set, which together determine how results are rounded.
 [[nodiscard]] const char* eigen_id();
 
 }  // namespace gradmill::ml

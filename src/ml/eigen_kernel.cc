@@ -6,6 +6,7 @@
 
 #include "base/check.h"
 #include "ml/parallel.h"
+#include "ml/parallel_region.h"
 
 namespace gradmill::ml {
 
@@ -53,10 +54,10 @@ double EigenKernel<T>::batch(const SampleRows<T>& samples,
                              const Dropout& dropout) {
   GRADMILL_CHECK(samples.features() == net_.layers.front().in && !rows.empty());
   if (negative_gradient == nullptr) {
-    if (descent_.size() == 0) {
-      descent_ = AlignedArray<T>(size_);
+    if (gradient_buffer_.size() == 0) {
+      gradient_buffer_ = AlignedArray<T>(size_);
     }
-    negative_gradient = descent_.data();
+    negative_gradient = gradient_buffer_.data();
   }
   const FlushSubnormals flush;
   const double loss = sum_blocks({samples, rows, dropout}, parameters, negative_gradient);
@@ -72,45 +73,46 @@ double EigenKernel<T>::batch(const SampleRows<T>& samples,
   return loss;
 }
 
-/// Threads share out the blocks, whose gradients are added up one after the other, so that the sums
-/// do not depend on the threads.
+/// Computes the gradients of blocks of rows in parallel. The `ordered` section adds them in block
+/// order, so the sum does not depend on the thread count, as it would with a `reduction` clause.
 template <class T>
 double EigenKernel<T>::sum_blocks(const RowBatch<T>& batch,
                                   const T* parameters,
                                   T* negative_gradient) const {
-  struct Part {
-    AlignedArray<T> negative_gradient;
-    double loss = 0;
-  };
-  // So many that a thread that gets no processor holds up little, and few enough to keep.
-  const std::size_t rows_at_once = 4 * static_cast<std::size_t>(threads_) * kEigenRows;
+  const std::size_t rows = batch.rows.size();
   double loss = 0;
   std::fill_n(negative_gradient, size_, T(0));
-  for (std::size_t next = 0; next < batch.rows.size() && !this->is_stopped();
-       next += rows_at_once) {
-    const auto rows = batch.rows.subspan(next, std::min(rows_at_once, batch.rows.size() - next));
-    std::vector<Part> parts(rounded_up(rows.size(), kEigenRows) / kEigenRows);
-    parallel_for(parts.size(), threads_, [&](std::size_t n, int /*worker*/) {
-      const std::size_t first = n * kEigenRows;
+  RegionGuard guard;
+#pragma omp parallel for ordered schedule(dynamic) num_threads(threads_) if (rows > kEigenRows)
+  for (std::size_t first = 0; first < rows; first += kEigenRows) {
+    if (this->is_stopped()) {
+      continue;
+    }
+    const FlushSubnormals flush;
+    AlignedArray<T> block_gradient;
+    double block_loss = 0;
+    guard.run([&] {
       const RowBatch<T> block = {batch.samples,
-                                 rows.subspan(first, std::min(kEigenRows, rows.size() - first)),
-                                 batch.dropout.after(next + first)};
-      parts[n].negative_gradient = AlignedArray<T>(size_);
-      parts[n].loss = eigen_gradient(net_, block, parameters, parts[n].negative_gradient.data());
+                                 batch.rows.subspan(first, std::min(kEigenRows, rows - first)),
+                                 batch.dropout.after(first)};
+      block_gradient = AlignedArray<T>(size_);
+      block_loss = eigen_gradient(net_, block, parameters, block_gradient.data());
     });
-    for (const Part& part : parts) {
+#pragma omp ordered
+    guard.run([&] {
       std::transform(negative_gradient,
                      negative_gradient + size_,
-                     part.negative_gradient.data(),
+                     block_gradient.data(),
                      negative_gradient,
                      std::plus<>());
-      loss += part.loss;
-    }
+      loss += block_loss;
+    });
   }
+  guard.rethrow();
   return loss;
 }
 
-/// Of up to kMaxRowsPerPass rows; they last until the next call.
+/// Returns class probabilities for up to kMaxRowsPerPass rows, valid until the next call.
 template <class T>
 const T* EigenKernel<T>::probabilities(const T* features,
                                        std::size_t stride,
@@ -120,7 +122,7 @@ const T* EigenKernel<T>::probabilities(const T* features,
   if (probabilities_.size() < size) {
     probabilities_ = AlignedArray<T>::uninitialized(size);
   }
-  raw_outputs(features, stride, rows, parameters, probabilities_.data());
+  forward({features, stride, rows}, parameters, OutputKind::kProbabilities, probabilities_.data());
   return probabilities_.data();
 }
 
@@ -160,12 +162,22 @@ void EigenKernel<T>::predict(const T* features,
 template <class T>
 void EigenKernel<T>::raw_outputs(
     const T* features, std::size_t stride, std::size_t rows, const T* parameters, T* result) {
-  parallel_for(rounded_up(rows, kEigenRows) / kEigenRows, threads_, [&](std::size_t n, int) {
+  forward({features, stride, rows}, parameters, OutputKind::kRaw, result);
+}
+
+template <class T>
+void EigenKernel<T>::forward(const FeatureRows<T>& samples,
+                             const T* parameters,
+                             OutputKind kind,
+                             T* result) const {
+  const std::size_t blocks = rounded_up(samples.rows, kEigenRows) / kEigenRows;
+  coarse_parallel_for(blocks, threads_, [&](std::size_t n, int /*worker*/) {
+    const FlushSubnormals flush;
     const std::size_t first = n * kEigenRows;
-    eigen_outputs<T>(net_,
-                     {features + first * stride, stride, std::min(kEigenRows, rows - first)},
-                     parameters,
-                     result + first * net_.layers.back().out);
+    const FeatureRows<T> block = {samples.features + first * samples.stride,
+                                  samples.stride,
+                                  std::min(kEigenRows, samples.rows - first)};
+    eigen_outputs(net_, block, parameters, kind, result + first * net_.layers.back().out);
   });
 }
 

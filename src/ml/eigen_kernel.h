@@ -1,4 +1,4 @@
-// Training with Eigen's products.
+// A gradient kernel written with Eigen and OpenMP.
 #pragma once
 
 #include <cstddef>
@@ -11,8 +11,9 @@
 
 namespace gradmill::ml {
 
-/// The formulas of eigen_gradient.cc for whoever trains: the layout is that of layer_views(), with
-/// each tensor on whole vectors.
+/// A readable alternative to the tuned kernels, selected by `--kernel eigen`. It applies the
+/// formulas of eigen_gradient.cc to blocks of rows in parallel. Parameters are ordered as in
+/// layer_views(), with each tensor padded to the SIMD width. Not thread-safe.
 template <class T>
 class EigenKernel final : public GradientKernel<T> {
  public:
@@ -49,20 +50,24 @@ class EigenKernel final : public GradientKernel<T> {
                    T* result) override;
 
  private:
-  [[nodiscard]] double sum_blocks(const RowBatch<T>& batch,
-                                  const T* parameters,
-                                  T* negative_gradient) const;
+  void forward(const FeatureRows<T>& samples,
+               const T* parameters,
+               OutputKind kind,
+               T* result) const;
+  [[nodiscard, gnu::no_sanitize_thread]] double sum_blocks(const RowBatch<T>& batch,
+                                                           const T* parameters,
+                                                           T* negative_gradient) const;
   const T* probabilities(const T* features,
                          std::size_t stride,
                          std::size_t rows,
                          const T* parameters);
 
-  std::vector<LayerView> flat_;  // as others have them
-  PlacedNet net_;
+  std::vector<LayerView> flat_;  // The unpadded layout of model files.
+  NetworkLayout net_;
   int threads_;
   std::size_t size_ = 0;
-  AlignedArray<T> descent_;        // for those who have no room for it
-  AlignedArray<T> probabilities_;  // [kMaxRowsPerPass, classes]
+  AlignedArray<T> gradient_buffer_;  // Used when the caller passes no gradient buffer.
+  AlignedArray<T> probabilities_;    // [kMaxRowsPerPass, classes]
 };
 
 extern template class EigenKernel<float>;

@@ -2,13 +2,16 @@
 
 #include <algorithm>
 #include <cmath>
-#include <iterator>
+#include <type_traits>
+
+#include "ml/cpu_dispatch.h"
 
 namespace gradmill::ml {
 
 // Scalar versions of the algorithms in kernel/lane_math.h. IEEE 754 fixes the result of every
 // operation used here, including std::fma.
 
+GRADMILL_CPU_DISPATCH("fma")
 double exact_exp(double x) {
   // Polynomial coefficients of 2^r on [-1/2, 1/2], starting at r^1.
   constexpr double kExp2[] = {0.69314718055994529,
@@ -28,12 +31,13 @@ double exact_exp(double x) {
   const double whole = std::nearbyint(x * kLog2E);
   const double r = std::fma(x, kLog2E, -whole);
   double sum = 0;
-  for (auto term = std::rbegin(kExp2); term != std::rend(kExp2); ++term) {
-    sum = std::fma(sum, r, *term);
+  for (std::size_t k = std::extent_v<decltype(kExp2)>; k-- > 0;) {
+    sum = std::fma(sum, r, kExp2[k]);
   }
   return std::ldexp(std::fma(sum, r, 1.0), static_cast<int>(whole));
 }
 
+GRADMILL_CPU_DISPATCH("fma")
 double exact_log(double y) {
   constexpr double kRootOfHalf = 0.70710678118654752440;
   constexpr double kLn2 = 0.69314718055994530942;

@@ -34,8 +34,6 @@ class SubnormalMode {
 };
 
 using FlushSubnormals = SubnormalMode<true>;
-/// Re-enables subnormal numbers within a scope. Use it inside parallel_for(), which flushes them,
-/// when results must be bit-identical to those of the same code outside a parallel loop.
 using KeepSubnormals = SubnormalMode<false>;
 
 }  // namespace gradmill::ml

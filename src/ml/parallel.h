@@ -1,4 +1,4 @@
-// The one place that starts threads for arithmetic.
+// Parallel loops on OpenMP threads.
 #pragma once
 
 #include <cstddef>
@@ -8,36 +8,50 @@
 
 namespace gradmill::ml {
 
-/// parallel_for() for what is worth more than one thread.
-void share_out(std::size_t count, int threads, const std::function<void(std::size_t, int)>& f);
+/// The body of a parallel loop. `worker` identifies the executing thread and is in [0, threads), so
+/// it can index per-thread scratch memory. Which worker runs which iteration depends on timing.
+using LoopBody = std::function<void(std::size_t iteration, int worker)>;
 
-/// Calls f(i, worker) for each i in [0, count), on at most `threads` threads; worker is in
-/// [0, threads), and no two calls with one worker overlap. Which worker gets which i depends on
-/// timing: the calling thread works itself, and waits for no thread that has begun nothing, so that
-/// others are no slower than it alone, also where they get no processor. Subnormal numbers count as
-/// zero in f. What f throws is thrown here, once no call of f runs any more; of two exceptions,
-/// one. Within f it runs serially. Throws std::system_error if it lacks threads; see
-/// start_workers().
+/// Runs `task` on the calling thread inside one OpenMP parallel region of `threads` threads.
+///
+/// The other threads execute iterations of the parallel_for() loops in `task`, so these loops need
+/// no region or barrier of their own. Exceptions propagate to the caller. If the caller is already
+/// in a parallel region, `task` is simply called. Thread-safe.
+void with_team(int threads, const std::function<void()>& task);
+
+namespace detail {
+void run_on_team(std::size_t count, int threads, const LoopBody& body);
+}
+
+/// Calls body(i, worker) for each i in [0, count), for loops that last only microseconds.
+///
+/// Uses the team of the enclosing with_team(), or else opens a region for this loop. `threads` must
+/// be 1, for a serial loop, or the size of that team. The caller works too, and waits only for
+/// iterations that have already started. Subnormal numbers are flushed to zero in `body`. Nested
+/// loops run serially. If `body` throws, one exception is rethrown after all threads have stopped.
 template <class F>
-void parallel_for(std::size_t count, int threads, const F& f) {
+void parallel_for(std::size_t count, int threads, const F& body) {
   if (threads > 1 && count > 1) {
-    share_out(count, threads, std::cref(f));
+    detail::run_on_team(count, threads, std::cref(body));
     return;
   }
   const FlushSubnormals flush;
   for (std::size_t i = 0; i < count; ++i) {
-    f(i, 0);
+    body(i, 0);
   }
 }
 
-/// Into how many parts, from 1 to `threads`, this thread should cut work for parallel_for() if each
-/// part costs something: few where few threads get a processor. It depends on timing, so no result
-/// may depend on it. Throws as parallel_for() does.
+/// Calls body(i, worker) for each i in [0, count) with `omp parallel for`, for iterations that last
+/// milliseconds or more. Subnormal numbers are kept. If `body` throws, the iterations that have not
+/// started are skipped and one exception is rethrown. Thread-safe.
+void coarse_parallel_for(std::size_t count, int threads, const LoopBody& body);
+
+/// Returns the number of parts, from 1 to `threads`, into which the next parallel_for() should
+/// split its work. The number is small on a busy machine, so results must not depend on it.
 [[nodiscard]] int useful_parts(int threads);
 
-/// Starts the threads that parallel_for() uses when this thread calls it with the same number, so
-/// that a server finds out before it has anything to lose whether there are enough. They stay until
-/// the thread ends or wants another number of them. Throws std::system_error. Thread-safe.
+/// Creates the calling thread's OpenMP thread pool in advance. OpenMP exits the process if it
+/// cannot create a thread, so a server calls this before it accepts work.
 void start_workers(int threads);
 
 }  // namespace gradmill::ml

@@ -9,210 +9,207 @@
 #include "base/check.h"
 #include "base/processors.h"
 #include "ml/flush_subnormals.h"
-#include "ml/parallel.h"
 
 namespace gradmill::ml {
 namespace {
 
-using Clock = HelpBalance::Clock;
+using Clock = ContentionBackoff::Clock;
 
-// The parts of open_.
-constexpr std::uint64_t kFirstPiece = 1;
-constexpr std::uint64_t kEndPiece = std::uint64_t{1} << 24U;
-constexpr std::uint64_t kOneHelper = std::uint64_t{1} << 48U;
+// The units of the three fields of Team::state_.
+constexpr std::uint64_t kBeginUnit = 1;
+constexpr std::uint64_t kEndUnit = std::uint64_t{1} << 24U;
+constexpr std::uint64_t kWorkerUnit = std::uint64_t{1} << 48U;
 
-std::size_t first_open(std::uint64_t open) { return open % kEndPiece; }
-std::size_t end_open(std::uint64_t open) { return open % kOneHelper / kEndPiece; }
+std::size_t unclaimed_begin(std::uint64_t state) { return state % kEndUnit; }
+std::size_t unclaimed_end(std::uint64_t state) { return state % kWorkerUnit / kEndUnit; }
 
-// A thread looks for so long for what is about to come, before it sleeps: to wake it costs the
-// other one microseconds, and itself more.
-constexpr std::chrono::microseconds kLook{50};
-// A helper without a processor of its own stays away for so long.
-constexpr std::chrono::milliseconds kAway{3};
+// How long a thread spins before it sleeps. Waking a thread takes about as long.
+constexpr std::chrono::microseconds kSpinTime{50};
+// How long a worker pauses when it finds itself on the primary thread's core.
+constexpr std::chrono::milliseconds kSharedCorePause{3};
 
-thread_local bool is_in_piece = false;
+thread_local bool in_loop = false;
 
-alignas(64) std::atomic<int> threads_at_work = 0;  // Of all teams of the process.
+alignas(64) std::atomic<int> busy_threads = 0;  // Over all teams of the process.
 
-/// The calling thread is within a piece for as long as this lives.
-class AtWork {
+/// Marks the calling thread as executing loop iterations.
+class BusyScope {
  public:
-  AtWork() {
-    is_in_piece = true;
-    ++threads_at_work;
+  BusyScope() {
+    in_loop = true;
+    ++busy_threads;
   }
-  AtWork(const AtWork&) = delete;
-  AtWork& operator=(const AtWork&) = delete;
-  ~AtWork() {
-    --threads_at_work;
-    is_in_piece = false;
+  BusyScope(const BusyScope&) = delete;
+  BusyScope& operator=(const BusyScope&) = delete;
+  ~BusyScope() {
+    --busy_threads;
+    in_loop = false;
   }
 };
 
+int core_count() {
+  thread_local const int cores = usable_processors();  // Cached, because it reads cgroup files.
+  return cores;
+}
+
 }  // namespace
 
-// The other constructor makes it whole, so that the destructor ends what was started when one
-// fails.
-Team::Team() : processors_(usable_processors()) { ::sem_init(&calls_, 0, 0); }
+Team::Team(int threads, ContentionBackoff& backoff)
+    : primary_core_(::sched_getcpu()),
+      threads_(threads),
+      cores_(core_count()),
+      backoff_(backoff),
+      estimate_(threads) {
+  ::sem_init(&wakeups_, 0, 0);
+}
 
-Team::Team(int threads) : Team() {
-  turnout_ = Turnout(threads);
-  asleep_ = helper_count_ = threads - 1;
-  for (int worker = 1; worker < threads; ++worker) {
-    helpers_.emplace_back([this, worker] { help(worker); });
+Team::~Team() { ::sem_destroy(&wakeups_); }
+
+void Team::stop() {
+  {
+    const std::lock_guard lock(mutex_);
+    stopping_ = true;
+  }
+  stopped_.notify_all();
+  for (int worker = 1; worker < threads_; ++worker) {
+    ::sem_post(&wakeups_);
   }
 }
 
-Team::~Team() {
-  stopping_ = true;
-  for (std::size_t each = 0; each < helpers_.size(); ++each) {
-    ::sem_post(&calls_);
-  }
-  for (std::thread& helper : helpers_) {
-    helper.join();
-  }
-  ::sem_destroy(&calls_);
-}
-
-bool Team::is_at_work() noexcept { return is_in_piece; }
+bool Team::is_in_loop() noexcept { return in_loop; }
 
 int Team::useful_parts() const {
-  return balance_.pays(Clock::now()) ? std::min(threads(), turnout_.parts()) : 1;
+  return backoff_.allows_parallelism(Clock::now()) ? std::min(threads_, estimate_.parts()) : 1;
 }
 
-void Team::run(std::size_t count, const Piece& piece) {
-  GRADMILL_CHECK(count > 0 && count < kEndPiece);
+void Team::run(std::size_t count, const LoopBody& body) {
+  GRADMILL_CHECK(count > 0 && count < kEndUnit);
   const Clock::time_point start = Clock::now();
-  // Where the caller takes the last free processor, a helper could only take another team's.
-  if (!balance_.pays(start) || threads_at_work + 1 >= processors_) {
-    turnout_.add(1);
-    const AtWork at_work;
-    parallel_for(count, 1, piece);
+  // If this thread takes the last free core, a worker could only preempt another team's thread.
+  if (!backoff_.allows_parallelism(start) || busy_threads + 1 >= cores_) {
+    estimate_.add(1);
+    const BusyScope busy;
+    parallel_for(count, 1, body);
     return;
   }
-  piece_ = &piece;
-  processor_ = ::sched_getcpu();
-  // The caller has the first: by its own pieces it knows how long it would have taken alone.
-  open_ = count * kEndPiece + kFirstPiece;
-  call_helper();
-  const Clock::time_point called = Clock::now();
-  const std::size_t own = work(0);
-  const Clock::time_point done = Clock::now();
-  wait_for_helpers();
-  turnout_.add(1 + came_.exchange(0));
+  body_ = &body;
+  primary_core_ = ::sched_getcpu();
+  // Iteration 0 is reserved for this thread, which estimates the serial time from its own share.
+  state_ = count * kEndUnit + kBeginUnit;
+  wake_worker();
+  const Clock::time_point own_start = Clock::now();
+  const std::size_t own_iterations = claim_and_execute(0);
+  const Clock::time_point own_end = Clock::now();
+  wait_for_workers();
+  estimate_.add(1 + participants_.exchange(0));
   if (failure_) {
     std::rethrow_exception(std::exchange(failure_, nullptr));
   }
   const Clock::time_point end = Clock::now();
-  const Clock::duration alone = (done - called) * count / own;
-  balance_.add(alone - (end - start), end);
+  const Clock::duration serial_time = (own_end - own_start) * count / own_iterations;
+  backoff_.add(serial_time - (end - start), end);
 }
 
-void Team::help(int worker) {
-  sleep_until_called();
+void Team::serve(int worker) {
+  ++workers_;
   while (!stopping_) {
-    if (!has_pieces()) {
-      wait_for_pieces();
-    } else if (is_in_the_way()) {
-      call_helper();  // Another one may have a processor of its own.
-      std::this_thread::sleep_for(kAway);
+    if (!has_unclaimed()) {
+      wait_for_loop();
+    } else if (shares_core_with_primary()) {
+      wake_worker();  // Another worker may have a core to itself.
+      std::unique_lock lock(mutex_);
+      stopped_.wait_for(lock, kSharedCorePause, [this] { return stopping_.load(); });
     } else {
-      call_helper();
-      if (work(worker) == 0) {
+      wake_worker();
+      if (claim_and_execute(worker) == 0) {
         continue;
       }
-      ++came_;
-      if (open_.fetch_sub(kOneHelper) < 2 * kOneHelper) {
-        ++ends_;
-        ends_.notify_one();
+      ++participants_;
+      if (state_.fetch_sub(kWorkerUnit) < 2 * kWorkerUnit) {
+        ++finished_loops_;
+        finished_loops_.notify_one();
       }
     }
   }
 }
 
-/// Does pieces until all are begun, and returns how many. The caller takes them from the front, and
-/// helpers from the end, so that each finds much in its cache that it had there in the last loop.
-std::size_t Team::work(int worker) {
+/// Executes iterations until all are claimed, and returns how many. The primary thread claims from
+/// the front and workers from the back, so each tends to reuse the data that is in its cache.
+std::size_t Team::claim_and_execute(int worker) {
   const FlushSubnormals flush;
-  const AtWork at_work;
+  const BusyScope busy;
   std::size_t done = 0;
   if (worker == 0) {
-    do_piece(0, worker);
+    execute(0, worker);
     ++done;
   }
-  std::uint64_t open = open_;
-  while (first_open(open) < end_open(open)) {
-    const std::uint64_t joins = done == 0 ? kOneHelper : 0;
-    const std::uint64_t rest = worker == 0 ? open + kFirstPiece : open - kEndPiece + joins;
-    if (open_.compare_exchange_weak(open, rest)) {
-      do_piece(worker == 0 ? first_open(open) : end_open(open) - 1, worker);
+  std::uint64_t state = state_;
+  while (unclaimed_begin(state) < unclaimed_end(state)) {
+    const std::uint64_t joining = done == 0 ? kWorkerUnit : 0;
+    const std::uint64_t next = worker == 0 ? state + kBeginUnit : state - kEndUnit + joining;
+    if (state_.compare_exchange_weak(state, next)) {
+      execute(worker == 0 ? unclaimed_begin(state) : unclaimed_end(state) - 1, worker);
       ++done;
-      open = open_;
+      state = state_;
     }
   }
   return done;
 }
 
-void Team::do_piece(std::size_t i, int worker) noexcept {
+void Team::execute(std::size_t iteration, int worker) noexcept {
   try {
-    (*piece_)(i, worker);
+    (*body_)(iteration, worker);
   } catch (...) {
     const std::lock_guard lock(mutex_);
     failure_ = std::current_exception();
-    open_ &= ~(kOneHelper - 1);  // The others are not begun.
+    state_ &= ~(kWorkerUnit - 1);  // Cancels the unclaimed iterations.
   }
 }
 
-void Team::sleep_until_called() {
-  while (::sem_wait(&calls_) != 0) {  // A signal came.
-  }
-}
-
-/// Wakes one that sleeps and that nobody has called; it wakes the next. No more helpers are awake
-/// than there are processors.
-void Team::call_helper() {
+/// Wakes one sleeping worker, which wakes the next, until as many are awake as there are cores.
+void Team::wake_worker() {
   int asleep = asleep_;
-  while (asleep > 0 && helper_count_ - asleep < processors_) {
+  while (asleep > 0 && workers_ - asleep < cores_) {
     if (asleep_.compare_exchange_weak(asleep, asleep - 1)) {
-      ::sem_post(&calls_);
+      ::sem_post(&wakeups_);
       return;
     }
   }
 }
 
-void Team::wait_for_pieces() {
-  const Clock::time_point end = Clock::now() + kLook;
-  while (!has_pieces() && !stopping_) {
-    if (Clock::now() < end && !is_in_the_way()) {
+void Team::wait_for_loop() {
+  const Clock::time_point spin_end = Clock::now() + kSpinTime;
+  while (!has_unclaimed() && !stopping_) {
+    if (Clock::now() < spin_end && !shares_core_with_primary()) {
       continue;
     }
     ++asleep_;
-    if (has_pieces()) {
-      call_helper();  // The caller may have come before it could know of this one.
+    if (has_unclaimed()) {
+      wake_worker();  // Avoids a lost wake-up if the loop was published just before the increment.
     }
-    sleep_until_called();
+    while (::sem_wait(&wakeups_) != 0) {  // Interrupted by a signal.
+    }
   }
 }
 
-void Team::wait_for_helpers() {
-  const Clock::time_point end = Clock::now() + kLook;
-  while (open_ >= kOneHelper) {
-    if (Clock::now() < end) {
+void Team::wait_for_workers() {
+  const Clock::time_point spin_end = Clock::now() + kSpinTime;
+  while (state_ >= kWorkerUnit) {
+    if (Clock::now() < spin_end) {
       continue;
     }
-    const int ends = ends_;
-    if (open_ >= kOneHelper) {
-      ends_.wait(ends);
+    const int finished = finished_loops_;
+    if (state_ >= kWorkerUnit) {
+      finished_loops_.wait(finished);
     }
   }
 }
 
-bool Team::has_pieces() const {
-  const std::uint64_t open = open_;
-  return first_open(open) < end_open(open);
+bool Team::has_unclaimed() const {
+  const std::uint64_t state = state_;
+  return unclaimed_begin(state) < unclaimed_end(state);
 }
 
-/// Whether the calling helper takes the processor from the one whom it is to help.
-bool Team::is_in_the_way() const { return ::sched_getcpu() == processor_; }
+bool Team::shares_core_with_primary() const { return ::sched_getcpu() == primary_core_; }
 
 }  // namespace gradmill::ml

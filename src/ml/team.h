@@ -1,81 +1,78 @@
-// Threads that help one thread with its loops.
+// Barrier-free work sharing among the threads of an OpenMP parallel region.
 #pragma once
 
 #include <semaphore.h>
 
 #include <atomic>
+#include <condition_variable>
 #include <cstddef>
 #include <cstdint>
 #include <exception>
-#include <functional>
 #include <mutex>
-#include <thread>
-#include <vector>
 
-#include "ml/help_balance.h"
-#include "ml/turnout.h"
+#include "ml/contention_backoff.h"
+#include "ml/parallel.h"
+#include "ml/parallelism_estimate.h"
 
 namespace gradmill::ml {
 
-/// Shares out the pieces of a loop between the thread that calls run() and helpers of its own. For
-/// one thread, except is_at_work().
+/// Distributes loop iterations over the threads of one parallel region. It creates no threads.
 ///
-/// Whoever is free claims the next piece. The caller does so too, and in the end waits only for
-/// pieces that a helper has begun: one that gets no processor delays nobody. Helpers look for the
-/// next loop for a moment, and then sleep. None is called while other teams keep all processors
-/// busy.
+/// The primary thread calls run() for each loop and stop() at the end; every other thread calls
+/// serve(). Threads claim iterations from an atomic counter. The primary thread waits only for
+/// iterations that have been claimed, so a worker that gets no CPU time delays nothing. Between
+/// loops, workers spin briefly and then sleep.
 class Team {
  public:
-  using Piece = std::function<void(std::size_t i, int worker)>;
-
-  /// Starts threads - 1 helpers. Throws std::system_error.
-  explicit Team(int threads);
+  /// Creates a team for a region of at most `threads` threads. `backoff` must outlive the team.
+  Team(int threads, ContentionBackoff& backoff);
   Team(const Team&) = delete;
   Team& operator=(const Team&) = delete;
   ~Team();
 
-  [[nodiscard]] int threads() const { return static_cast<int>(helpers_.size()) + 1; }
-  /// As useful_parts() says.
+  [[nodiscard]] int threads() const { return threads_; }
+  /// Returns how many parts the next loop should have, judging by the threads in recent loops.
   [[nodiscard]] int useful_parts() const;
-  /// Calls piece(i, worker) as parallel_for() says.
-  void run(std::size_t count, const Piece& piece);
+  /// Calls body(i, worker) for each i in [0, count) and rethrows an exception of `body`.
+  void run(std::size_t count, const LoopBody& body);
+  /// Makes every worker thread return from serve().
+  void stop();
 
-  /// Whether the calling thread is within a piece.
-  [[nodiscard]] static bool is_at_work() noexcept;
+  /// Executes iterations on a worker thread until stop() is called. `worker` is in [1, threads).
+  void serve(int worker);
+
+  /// Returns whether the calling thread is executing a loop body of any team.
+  [[nodiscard]] static bool is_in_loop() noexcept;
 
  private:
-  Team();
-  void help(int worker);
-  std::size_t work(int worker);
-  void do_piece(std::size_t i, int worker) noexcept;
-  void sleep_until_called();
-  void call_helper();
-  void wait_for_pieces();
-  void wait_for_helpers();
-  [[nodiscard]] bool has_pieces() const;
-  [[nodiscard]] bool is_in_the_way() const;
+  std::size_t claim_and_execute(int worker);
+  void execute(std::size_t iteration, int worker) noexcept;
+  void wake_worker();
+  void wait_for_loop();
+  void wait_for_workers();
+  [[nodiscard]] bool has_unclaimed() const;
+  [[nodiscard]] bool shares_core_with_primary() const;
 
-  // The first piece that nobody has begun, the end of them, and the helpers that are at some. Being
-  // one number it makes a claim good for whatever loop there is at that moment, so that a helper
-  // who comes late finds the next loop or nothing.
-  alignas(64) std::atomic<std::uint64_t> open_ = 0;
-  const Piece* piece_ = nullptr;     // read by those alone who have claimed one
-  std::atomic<int> processor_ = -1;  // the caller's
-  std::atomic<int> came_ = 0;        // helpers that had a piece of this loop
-  HelpBalance balance_;              // used by the caller alone
-  Turnout turnout_{1};               // likewise
-  const int processors_;             // that the process may use
-  int helper_count_ = 0;             // set before the first one starts
-  std::vector<std::thread> helpers_;
+  // Packs the range of unclaimed iterations and the number of busy workers into one word. A claim
+  // therefore always applies to the current loop, however late the worker makes it.
+  alignas(64) std::atomic<std::uint64_t> state_ = 0;
+  const LoopBody* body_ = nullptr;  // Read only after a successful claim.
+  std::atomic<int> primary_core_;
+  std::atomic<int> participants_ = 0;  // Workers that took part in the current loop.
+  const int threads_;
+  const int cores_;
+  ContentionBackoff& backoff_;    // Used by the primary thread only.
+  ParallelismEstimate estimate_;  // Used by the primary thread only.
 
-  // Helpers that sleep, or are about to, and that nobody has called; they wait for calls_. Not an
-  // atomic's wait(), which begins with giving way to others, several times, and the caller with it.
-  alignas(64) std::atomic<int> asleep_ = 0;
-  sem_t calls_{};
-  std::atomic<int> ends_ = 0;  // the caller sleeps on it
+  alignas(64) std::atomic<int> workers_ = 0;  // OpenMP may provide fewer threads than requested.
+  std::atomic<int> asleep_ = 0;               // Workers that wait for wakeups_ or are about to.
+  sem_t
+      wakeups_{};  // Not std::atomic::wait(), which yields the CPU several times before it sleeps.
+  std::atomic<int> finished_loops_ = 0;  // The primary thread sleeps on this counter.
   std::atomic<bool> stopping_ = false;
   std::mutex mutex_;
-  std::exception_ptr failure_;  // guarded by mutex_
+  std::condition_variable stopped_;
+  std::exception_ptr failure_;  // Guarded by mutex_.
 };
 
 }  // namespace gradmill::ml

@@ -8,6 +8,8 @@
 #include "ml/delta.h"
 #include "ml/ensemble.h"
 #include "ml/full_batch.h"
+#include "ml/kernel/kernels.h"
+#include "ml/parallel.h"
 #include "ml/parameter_bytes.h"
 
 namespace gradmill::ml {
@@ -15,6 +17,8 @@ namespace gradmill::ml {
 class Trainer::Impl {
  public:
   explicit Impl(int threads) : threads_(threads) {}
+
+  [[nodiscard]] int threads() const { return threads_; }
 
   template <class T>
   [[nodiscard]] TrainingResult train(const TrainingRule& rule,
@@ -70,9 +74,15 @@ TrainingResult Trainer::train(const TrainingRule& rule,
                               std::string_view parameters,
                               const TaskPosition& position,
                               const std::stop_token& stop) {
-  return std::visit(
-      [&](const auto& layout) { return impl_->train(rule, layout, parameters, position, stop); },
-      samples.layout);
+  // The Eigen kernel opens its own parallel regions, which would be serial inside a team.
+  const int team_size = chosen_kernel() == KernelChoice::kEigen ? 1 : impl_->threads();
+  TrainingResult result;
+  with_team(team_size, [&] {
+    result = std::visit(
+        [&](const auto& layout) { return impl_->train(rule, layout, parameters, position, stop); },
+        samples.layout);
+  });
+  return result;
 }
 
 }  // namespace gradmill::ml

@@ -2,14 +2,14 @@ gradmill_optimise_tests()
 
 # With real threads, for a thread sanitizer to judge as well.
 gradmill_test(ml_threads_test unit
-  SOURCES batch_kernel_test.cc block_kernel_test.cc parallel_test.cc sparse_tiles_test.cc LINK gradmill_ml)
+  SOURCES batch_kernel_test.cc block_kernel_test.cc parallel_test.cc sparse_tiles_test.cc LINK gradmill_ml gradmill_openmp)
 if(GRADMILL_TESTS STREQUAL "threads")
   return()
 endif()
 
 gradmill_test(ml_test unit
   SOURCES course_test.cc divergence_test.cc dropout_test.cc eigen_kernel_test.cc ensemble_test.cc exact_math_test.cc
-    finite_difference_test.cc golden_losses_test.cc gradient_reference_test.cc help_balance_test.cc hyperparameters_test.cc
+    finite_difference_test.cc golden_losses_test.cc gradient_reference_test.cc contention_backoff_test.cc hyperparameters_test.cc
     initial_parameters_test.cc kernel_sets_test.cc lane_math_test.cc lanes_test.cc
     optimizer_reference_test.cc predictor_test.cc rounds_test.cc row_order_test.cc sample_blocks_test.cc
     sample_rows_test.cc sample_tiles_test.cc samples_test.cc schedule_test.cc squared_error_test.cc server_optimizer_test.cc

@@ -1,4 +1,4 @@
-// The kernel of Eigen's products in the place of ours. gradient_twin_test.cc has its gradients.
+// Training and prediction with the Eigen kernel. gradient_reference_test.cc checks its gradients.
 #include "ml/eigen_kernel.h"
 
 #include <algorithm>
@@ -29,7 +29,7 @@ class EigenKernelTest : public testing::Test {
   EigenKernelTest() { choose_kernel(KernelChoice::kEigen); }
   ~EigenKernelTest() override { choose_kernel(KernelChoice::kGradmill); }
 
-  /// Every optimiser, with whatever else a rule may ask of it.
+  /// Returns one training rule per optimiser.
   static std::vector<TrainingRule> rules() {
     std::vector<TrainingRule> rules;
     for (const Optimizer optimizer :
@@ -60,17 +60,17 @@ class EigenKernelTest : public testing::Test {
 };
 TYPED_TEST_SUITE(EigenKernelTest, Precisions, PrecisionNames);
 
-TYPED_TEST(EigenKernelTest, TrainsAsOursDoesButForRounding) {
+TYPED_TEST(EigenKernelTest, MatchesTheTunedKernelUpToRounding) {
   for (const TrainingRule& rule : this->rules()) {
     choose_kernel(KernelChoice::kEigen);
     const TrainingResult by_eigen = this->train(rule);
     choose_kernel(KernelChoice::kGradmill);
-    const TrainingResult by_ours = this->train(rule);
-    EXPECT_EQ(by_eigen.steps, by_ours.steps);
+    const TrainingResult by_tuned = this->train(rule);
+    EXPECT_EQ(by_eigen.steps, by_tuned.steps);
     const double precision = std::sqrt(std::numeric_limits<TypeParam>::epsilon());
-    EXPECT_NEAR(by_eigen.loss, by_ours.loss, precision * by_ours.loss);
+    EXPECT_NEAR(by_eigen.loss, by_tuned.loss, precision * by_tuned.loss);
     const auto delta = parameters_from<TypeParam>(by_eigen.delta);
-    const auto expected = parameters_from<TypeParam>(by_ours.delta);
+    const auto expected = parameters_from<TypeParam>(by_tuned.delta);
     ASSERT_EQ(delta.size(), expected.size());
     for (std::size_t k = 0; k < delta.size(); ++k) {
       ASSERT_NEAR(delta[k], expected[k], 10 * precision)
@@ -79,7 +79,7 @@ TYPED_TEST(EigenKernelTest, TrainsAsOursDoesButForRounding) {
   }
 }
 
-TYPED_TEST(EigenKernelTest, GivesTheSameBitsForAnyNumberOfThreads) {
+TYPED_TEST(EigenKernelTest, IsBitIdenticalForAnyThreadCount) {
   for (const TrainingRule& rule : this->rules()) {
     const TrainingResult alone = this->train(rule);
     EXPECT_FALSE(alone.delta.empty());
@@ -91,10 +91,9 @@ TYPED_TEST(EigenKernelTest, GivesTheSameBitsForAnyNumberOfThreads) {
   }
 }
 
-// Equal kernel ids promise equal bits. With other instructions Eigen rounds otherwise, under
-// another id, for which there are no digests here.
-TYPED_TEST(EigenKernelTest, ItsBitsBelongToTheKernelId) {
-  if (std::string(kernel_id()) != "eigen-3.4.0-avx512") {
+// Equal kernel ids promise bit-identical results. These hashes are those of the portable build.
+TYPED_TEST(EigenKernelTest, MatchesTheGoldenHashOfItsKernelId) {
+  if (std::string(kernel_id()) != "eigen-3.4.0-sse2") {
     GTEST_SKIP() << "the digests are not those of " << kernel_id();
   }
   std::string deltas;
@@ -105,8 +104,28 @@ TYPED_TEST(EigenKernelTest, ItsBitsBelongToTheKernelId) {
             kPrecisionOf<TypeParam> == Precision::kFloat ? "405024e3009db8c8" : "ee0fa85e337ffcf4");
 }
 
-// Batches of predictions hold whatever is asked about at the time.
-TYPED_TEST(EigenKernelTest, SaysOfARowWhatItSaysOfItAlone) {
+TYPED_TEST(EigenKernelTest, PredictsTheSameProbabilitiesAsTheTunedKernel) {
+  Network network;
+  network.topology.units = {6, 10, 4};
+  network.precision = kPrecisionOf<TypeParam>;
+  network.parameters = bytes_from<TypeParam>(scaled_parameters<TypeParam>(network.topology, 3));
+  const auto probabilities = [&](KernelChoice kernel) {
+    choose_kernel(kernel);
+    std::vector<double> result(5 * 4);
+    Predictor(std::make_shared<const PreparedNetwork>(network))
+        .predict_outputs({5, 6, std::get<std::vector<float>>(this->shard_.values).data()},
+                         result.data());
+    return result;
+  };
+  const std::vector<double> expected = probabilities(KernelChoice::kGradmill);
+  const std::vector<double> actual = probabilities(KernelChoice::kEigen);
+  for (std::size_t k = 0; k < expected.size(); ++k) {
+    EXPECT_NEAR(actual[k], expected[k], 1e-5) << k;
+  }
+}
+
+// Serving batches unrelated requests together.
+TYPED_TEST(EigenKernelTest, PredictsIndependentlyOfTheBatch) {
   for (const std::vector<std::uint32_t>& units :
        {std::vector<std::uint32_t>{6, 4}, {1, 2}, {6, 33, 70, 4}, {400, 65, 26}}) {
     Network network;
@@ -143,7 +162,7 @@ TYPED_TEST(EigenKernelTest, SaysOfARowWhatItSaysOfItAlone) {
   }
 }
 
-TYPED_TEST(EigenKernelTest, CountsTheErrorsOfItsTwin) {
+TYPED_TEST(EigenKernelTest, CountsTheSameErrorsAsTheReference) {
   for (const Activation activation : kActivations) {
     TrainingRule rule;
     rule.topology.units = {6, 10, 7};
@@ -158,7 +177,7 @@ TYPED_TEST(EigenKernelTest, CountsTheErrorsOfItsTwin) {
   }
 }
 
-TYPED_TEST(EigenKernelTest, NoticesWhatIsNoLongerFinite) {
+TYPED_TEST(EigenKernelTest, DetectsNonFiniteValues) {
   constexpr auto kInfinity = std::numeric_limits<TypeParam>::infinity();
   constexpr auto kNan = std::numeric_limits<TypeParam>::quiet_NaN();
   for (TrainingRule rule : this->rules()) {
@@ -178,7 +197,7 @@ TYPED_TEST(EigenKernelTest, NoticesWhatIsNoLongerFinite) {
   }
 }
 
-TEST(KernelChoice, HasAnIdOfItsOwn) {
+TEST(KernelChoice, ChangesTheKernelId) {
   const std::string ours = kernel_id();
   choose_kernel(KernelChoice::kEigen);
   EXPECT_TRUE(std::string(kernel_id()).starts_with("eigen-3.")) << kernel_id();

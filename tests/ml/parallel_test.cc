@@ -1,5 +1,6 @@
 #include "ml/parallel.h"
 
+#include <omp.h>
 #include <poll.h>
 #include <sched.h>
 #include <signal.h>
@@ -24,18 +25,9 @@
 
 #include <gtest/gtest.h>
 #include <sys/syscall.h>
-#include <sys/wait.h>
 
 #include "base/processors.h"
-#include "ml/turnout.h"
-
-namespace {
-bool is_forked = false;
-}
-/// LeakSanitizer asks this at the end of a process. In one that was forked it would wait for ever
-/// for locks that threads of the first one held.
-extern "C" int __lsan_is_turned_off();
-extern "C" int __lsan_is_turned_off() { return is_forked ? 1 : 0; }
+#include "ml/parallelism_estimate.h"
 
 namespace gradmill::ml {
 namespace {
@@ -81,13 +73,45 @@ TEST(ParallelFor, RunsNoTwoCallsOfAWorkerAtOnce) {
   EXPECT_EQ(overlaps, 0);
 }
 
-TEST(ParallelFor, KeepsLoopsThatFollowEachOtherApart) {
-  for (std::size_t loop = 0; loop < 5000; ++loop) {
-    std::vector<std::size_t> values(1 + loop % 7);  // Gone before a late thread could write to it.
-    const int threads = loop % 1000 < 990 ? 3 : 2;
-    parallel_for(values.size(), threads, [&](std::size_t i, int /*worker*/) { values[i] += loop; });
-    ASSERT_EQ(std::count(values.begin(), values.end(), loop), std::ssize(values)) << loop;
-  }
+TEST(ParallelFor, KeepsConsecutiveLoopsSeparate) {
+  with_team(3, [] {
+    for (std::size_t loop = 0; loop < 5000; ++loop) {
+      std::vector<std::size_t> values(1 + loop % 7);  // A late write would be a use after free.
+      parallel_for(values.size(), 3, [&](std::size_t i, int /*worker*/) { values[i] += loop; });
+      ASSERT_EQ(std::count(values.begin(), values.end(), loop), std::ssize(values)) << loop;
+    }
+  });
+}
+
+TEST(WithTeam, RunsAllLoopsInOneOpenMpRegion) {
+  with_team(3, [] {
+    EXPECT_EQ(omp_get_num_threads(), 3);
+    parallel_for(1000, 3, [](std::size_t /*i*/, int worker) {
+      EXPECT_EQ(omp_get_level(), 1);
+      EXPECT_EQ(omp_get_thread_num(), worker);
+    });
+  });
+}
+
+TEST(CoarseParallelFor, RunsIterationsConcurrently) {
+  std::latch all_started(3);
+  std::array<int, 3> workers{};
+  coarse_parallel_for(3, 3, [&](std::size_t i, int worker) {
+    workers[i] = worker;
+    all_started.arrive_and_wait();
+  });
+  std::ranges::sort(workers);
+  EXPECT_EQ(workers, (std::array{0, 1, 2}));
+}
+
+TEST(CoarseParallelFor, StopsAtAnExceptionAndRethrowsIt) {
+  std::atomic<int> calls = 0;
+  const auto fail = [&](std::size_t /*i*/, int /*worker*/) {
+    ++calls;
+    throw std::bad_alloc();
+  };
+  EXPECT_THROW(coarse_parallel_for(100, 3, fail), std::bad_alloc);
+  EXPECT_LE(calls, 3);
 }
 
 TEST(ParallelFor, ServesSeveralCallersAtOnce) {
@@ -103,7 +127,7 @@ TEST(ParallelFor, ServesSeveralCallersAtOnce) {
   }
 }
 
-TEST(ParallelFor, RunsSeriallyWithinItself) {
+TEST(ParallelFor, RunsNestedLoopsSerially) {
   std::array<std::array<int, 5>, 4> workers{};
   parallel_for(workers.size(), 3, [&](std::size_t i, int /*worker*/) {
     const std::thread::id self = std::this_thread::get_id();
@@ -116,47 +140,23 @@ TEST(ParallelFor, RunsSeriallyWithinItself) {
   }
 }
 
-// By its own piece it knows what help saves.
-TEST(ParallelFor, LeavesTheFirstPieceToTheCaller) {
-  for (int caller = 0; caller < 20; ++caller) {
-    std::jthread([] {  // Whose helpers have cost nothing yet.
-      for (int loop = 0; loop < 5000; ++loop) {
-        std::array<int, 2> workers{};
-        parallel_for(workers.size(), 4, [&](std::size_t i, int worker) { workers[i] = worker; });
-        ASSERT_EQ(workers[0], 0) << loop;
-      }
-    });
-  }
-}
-
-TEST(ParallelFor, RunsSeriallyWithinItselfAlsoWhileItDoesWithoutHelp) {
-  std::jthread([] {
-    std::atomic<bool> is_helped = false;
-    while (!is_helped) {
-      parallel_for(2, 2, [&](std::size_t, int worker) {
-        const auto end = std::chrono::steady_clock::now() + std::chrono::milliseconds(1);
-        if (worker > 0) {
-          is_helped = true;
-          std::this_thread::sleep_for(std::chrono::milliseconds(20));  // Which does not pay.
-        }
-        while (!is_helped && std::chrono::steady_clock::now() < end) {
-        }
-      });
+// The caller estimates the serial time of a loop from its own iterations.
+TEST(ParallelFor, RunsTheFirstIterationOnTheCaller) {
+  with_team(4, [] {
+    for (int loop = 0; loop < 5000; ++loop) {
+      std::array<int, 2> workers{};
+      parallel_for(workers.size(), 4, [&](std::size_t i, int worker) { workers[i] = worker; });
+      ASSERT_EQ(workers[0], 0) << loop;
     }
-    parallel_for(2, 2, [](std::size_t, int) {
-      const std::set<pid_t> threads = threads_of_this_process();
-      parallel_for(2, 3, [](std::size_t, int) {});
-      EXPECT_EQ(threads_of_this_process(), threads) << "it started helpers";
-    });
   });
 }
 
-#ifndef __SANITIZE_THREAD__  // Which holds signals back, and allows no threads after a fork.
+#ifndef __SANITIZE_THREAD__  // ThreadSanitizer defers signals.
 
-/// Takes the processor from all threads of this process but the calling one, for at most 10 s.
-class OthersHeld {
+/// Suspends all other threads of this process, for at most 10 s.
+class SuspendedThreads {
  public:
-  OthersHeld() {
+  SuspendedThreads() {
     EXPECT_EQ(::pipe(ends_.data()), 0);
     struct sigaction action {};
     action.sa_handler = [](int /*signal*/) {
@@ -176,9 +176,9 @@ class OthersHeld {
       std::this_thread::yield();
     }
   }
-  OthersHeld(const OthersHeld&) = delete;
-  OthersHeld& operator=(const OthersHeld&) = delete;
-  ~OthersHeld() {
+  SuspendedThreads(const SuspendedThreads&) = delete;
+  SuspendedThreads& operator=(const SuspendedThreads&) = delete;
+  ~SuspendedThreads() {
     ::close(ends_[1]);
     while (held_ > 0) {
       std::this_thread::yield();
@@ -196,35 +196,21 @@ class OthersHeld {
   struct sigaction before_ {};
 };
 
-TEST(ParallelFor, WaitsForNoThreadThatHasBegunNothing) {
-  start_workers(3);
-  const OthersHeld held;
-  for (int loop = 0; loop < 100; ++loop) {
-    std::vector<int> workers(8, -1);
-    parallel_for(workers.size(), 3, [&](std::size_t i, int worker) { workers[i] = worker; });
-    EXPECT_EQ(workers, std::vector<int>(8, 0));
-  }
-  EXPECT_TRUE(held.all());
-}
-
-TEST(ParallelFor, WorksInAForkedProcess) {
-  start_workers(3);
-  const pid_t child = ::fork();
-  if (child == 0) {
-    is_forked = true;
-    std::atomic<int> calls = 0;
-    parallel_for(100, 3, [&](std::size_t, int) { ++calls; });
-    std::exit(calls == 100 ? 7 : 8);  // With all destructors.
-  }
-  int status = 0;
-  ASSERT_EQ(::waitpid(child, &status, 0), child);
-  EXPECT_TRUE(WIFEXITED(status));
-  EXPECT_EQ(WEXITSTATUS(status), 7);
+TEST(ParallelFor, DoesNotWaitForIdleWorkers) {
+  with_team(3, [] {
+    const SuspendedThreads held;
+    for (int loop = 0; loop < 100; ++loop) {
+      std::vector<int> workers(8, -1);
+      parallel_for(workers.size(), 3, [&](std::size_t i, int worker) { workers[i] = worker; });
+      EXPECT_EQ(workers, std::vector<int>(8, 0));
+    }
+    EXPECT_TRUE(held.all());
+  });
 }
 
 #endif
 
-/// For as long as it lives the calling thread, and those that it starts, have one processor.
+/// Pins the calling thread, and the threads that it creates, to one core.
 class OneProcessor {
  public:
   OneProcessor() {
@@ -242,45 +228,20 @@ class OneProcessor {
   cpu_set_t before_{};
 };
 
-// The least of many times: whatever else runs meanwhile adds to the others.
-std::chrono::nanoseconds time_of_short_loops(int threads) {
-  using Clock = std::chrono::steady_clock;
-  Clock::duration least = Clock::duration::max();
-  for (int times = 0; times < 20; ++times) {
-    const Clock::time_point start = Clock::now();
-    for (int loop = 0; loop < 10; ++loop) {
-      parallel_for(4, threads, [](std::size_t, int) {
-        volatile double value = 1;
-        for (int k = 0; k < 5000; ++k) {
-          value = value * 0.5 + 1;
-        }
-      });
-    }
-    least = std::min(least, Clock::now() - start);
-  }
-  return least;
-}
-
-TEST(ParallelFor, CostsLittleWhereThreadsShareAProcessor) {
-  std::jthread([] {  // Its helpers have its processor.
-    const OneProcessor one;
-    const std::chrono::nanoseconds alone = time_of_short_loops(1);
-    EXPECT_LT(time_of_short_loops(2), 2 * alone);
-  });
-}
-
-TEST(ParallelFor, WorkIsCutForFewWhereThreadsShareAProcessor) {
+TEST(ParallelFor, UsesFewPartsOnASingleCore) {
   std::jthread([] {
     const OneProcessor one;
-    EXPECT_EQ(useful_parts(16), 16);
-    for (int loop = 0; loop < 2 * Turnout::kLoops; ++loop) {
-      parallel_for(16, 16, [](std::size_t, int) { EXPECT_EQ(useful_parts(16), 1); });
-    }
-    EXPECT_LE(useful_parts(16), 2);
+    with_team(16, [] {
+      EXPECT_EQ(useful_parts(16), 16);
+      for (int loop = 0; loop < 2 * ParallelismEstimate::kLoops; ++loop) {
+        parallel_for(16, 16, [](std::size_t, int) { EXPECT_EQ(useful_parts(16), 1); });
+      }
+      EXPECT_LE(useful_parts(16), 2);
+    });
   });
 }
 
-TEST(ParallelFor, CallsNoHelperWhileOtherCallersHaveAllProcessors) {
+TEST(ParallelFor, RunsSeriallyWhileOtherTeamsUseAllCores) {
   const int others = usable_processors() - 1;
   std::latch begun(others);
   std::latch done(1);
@@ -299,25 +260,25 @@ TEST(ParallelFor, CallsNoHelperWhileOtherCallersHaveAllProcessors) {
   begun.wait();
   parallel_for(20, 4, [](std::size_t, int worker) {
     EXPECT_EQ(worker, 0);
-    std::this_thread::sleep_for(std::chrono::milliseconds(1));  // Time for a helper to come.
+    std::this_thread::sleep_for(std::chrono::milliseconds(1));  // Long enough for a worker to wake.
   });
   done.count_down();
 }
 
-TEST(Turnout, OutlastsShortLoopsAndGrowsAgainAtOnce) {
-  Turnout turnout(16);
-  for (int loop = 1; loop < 10 * Turnout::kLoops; ++loop) {
-    turnout.add(loop % Turnout::kLoops == 7 ? 8 : 1);
-    EXPECT_GE(turnout.parts(), 16) << loop;
+TEST(ParallelismEstimate, OutlastsShortLoopsAndGrowsAgainAtOnce) {
+  ParallelismEstimate estimate(16);
+  for (int loop = 1; loop < 10 * ParallelismEstimate::kLoops; ++loop) {
+    estimate.add(loop % ParallelismEstimate::kLoops == 7 ? 8 : 1);
+    EXPECT_GE(estimate.parts(), 16) << loop;
   }
-  for (int loop = 0; loop < 2 * Turnout::kLoops; ++loop) {
-    turnout.add(1);
+  for (int loop = 0; loop < 2 * ParallelismEstimate::kLoops; ++loop) {
+    estimate.add(1);
   }
-  EXPECT_EQ(turnout.parts(), 2);
+  EXPECT_EQ(estimate.parts(), 2);
   for (int loop = 0; loop < 3; ++loop) {
-    turnout.add(turnout.parts());
+    estimate.add(estimate.parts());
   }
-  EXPECT_EQ(turnout.parts(), 16);
+  EXPECT_EQ(estimate.parts(), 16);
 }
 
 void move_to(pid_t thread, std::size_t processor) {
@@ -327,7 +288,7 @@ void move_to(pid_t thread, std::size_t processor) {
   EXPECT_EQ(::sched_setaffinity(thread, sizeof one, &one), 0);
 }
 
-TEST(ParallelFor, AHelperWithoutAProcessorCallsTheNextOne) {
+TEST(ParallelFor, AWorkerOnTheCallersCoreWakesAnother) {
   cpu_set_t allowed;
   ::sched_getaffinity(0, sizeof allowed, &allowed);
   std::vector<std::size_t> processors;
@@ -346,34 +307,37 @@ TEST(ParallelFor, AHelperWithoutAProcessorCallsTheNextOne) {
     std::ranges::set_difference(threads_of_this_process(), others, std::back_inserter(helpers));
     ASSERT_EQ(helpers.size(), 2U);
     move_to(0, processors[0]);
-    // Whichever of them is called first.
+    // Either worker may be woken first.
     for (const std::size_t in_the_way : {0U, 1U}) {
       move_to(helpers[in_the_way], processors[0]);
       move_to(helpers[1 - in_the_way], processors[1]);
-      std::this_thread::sleep_for(std::chrono::milliseconds(10));  // Until they sleep.
-      std::atomic<bool> is_helped = false;
-      parallel_for(2, 3, [&](std::size_t, int worker) {
-        const auto end = std::chrono::steady_clock::now() + std::chrono::seconds(10);
-        is_helped = is_helped || worker > 0;
-        while (!is_helped && std::chrono::steady_clock::now() < end) {
-          std::this_thread::yield();
-        }
+      with_team(3, [] {
+        std::this_thread::sleep_for(
+            std::chrono::milliseconds(10));  // Lets the workers fall asleep.
+        std::atomic<bool> is_helped = false;
+        parallel_for(2, 3, [&](std::size_t, int worker) {
+          const auto end = std::chrono::steady_clock::now() + std::chrono::seconds(10);
+          is_helped = is_helped || worker > 0;
+          while (!is_helped && std::chrono::steady_clock::now() < end) {
+            std::this_thread::yield();
+          }
+        });
+        EXPECT_TRUE(is_helped);
       });
-      EXPECT_TRUE(is_helped);
     }
   });
 }
 
 #ifdef __SSE2__
 
-// The compiler must not reckon with them itself.
+// volatile prevents constant folding.
 double halved(double value) {
   const volatile double half = 0.5;
   const volatile double number = value;
   return number * half;
 }
 
-TEST(ParallelFor, TakesSubnormalNumbersForZeroOnEveryWorker) {
+TEST(ParallelFor, FlushesSubnormalsOnEveryWorker) {
   constexpr double kLeast = std::numeric_limits<double>::min();
   for (const int threads : {1, 3}) {
     std::vector<double> values(9, 1);

@@ -150,8 +150,8 @@ TEST_F(FewThreads, EndAServerThatNeedsMoreInOneLineAtItsStart) {
       "/bin/bash", "-c", with_threads(8), std::string(GRADMILL_BIN) + "/compute_node"};
   Process node(with(words, {"0", "0", "--threads", "16"}));
   EXPECT_EQ(node.wait(seconds(20)), 1);
-  EXPECT_EQ(node.err(),
-            "compute_node: cannot start worker threads: Resource temporarily unavailable\n");
+  EXPECT_NE(node.err().find("Resource temporarily unavailable"), std::string::npos) << node.err();
+  EXPECT_EQ(node.err().find("listening on"), std::string::npos);
   words[2] = with_threads(4);
   words.back() = std::string(GRADMILL_BIN) + "/coordinator";
   const Folder state;

@@ -9,10 +9,10 @@ namespace gradmill::ml {
 /// Tracks how many threads took part in recent parallel loops. When the CPUs are oversubscribed,
 /// most threads never claim any work, so splitting a loop for all of them only adds overhead. Not
 /// thread-safe.
-class Turnout {
+class ParallelismEstimate {
  public:
   /// Initially assumes that all `threads` threads are available.
-  explicit Turnout(int threads) : previous_peak_(threads) {}
+  explicit ParallelismEstimate(int threads) : previous_peak_(threads) {}
 
   /// Records how many threads, including the calling thread, took part in one loop.
   void add(int participants) {
