@@ -173,6 +173,7 @@ struct Services {
       : folder(state_directory(request)),
         store(open_state_folder(folder, address.text(), real_file_system(), request.keep_jobs)),
         state(load_state(*store)),
+        accounts(*account_store, request.http && !request.http->is_open_without_users),
         links(make_thrift_node_links({.coordinator = state.coordinator, .epoch = state.epoch},
                                      heartbeat_deadline(request.options.scheduler.detection),
                                      protection.to_nodes)),
@@ -197,7 +198,7 @@ struct Services {
   StoredState state;
   const std::unique_ptr<AccountStore> account_store = open_account_file(folder);
   const std::unique_ptr<AuditStore> audit_store = open_audit_files(folder);
-  Accounts accounts{*account_store};
+  Accounts accounts;
   AuditLog audit{*audit_store};
   const NodeLinkFactories links;
   Coordinator coordinator;

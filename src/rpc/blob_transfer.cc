@@ -43,7 +43,7 @@ std::optional<Blob> BlobReceiver::add(const BlobRef& blob,
 void BlobReceiver::reset() noexcept {
   blob_.reset();
   digest_.reset();
-  bytes_ = {};
+  std::string().swap(bytes_);  // Assignment would keep the capacity.
   if (budget_ != nullptr && reserved_bytes_ > 0) {
     budget_->give_room_back(reserved_bytes_);
   }

@@ -418,6 +418,12 @@ std::optional<PeerIdentity> peer_of(const apache::thrift::TConnectionInfo& conne
   return socket->peer();
 }
 
+bool is_same_account(const apache::thrift::TConnectionInfo& connection) {
+  const auto socket = std::dynamic_pointer_cast<Socket>(connection.transport);
+  GRADMILL_CHECK(socket != nullptr);
+  return socket->peer_uid() == ::geteuid();
+}
+
 std::function<bool()> disconnect_probe(const apache::thrift::TConnectionInfo& connection) {
   // The connection owns its handler, and so outlives it.
   const auto* const socket = dynamic_cast<const Socket*>(connection.transport.get());

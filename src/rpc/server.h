@@ -68,6 +68,9 @@ struct ServerOptions {
 [[nodiscard]] std::optional<PeerIdentity> peer_of(
     const apache::thrift::TConnectionInfo& connection);
 
+/// Returns whether the client runs on this machine under the same user id as this process.
+[[nodiscard]] bool is_same_account(const apache::thrift::TConnectionInfo& connection);
+
 /// Returns a function that reports whether the client has disconnected. The function may be called
 /// from any thread, but only while a call on that connection is being served.
 [[nodiscard]] std::function<bool()> disconnect_probe(

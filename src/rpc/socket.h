@@ -14,6 +14,7 @@
 
 #include "base/descriptor.h"
 #include "rpc/interrupt.h"
+#include "rpc/local_peer.h"
 #include "rpc/peer_identity.h"
 #include "rpc/spin_wait.h"
 #include "rpc/stream.h"
@@ -80,6 +81,8 @@ class Socket final : public apache::thrift::transport::TVirtualTransport<Socket>
   [[nodiscard]] bool has_hung_up() const noexcept;
   /// Returns the identity from the peer's certificate, or nullopt if it presented none.
   [[nodiscard]] std::optional<PeerIdentity> peer() const { return stream_->peer(); }
+  /// Returns the peer's operating system user id, or nullopt if it is not on this machine.
+  [[nodiscard]] std::optional<uid_t> peer_uid() const { return local_peer_uid(stream_->fd()); }
   /// Returns whether an earlier operation found the connection closed or reset by the peer.
   [[nodiscard]] bool closed_by_peer() const noexcept { return closed_by_peer_; }
   /// Returns the total number of bytes received, including those still in the read-ahead buffer.

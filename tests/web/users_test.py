@@ -7,8 +7,10 @@ import json
 import re
 import select
 import ssl
+import os
 import subprocess
 import time
+import unittest
 
 import jwt
 from cluster import BIN, PASSWORD, ROOT, Case, bearer, eventually
@@ -172,6 +174,33 @@ def refusal_of(test, *options):
     return done.stderr
 
 
+@unittest.skipUnless(os.geteuid() == 0, "switching to another account requires root")
+class OtherLocalAccounts(Case):
+    def as_nobody(self, *words):
+        """Runs the client as the account `nobody`, which may be unable to reach the build directory."""
+        with open(BIN / "gradmill", "rb") as program:
+            return subprocess.run(["gradmill", *words, "--coordinator", self.address], user=65534, cwd="/",
+                                  executable=f"/proc/self/fd/{program.fileno()}", pass_fds=[program.fileno()],
+                                  input="another password\n", capture_output=True, text=True, timeout=60)
+
+    def test_the_first_user_closes_the_rpc_port_to_all_but_the_owner(self):
+        self.start(nodes=0)
+        self.assertEqual(self.as_nobody("job", "list").returncode, 0)
+        self.add_user("admin")
+        for words in (["user", "passwd", "admin"], ["user", "add", "mallory"], ["job", "list"]):
+            done = self.as_nobody(*words)
+            self.assertEqual(done.returncode, 5, done.stderr)
+            self.assertIn("requires authentication", done.stderr)
+        self.sign_in("admin")
+        self.client("user", "passwd", "admin", stdin="set by the owner\n")
+        self.sign_in("admin", "set by the owner")
+
+    def test_cannot_create_the_first_user_behind_a_proxy(self):
+        self.start("--http-hosts", "mill.example", nodes=0)
+        self.assertEqual(self.as_nobody("user", "add", "mallory").returncode, 5)
+        self.add_user("admin")
+
+
 class OtherMachines(Case):
     def test_need_tls_and_a_user(self):
         self.assertIn("requires TLS and a user", refusal_of(self, "--http", "0.0.0.0:0"))
@@ -192,10 +221,10 @@ class OtherMachines(Case):
         self.assertEqual([entry["user"] for entry in entries[-2:]], ["admin", "operator"])
         self.refused(403, "--http-hosts", "GET /", None, {"Host": "other.example"})
 
-    def test_a_list_of_certificates_closes_the_page_on_loopback_too(self):
+    def test_tls_closes_the_web_ui_on_loopback_too(self):
         subprocess.run([ROOT / "scripts/make-certs", self.folder / "certs"], check=True, capture_output=True)
         self.start("--tls-cert", "certs/coordinator.crt", "--tls-key", "certs/coordinator.key", "--tls-ca", "certs/ca.crt",
-                   "--tls-users", "admin=admin,viewer=viewer", nodes=0)
+                   nodes=0)
         self.tls = ssl.create_default_context(cafile=self.folder / "certs/ca.crt")
         self.refused(401, "gradmill user add", "GET data")
 

@@ -86,7 +86,8 @@ wire::Token new_token(const std::string& user, Role role, std::int64_t seconds) 
 
 }  // namespace
 
-Accounts::Accounts(AccountStore& store) : store_(store) {
+Accounts::Accounts(AccountStore& store, bool always_authenticate)
+    : store_(store), always_authenticate_(always_authenticate) {
   const std::string text = store.load();
   publish(text.empty()
               ? wire::StoredAccounts()

@@ -37,9 +37,12 @@ struct Principal {
 /// the same answer, for kCallsKept or a thousand changes.
 class Accounts {
  public:
-  /// `store` must outlive it. Throws as AccountStore::load().
-  explicit Accounts(AccountStore& store);
+  /// `store` must outlive it. Throws as AccountStore::load(). With `always_authenticate`,
+  /// anonymous callers are rejected even before the first user exists.
+  explicit Accounts(AccountStore& store, bool always_authenticate = false);
 
+  /// Returns whether anonymous callers must be rejected. The HTTP and RPC ports both follow this.
+  [[nodiscard]] bool requires_authentication() const { return always_authenticate_ || has_users(); }
   [[nodiscard]] bool has_users() const { return !state()->users.empty(); }
   [[nodiscard]] bool has_user(const std::string& name) const {
     return state()->users.contains(name);
@@ -89,6 +92,7 @@ class Accounts {
   [[nodiscard]] wire::NewToken with_secret(const wire::Token& token) const;
 
   AccountStore& store_;
+  const bool always_authenticate_;
   std::mutex commit_mutex_;
   mutable std::mutex mutex_;  // a leaf; guards all below
   std::shared_ptr<const wire::StoredAccounts> state_;

@@ -61,6 +61,8 @@ struct Caller {
   std::shared_ptr<const AccessList> access;
   std::optional<std::string> address;  ///< None: what he does is audited elsewhere.
   std::function<bool()> has_left{};    ///< Empty: there is no connection to look at.
+  /// Has no certificate, and is not the account that owns the state directory.
+  bool is_anonymous = false;
 
   /// By whom shares go: the name. Without one a host may be many people, who are told apart by what
   /// they call.
@@ -499,6 +501,15 @@ class CoordinatorHandler final : public CheckedHandler {
   }
 
   void allow(Right right) const {
+    // Checked on every call, because the first user can be created while a connection is open.
+    if (caller_.is_anonymous && accounts_.requires_authentication()) {
+      wire::translate([] {
+        throw Error(ErrorCode::kNotAllowed,
+                    "the coordinator requires authentication; without TLS, this port accepts only "
+                    "the local account that owns the state directory; use that account or the HTTP "
+                    "API, or set up TLS (--tls-cert)");
+      });
+    }
     if (caller_.access != nullptr) {
       wire::translate([&] { caller_.access->check(caller_.name, right); });
     }
@@ -537,7 +548,8 @@ class ProcessorFactory final : public apache::thrift::TProcessorFactory {
     Caller caller{rpc::peer_of(connection).value_or(rpc::PeerIdentity{}).name,
                   access_,
                   parse_address(connection.transport->getOrigin()).value_or(Address()).host,
-                  rpc::disconnect_probe(connection)};
+                  rpc::disconnect_probe(connection),
+                  access_ == nullptr && !rpc::is_same_account(connection)};
     return make_checking_processor(
         std::make_shared<CoordinatorHandler>(parts_(), waits_, std::move(caller)), calls_);
   }

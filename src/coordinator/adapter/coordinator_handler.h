@@ -41,7 +41,8 @@ using WaitPlaces = std::counting_semaphore<>;
 /// Makes a handler for each connection, over what `parts` returns then; that must outlive all of
 /// them. Of the server's `clients_max` connections no caller keeps all busy, and only some wait for
 /// news; the others are answered at once. With `access`, for a server with TLS, peers may do what
-/// it says, else everything.
+/// it says. Without TLS, the coordinator's own account may do everything, and so may other peers
+/// unless Accounts::requires_authentication().
 [[nodiscard]] std::shared_ptr<apache::thrift::TProcessorFactory> make_coordinator_handlers(
     std::function<CoordinatorParts()> parts,
     int clients_max,

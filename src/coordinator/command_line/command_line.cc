@@ -168,10 +168,9 @@ std::optional<web::SiteOptions> read_http_options(const program::Arguments& argu
         ", which requires TLS and a user; use --tls-cert, --tls-key and --tls-ca, or "
         "--insecure on a network that you trust");
   }
-  // Behind a proxy, a loopback connection may come from anyone. The web UI must also not grant more
-  // access than --tls-users does.
-  http.is_open_without_users = arguments.flag("--insecure") ||
-                               (is_trusted && http.hosts.empty() && !arguments.given(kUsersOption));
+  // Behind a proxy, a loopback address proves nothing. With TLS the RPC port requires a
+  // certificate, so the HTTP port must require authentication too.
+  http.is_open_without_users = arguments.flag("--insecure") || (!has_tls && http.hosts.empty());
   http.clients_max = static_cast<int>(arguments.integer("--max-http-clients", 2, 100'000));
   http.table_bytes_max = arguments.integer("--max-table-bytes", 1, INT64_MAX);
   return http;

@@ -56,8 +56,8 @@ void Gate::check_source(const http::Request& request) const {
 
 Principal Gate::identify(const http::Request& request) const {
   constexpr std::string_view kBearer = "bearer ";
-  if (!accounts_.has_users()) {
-    return {.role = options_.is_open_without_users ? Role::ADMIN : Role::UNKNOWN};
+  if (!accounts_.requires_authentication()) {
+    return {.role = Role::ADMIN};
   }
   const std::string_view proof = request.header("authorization");
   const bool is_bearer = http::lower_case(proof.substr(0, kBearer.size())) == kBearer;
