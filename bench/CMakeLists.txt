@@ -1,15 +1,8 @@
-# With less, its accumulators live in memory, and the peak comes out at a thirtieth of what it is.
-set_source_files_properties(fma_peak.cc PROPERTIES COMPILE_OPTIONS -O3)
+# Benchmark programs, run by scripts/bench. Their ctests only check that they still work.
+add_subdirectory(micro)
 
-include_directories("${PROJECT_SOURCE_DIR}/tests")  # For ml/letters.h.
-
-# Programs that measure; scripts/bench runs them. The ctest only sees that they still work.
-add_executable(kernel_bench kernel_bench.cc fma_peak.cc)
-target_link_libraries(kernel_bench PRIVATE gradmill_common gradmill_ml gradmill_warnings)
-target_compile_definitions(kernel_bench PRIVATE GRADMILL_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
+include_directories("${PROJECT_SOURCE_DIR}/tests")
 cmake_path(GET PROJECT_BINARY_DIR FILENAME configuration)
-add_test(NAME "${configuration}.bench_smoke" COMMAND kernel_bench --seconds 0.001)
-set_tests_properties("${configuration}.bench_smoke" PROPERTIES LABELS bench TIMEOUT 120)
 
 # How the presets were chosen.
 add_executable(held_out held_out.cc)
@@ -38,9 +31,3 @@ target_compile_definitions(predict_bench PRIVATE GRADMILL_NGINX="${PROJECT_SOURC
 add_test(NAME "${configuration}.predict_bench_smoke" COMMAND predict_bench predict_p50_us_at_2000)
 set_tests_properties("${configuration}.predict_bench_smoke" PROPERTIES LABELS bench TIMEOUT 120
                      PROCESSORS 2)
-
-# Prints how fast tables are read and described.
-add_executable(table_bench table_bench.cc)
-target_link_libraries(table_bench PRIVATE gradmill_engine gradmill_warnings)
-add_test(NAME "${configuration}.table_bench_smoke" COMMAND table_bench 100)
-set_tests_properties("${configuration}.table_bench_smoke" PROPERTIES LABELS bench TIMEOUT 60)

@@ -1,14 +1,15 @@
 """The kernel rows: ours and the peers' in turn, a row at a time."""
 from __future__ import annotations
 
-import re
+import functools
+import json
 import statistics
 from contextlib import ExitStack
 from typing import Callable
 
-from processes import AVX512, ROOT, Failed, Peer, has_avx512, one_core, run, values
+from processes import AVX512, ROOT, Peer, has_avx512, one_core, run
 
-KERNEL_BENCH = ROOT / "build" / "release" / "bench" / "kernel_bench"
+MICRO_BENCH = ROOT / "build" / "release" / "bench" / "micro" / "micro_bench"
 COMPARED = {
     "letters_full": ("torch", "numpy"),
     "letters_b64": ("torch",),
@@ -22,22 +23,45 @@ ALONE = ("peak_f32_gflops", "peak_f64_gflops", "predict_letters_rows_per_s",
 BOTH_CORES = ("letters_full_threads2",)
 
 
+def metric(name: str, result: Callable[[str], dict]) -> float:
+    """Computes a metric of targets.py. `result` returns the JSON result of a micro-benchmark."""
+
+    def train(row: str, threads: int = 1) -> dict:
+        return result(f"train/{row}/threads:{threads}")
+
+    derived = {
+        "peak_f32_gflops": lambda: result("fma_peak<float>")["FLOP"] / 1e9,
+        "peak_f64_gflops": lambda: result("fma_peak<double>")["FLOP"] / 1e9,
+        "predict_letters_rows_per_s": lambda: result("predict/mlp_16_24_26/rows:4096")["rows"],
+        "batch_32_over_128": lambda: train("mlp_16_256_256_26_b32")["rows"] / train("mlp_16_256_256_26_b128")["rows"],
+        "letters_full_threads2": lambda: train("letters_full", 2)["rows"] / train("letters_full")["rows"],
+        "kernel_example_s": lambda: result("letters_example")["real_time"] / 1e6,
+    }
+    if name in derived:
+        return derived[name]()
+    if name.endswith("_gflops"):
+        return train(name.removesuffix("_gflops"))["FLOP"] / 1e9
+    return train(name.removesuffix("_samples_per_s"))["rows"]
+
+
 class Ours:
-    """The kernel's own figures, a list of runs for each."""
+    """Measures gradmill's kernel and collects the values of each metric over several runs."""
 
     def __init__(self) -> None:
         self.runs: dict[str, list[float]] = {}
         self.isa = ""
 
     def measure(self, names: tuple[str, ...], pinned: bool = True) -> dict[str, float]:
-        done = run([*(one_core() if pinned else []), str(KERNEL_BENCH), "--rows", ",".join(names)])
-        found = values(done.stdout.splitlines())
-        for name in names:
-            if name not in found:
-                raise Failed(f"kernel_bench does not print {name}")
-            self.runs.setdefault(name, []).append(found[name])
-        isa = re.search(r"kernel_isa\W+(.+)", done.stderr)
-        self.isa = isa.group(1).strip() if isa else self.isa
+        @functools.cache
+        def result(benchmark: str) -> dict:
+            report = json.loads(run([*(one_core() if pinned else []), str(MICRO_BENCH), "--benchmark_format=json",
+                                     f"--benchmark_filter=^{benchmark}", "--benchmark_min_time=0.2"]).stdout)
+            self.isa = report["context"]["kernel_isa"]
+            return report["benchmarks"][0]
+
+        found = {name: metric(name, result) for name in names}
+        for name, value in found.items():
+            self.runs.setdefault(name, []).append(value)
         return found
 
 

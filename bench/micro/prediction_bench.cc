@@ -1,0 +1,36 @@
+// Prediction from raw rows on one core.
+#include <memory>
+#include <vector>
+
+#include <benchmark/benchmark.h>
+
+#include "ml/predictor.h"
+#include "ml/train_shard.h"
+#include "workloads.h"
+
+namespace gradmill::bench {
+namespace {
+
+void predict(benchmark::State& state, const ml::TrainingRule& rule) {
+  const ml::Shard shard = pixels(static_cast<std::uint32_t>(state.range(0)), rule.topology);
+  const ml::RowsView rows = {
+      shard.rows, shard.features, std::get<std::vector<std::uint8_t>>(shard.values).data()};
+  ml::Predictor predictor(std::make_shared<const ml::PreparedNetwork>(
+      ml::Network{.topology = rule.topology, .parameters = ml::initial_parameter_bytes(rule)}));
+  std::vector<std::uint16_t> classes(shard.rows);
+  std::vector<float> probabilities(shard.rows);
+  for (auto _ : state) {
+    predictor.predict(rows, classes.data(), probabilities.data());
+  }
+  state.counters["rows"] =
+      benchmark::Counter(shard.rows, benchmark::Counter::kIsIterationInvariantRate);
+}
+
+void by_rows(benchmark::internal::Benchmark* family) { family->ArgName("rows")->Arg(1)->Arg(4096); }
+
+BENCHMARK_CAPTURE(predict, mlp_16_24_26, full_batch())->Apply(by_rows);
+BENCHMARK_CAPTURE(predict, mlp_784_512_10, mini_batch({784, 512, 10}, ml::Optimizer::kSgd, 1))
+    ->Apply(by_rows);
+
+}  // namespace
+}  // namespace gradmill::bench
