@@ -4,10 +4,10 @@ import base64
 import hashlib
 import hmac
 import json
+import os
 import re
 import select
 import ssl
-import os
 import subprocess
 import time
 import unittest
@@ -187,12 +187,12 @@ class OtherLocalAccounts(Case):
         self.start(nodes=0)
         self.assertEqual(self.as_nobody("job", "list").returncode, 0)
         self.add_user("admin")
-        for words in (["user", "passwd", "admin"], ["user", "add", "mallory"], ["job", "list"]):
+        for words in (["user", "password", "admin"], ["user", "add", "mallory"], ["job", "list"]):
             done = self.as_nobody(*words)
             self.assertEqual(done.returncode, 5, done.stderr)
             self.assertIn("requires authentication", done.stderr)
         self.sign_in("admin")
-        self.client("user", "passwd", "admin", stdin="set by the owner\n")
+        self.client("user", "password", "admin", stdin="set by the owner\n")
         self.sign_in("admin", "set by the owner")
 
     def test_cannot_create_the_first_user_behind_a_proxy(self):

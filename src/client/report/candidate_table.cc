@@ -30,7 +30,7 @@ nlohmann::ordered_json candidates_to_json(const ml::TrainingRule& rule,
     nlohmann::ordered_json& one = all[n];
     one["candidate"] = n + 1;
     one["hidden"] = std::vector(own.topology.units.begin() + 1, own.topology.units.end() - 1);
-    one["bins"] = candidate.takes_bins;
+    one["bins"] = candidate.uses_bins;
     one["eta"] = own.learning_rate;
     one["dropout"] = own.dropout;
     one["weight_decay"] = own.weight_decay;
