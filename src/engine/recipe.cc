@@ -68,7 +68,7 @@ ml::TrainingRule recipe_rule(const DataShape& data, const TrainingOptions& optio
                                       : 128;
   rule.learning_rate = 0.006 * std::sqrt(rule.batch_size / 128.0);
   rule.epochs = static_cast<std::uint32_t>(epochs_for(data.rows));
-  rule.label_smoothing = ml::has_classes(data.objective) ? 0.1 : 0;
+  rule.label_smoothing = 0;  // Smoothing would inflate the probabilities of rare classes.
   rule.dropout = 0.15;
   rule.dropout_fade = 0.5;
   rule.learning_rate_fan_in = 100;

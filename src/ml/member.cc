@@ -116,11 +116,11 @@ FoldResult train_member(const TrainingRule& rule,
   std::vector<T> best_block;
   FoldResult result;
   TrainingResult& best = result.training;
-  best.loss = std::numeric_limits<double>::infinity();
+  result.score = best.loss = std::numeric_limits<double>::infinity();
   const std::uint32_t patience = std::max(1U, rule.epochs / 3);
   const auto after_epoch =
       [&](std::uint32_t epoch, GradientKernel<T>& kernel, const T* parameters) {
-        if (const auto [loss, score] = loss_of(kernel, parameters); loss < best.loss) {
+        if (const auto [loss, score] = loss_of(kernel, parameters); score < result.score) {
           result.score = score;
           best.loss = loss;
           best.epochs = epoch;

@@ -31,10 +31,10 @@ struct FoldResult {
 
 /// Trains one network from the parameters `start`, with early stopping on the held-out `fold`.
 ///
-/// Returns the epoch with the lowest validation loss. (Selecting by error rate would be coarser and
-/// would bias the reported metric.) Training stops after `rule.epochs / 3` epochs without
-/// improvement. If cancelled, it returns the best epoch so far, if any. There must be at least as
-/// many samples as folds.
+/// Returns the epoch with the lowest FoldResult::score. (The error rate is too coarse for this, and
+/// the cross-entropy stops too early because a few confident mistakes dominate it.) Training stops
+/// after `rule.epochs / 3` epochs without improvement. If cancelled, it returns the best epoch so
+/// far, if any. There must be at least as many samples as folds.
 template <class T>
 [[nodiscard]] FoldResult train_member(const TrainingRule& rule,
                                       const SampleRows<T>& samples,

@@ -50,6 +50,14 @@ TEST(LocalTraining, GeneralizesAndIsBitIdenticalForAnyThreadCount) {
   }
 }
 
+TEST(LocalTraining, PredictsCalibratedProbabilitiesForARareClass) {
+  // One row in 50 is positive, independently of x. The true probability gives a log loss of 0.098;
+  // label smoothing of 0.1 would give 0.123.
+  const std::string text = generate_csv(
+      "x,y", 4000, [](int n) { return std::to_string(n % 7) + (n % 50 == 0 ? ",yes" : ",no"); });
+  EXPECT_LT(metrics_on(model_of(job_of({text})), text).at("log_loss"), 0.102);
+}
+
 TEST(LocalTraining, AnEnsembleRoundTripsThroughEachFormat) {
   const formats::ModelFile model = model_of(job_of({text_of(tree_rows(30))}));
   std::string bytes = bytes_of(model);

@@ -91,7 +91,7 @@ TEST(Course, Relu5Rounds15Epochs) {
 // the reference gave errors from 0.362 to 0.410, whereas double stays at 0.379.
 TEST(Course, ExampleWeightHashMatchesTheKernelId) {
   const Outcome outcome = train({Activation::kRelu, 3, 75, 24, 11, Precision::kFloat});
-  EXPECT_STREQ(kernel_id(), "lanes64-2");
+  EXPECT_STREQ(kernel_id(), "lanes64-3");
   EXPECT_EQ(sha256(outcome.parameters).hex().substr(0, 16), "00b40ee706c57080");
   EXPECT_NEAR(outcome.errors.back(), 0.38, 0.04);
 }
