@@ -117,6 +117,8 @@ if(configuration STREQUAL "release")
              ${PROJECT_SOURCE_DIR} ${PROJECT_BINARY_DIR})
     set_tests_properties(older_cpus PROPERTIES LABELS system COST 10 TIMEOUT 300)
   endif()
+  add_test(NAME old_models COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/system/old_models.sh
+           ${PROJECT_SOURCE_DIR} ${PROJECT_BINARY_DIR})
   add_test(NAME completion COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/system/completion.sh
            ${PROJECT_SOURCE_DIR} ${PROJECT_BINARY_DIR})
   set_tests_properties(completion PROPERTIES LABELS system TIMEOUT 120)
