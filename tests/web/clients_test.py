@@ -28,11 +28,12 @@ class Curl(Case):
         self.start()
         (self.folder / "table.csv").write_bytes(fruit())
         (self.folder / "new.csv").write_bytes(fruit(2))
-        self.assertRegex(shell(self, lines_of(self, "docs/web.md", "## The API")), '(?s)"state":"succeeded".*"label": "plum"')
+        self.assertRegex(shell(self, lines_of(self, "docs/how-to/http.md", "## Train")), '(?s)"state":"succeeded".*"label": "plum"')
         self.client("job", "submit", "train", "--data", ROOT / "data/letters", *"--rounds 1 --epochs 1 --hidden 4 --eta 0.0001".split())
         label = self.client("predict", "letters", "--row", "2,8,3,5,1,8,13,0,6,6,10,8,0,8,0,8")["predictions"][0]["label"]
-        self.assertRegex(shell(self, lines_of(self, "README.md", "**ask by HTTP**")),
-                         rf'(?s)"label": "{label}".*"data":\["{label}"\].*gradmill_build_info')
+        self.assertIn(f'"label": "{label}"', shell(self, lines_of(self, "docs/tutorial.md", "Serve the model")))
+        self.assertIn(f'"label": "{label}"', shell(self, lines_of(self, "docs/how-to/http.md", "## Predict")))
+        self.assertIn(f'"data":["{label}"]', shell(self, lines_of(self, "docs/how-to/http.md", "## Use the Open Inference")))
 
 
 class Prometheus(Case):
@@ -71,8 +72,8 @@ class Prometheus(Case):
 
         self.client("user", "add", "ada", stdin=PASSWORD)
         self.refused(401, "token", "GET /metrics")
-        shell(self, lines_of(self, "docs/web.md", "## Prometheus").replace("-u ada", f"-u 'ada:{PASSWORD}'"))
-        (self.folder / "prometheus.yml").write_text(lines_of(self, "docs/web.md", "## Prometheus", "yaml"))
+        shell(self, lines_of(self, "docs/how-to/monitor.md", "## Scrape").replace("-u ada", f"-u 'ada:{PASSWORD}'"))
+        (self.folder / "prometheus.yml").write_text(lines_of(self, "docs/how-to/monitor.md", "## Scrape", "yaml"))
         server = self.launch([ROOT / "build/prometheus/prometheus", "--config.file=prometheus.yml", "--storage.tsdb.path=tsdb",
                               "--web.listen-address=127.0.0.1:0"], r'"Listening on" address=(\S+)\n')
         eventually(lambda: "Server is ready" in server.log())  # Another thread says so, before or after.

@@ -1,0 +1,46 @@
+site_name: gradmill
+site_description: Reproducible machine learning on CPU clusters
+site_dir: build/site
+theme:
+  name: readthedocs
+  highlightjs: false  # It would be loaded from a CDN.
+
+exclude_docs: |
+  /man/
+  /options.sh
+
+validation:
+  omitted_files: warn
+  unrecognized_links: warn
+  anchors: warn
+
+nav:
+  - Home: index.md
+  - Tutorial: tutorial.md
+  - How-to guides:
+      - how-to/install.md
+      - how-to/train.md
+      - how-to/predict.md
+      - how-to/web-ui.md
+      - how-to/cluster.md
+      - how-to/jobs.md
+      - how-to/models.md
+      - how-to/http.md
+      - how-to/monitor.md
+      - how-to/secure.md
+      - how-to/inject-faults.md
+      - how-to/benchmark.md
+      - how-to/troubleshoot.md
+  - Reference:
+      - reference/options.md
+      - reference/training.md
+      - reference/input-data.md
+      - reference/model-files.md
+      - reference/http-api.md
+      - reference/access-control.md
+      - reference/runtime.md
+  - Design:
+      - design/training.md
+      - design/scheduling.md
+      - design/guarantees.md
+      - design/accuracy.md
