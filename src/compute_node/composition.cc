@@ -101,7 +101,9 @@ int serve(const std::vector<std::string>& words) {
         .hold_back = [&](auto compute) { return injector->hold_back(compute); }};
   }
   const auto parts = [&] { return NodeParts{*worker, injector ? &*injector : nullptr}; };
-  rpc::Server server(server_options, make_node_handlers(parts, protection.to_coordinators.names));
+  rpc::Server server(
+      server_options,
+      make_node_handlers(parts, protection.to_coordinators.names, request->same_account_only));
   const Address address{server_options.address.host, server.port()};
   if (request->fault_injection) {
     injector.emplace(request->seed, address.text());

@@ -122,6 +122,8 @@ TrainingPlan large_table_plan(const DataShape& data,
   plan.validate_every = 1 + plan.rounds / 20;
   plan.server = {ml::ServerOptimizer::kMomentum, 1, 0.8};
   plan.keep_best = true;
+  // With a rare class, all rounds have the same error rate, and the first would be kept.
+  plan.metric = ml::has_classes(data.objective) ? "log_loss" : "";
   return plan;
 }
 

@@ -287,10 +287,10 @@ class TrainingJobBuilder {
       size_search_to_budget();
     }
     const ml::Objective objective = plan().rule.objective;
-    const bool is_for_rare_classes =
-        options_.metric.empty() && has_classes() && !options_.class_weights.empty();
+    const std::string default_metric =
+        has_classes() && !options_.class_weights.empty() ? "balanced_accuracy" : plan().metric;
     const Metric& metric =
-        metric_called(is_for_rare_classes ? "balanced_accuracy" : options_.metric, objective);
+        metric_called(options_.metric.empty() ? default_metric : options_.metric, objective);
     plan().metric = metric.name == metric_called("", objective).name ? "" : metric.name;
     if (!signature_.encoder.is_plain()) {
       plan().table.encoder = signature_.encoder.text();

@@ -13,8 +13,11 @@ namespace {
 
 // By default, OpenMP threads spin for milliseconds at a barrier and between regions. Nodes share
 // their cores with other processes, so the spinning would delay the very thread that is awaited.
-// OpenMP has no API for this setting. The priority makes this run before the runtime initialises.
-[[gnu::constructor(101)]] void default_to_passive_waiting() {
+// OpenMP's thread binding is disabled because it pins the main thread to one core, and with it all
+// slots and child processes. OpenMP has no API for these settings. The priority makes this run
+// before the runtime initialises.
+[[gnu::constructor(101)]] void configure_openmp() {
+  ::setenv("OMP_PROC_BIND", "false", 1);      // NOLINT(concurrency-mt-unsafe): runs before main
   ::setenv("OMP_WAIT_POLICY", "passive", 0);  // NOLINT(concurrency-mt-unsafe): runs before main
 }
 

@@ -207,7 +207,7 @@ TEST_F(JobCommandsTest, ShowPrintsStatusAndSpecification) {
                                  "requested:          pause\n",
                                  "topology:           16-24-26\n",
                                  "node:               h:1: 5 tasks, 0 refused, 0 failed\n",
-                                 "eta:                0.5\n",
+                                 "learning-rate:      0.5\n",
                                  "quorum:             3\n",
                                  "round-deadline-ms:  1500\n"}) {
     EXPECT_NE(out_.str().find(line), std::string::npos) << line << out_.str();

@@ -163,6 +163,12 @@ TEST(Recipe, UsesRoundsForLargeTablesUnlessMembersAreRequested) {
   EXPECT_TRUE(plan_for({50'000, 150, 7}, options).is_ensemble());
 }
 
+TEST(Recipe, SelectsTheBestRoundOfALargeTableByLogLoss) {
+  TrainingOptions options = small_recipe();
+  options.given.clear();
+  EXPECT_EQ(plan_for({1'000'000, 150, 2}, options).metric, "log_loss");
+}
+
 TEST(TrainingJob, DropsATotalsRowWithAWarning) {
   std::string text = "x,tip\n";
   for (int n = 1; n <= 40; ++n) {

@@ -14,6 +14,11 @@ def is_closed(address):
 
 
 class Up(Case):
+    def test_openmp_binding_does_not_pin_a_process_to_one_core(self):
+        self.enterContext(mock.patch.dict(os.environ, OMP_PROC_BIND="true", OMP_PLACES="cores"))
+        node = self.launch([BIN / "compute_node", "0", "0"])
+        self.assertEqual(os.sched_getaffinity(node.pid), os.sched_getaffinity(0))
+
     def test_opens_the_page_and_leaves_nothing_running(self):
         opener, opened = self.folder / "xdg-open", self.folder / "opened"
         opener.write_text(f'#!/bin/sh\nprintf %s "$1" >{opened}\n')

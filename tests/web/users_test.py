@@ -195,6 +195,13 @@ class OtherLocalAccounts(Case):
         self.client("user", "password", "admin", stdin="set by the owner\n")
         self.sign_in("admin", "set by the owner")
 
+    def test_cannot_use_the_nodes_of_gradmill_up(self):
+        up = self.launch([BIN / "gradmill", "up", "--http", "0", "--port", "0", "--nodes", "1", "--state-dir", "state",
+                          "--no-open"], r"GRADMILL_COORDINATOR=(\S+)\n")
+        self.address = up.address
+        self.address = eventually(lambda: self.client("node", "list"))[0]["node"]
+        self.assertIn("only from its own local account", self.as_nobody("job", "list").stderr)
+
     def test_cannot_create_the_first_user_behind_a_proxy(self):
         self.start("--http-hosts", "mill.example", nodes=0)
         self.assertEqual(self.as_nobody("user", "add", "mallory").returncode, 5)

@@ -360,7 +360,7 @@ int run(const TrainRequest& request, CoordinatorClient& link, const Console& con
       request.output_is_guarded && std::filesystem::exists(request.output, failure)) {
     job.schema.notes.push_back(
         "the model in " + request.output +
-        " will be replaced when training completes; use --output to keep it");
+        " will be replaced when training completes; choose another --output to keep it");
   }
   return request.is_local ? train_in_process(request, before, job, console)
                           : train_on_cluster(request, before, job, link, console);

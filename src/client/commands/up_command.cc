@@ -64,6 +64,7 @@ std::list<program::ChildProcess> start_nodes(int requested, const std::string& c
                                                 slots,
                                                 "--join",
                                                 coordinator,
+                                                "--same-account-only",
                                                 "--enable-fault-injection"},
                        discarded);
   }

@@ -15,6 +15,7 @@
 #include "client/report/json_output.h"
 #include "client/report/prediction_report.h"
 #include "client/report/table.h"
+#include "ml/hyperparameters.h"
 #include "protocol/model_metadata.h"
 #include "protocol/rule_names.h"
 #include "wire/job_convert.h"
@@ -82,8 +83,8 @@ Properties properties_of(const JobSpecification& job) {
                      job.training().initial_weights ? job.training().initial_weights->digest.hex()
                                                     : "random (from the seed)"},
                     {"validate-every", std::to_string(job.training().validate_every)}};
-  for (auto& property : hyperparameters(job.training())) {
-    all.push_back(std::move(property));
+  for (const auto& [key, value] : hyperparameters(job.training())) {
+    all.emplace_back(ml::option_name(key).substr(2), value);
   }
   return all;
 }

@@ -14,6 +14,7 @@
 #include "client/report/json_output.h"
 #include "client/report/metric_output.h"
 #include "client/report/table.h"
+#include "ml/hyperparameters.h"
 #include "protocol/model_metadata.h"
 #include "protocol/model_name.h"
 #include "wire/json.h"
@@ -90,8 +91,8 @@ Properties properties_of(const wire::ModelDetails& model) {
       {"job", model.job_id.empty() ? "imported" : model.job_id},
       {"round", std::to_string(model.round)},
       {"seed", std::to_string(static_cast<std::uint64_t>(model.seed))}};
-  for (const wire::NamedValue& one : model.rule) {
-    all.emplace_back(one.name, one.value);
+  for (const wire::NamedValue& setting : model.rule) {
+    all.emplace_back(ml::option_name(setting.name).substr(2), setting.value);
   }
   all.emplace_back("data sha256", model.__isset.data_sha256 ? hex(model.data_sha256) : "unknown");
   all.emplace_back("parameters sha256", hex(model.parameters_sha256));

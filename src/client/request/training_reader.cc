@@ -62,7 +62,7 @@ engine::ClassWeights read_class_weights(const Arguments& arguments) {
     const std::optional<double> weight = parse_real<double>(part.substr(equals + 1));
     if (equals == std::string::npos || !weight || !kAboveZero.contains(*weight)) {
       throw invalid_input("--class-weight: " + formats::in_quotes(part) +
-                          " is not balanced, or LABEL=X with X above 0");
+                          " must be 'balanced' or LABEL=WEIGHT with a positive weight");
     }
     weights.by_label[part.substr(0, equals)] = *weight;
   }

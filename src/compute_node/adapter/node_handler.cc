@@ -249,10 +249,13 @@ class NodeHandler final : public wire::NodeServiceIf {
 class HandlerFactory final : public wire::NodeServiceIfFactory {
  public:
   HandlerFactory(std::function<NodeParts()> parts,
-                 std::shared_ptr<const rpc::AllowedNames> coordinators)
-      : parts_(std::move(parts)), coordinators_(std::move(coordinators)) {}
+                 std::shared_ptr<const rpc::AllowedNames> coordinators,
+                 bool same_account_only)
+      : parts_(std::move(parts)),
+        coordinators_(std::move(coordinators)),
+        same_account_only_(same_account_only) {}
   wire::NodeServiceIf* getHandler(const apache::thrift::TConnectionInfo& connection) override {
-    return std::make_unique<NodeHandler>(parts_(), refusal(rpc::peer_of(connection))).release();
+    return std::make_unique<NodeHandler>(parts_(), refusal(connection)).release();
   }
   void releaseHandler(wire::NodeServiceIf* handler) override {
     const std::unique_ptr<wire::NodeServiceIf> owner(handler);
@@ -260,7 +263,11 @@ class HandlerFactory final : public wire::NodeServiceIfFactory {
 
  private:
   [[nodiscard]] std::optional<std::string> refusal(
-      const std::optional<rpc::PeerIdentity>& peer) const {
+      const apache::thrift::TConnectionInfo& connection) const {
+    if (same_account_only_ && !rpc::is_same_account(connection)) {
+      return "the node accepts requests only from its own local account (--same-account-only)";
+    }
+    const std::optional<rpc::PeerIdentity> peer = rpc::peer_of(connection);
     const std::string name = peer ? peer->name : std::string();
     if (coordinators_ == nullptr || coordinators_->names.contains(name)) {
       return std::nullopt;
@@ -271,14 +278,17 @@ class HandlerFactory final : public wire::NodeServiceIfFactory {
 
   const std::function<NodeParts()> parts_;
   const std::shared_ptr<const rpc::AllowedNames> coordinators_;
+  const bool same_account_only_;
 };
 
 }  // namespace
 
 std::shared_ptr<apache::thrift::TProcessorFactory> make_node_handlers(
-    std::function<NodeParts()> parts, std::shared_ptr<const rpc::AllowedNames> coordinators) {
-  return std::make_shared<wire::NodeServiceProcessorFactory>(
-      std::make_shared<HandlerFactory>(std::move(parts), std::move(coordinators)));
+    std::function<NodeParts()> parts,
+    std::shared_ptr<const rpc::AllowedNames> coordinators,
+    bool same_account_only) {
+  return std::make_shared<wire::NodeServiceProcessorFactory>(std::make_shared<HandlerFactory>(
+      std::move(parts), std::move(coordinators), same_account_only));
 }
 
 bool is_task_call(std::string_view method) {

@@ -41,6 +41,8 @@ program::CommandLine command_line() {
               "HOST[:PORT]",
               std::nullopt,
               "address that coordinators connect to (default: --host and <port>)")
+      .flag("--same-account-only",
+            "accept only coordinators that run on this machine as the same user")
       .flag("--enable-fault-injection", "allow clients to inject faults; see gradmill help fault");
   program::add_server_tls_options(line);
   program::add_coordinators_option(line);
@@ -120,6 +122,7 @@ std::optional<ServeRequest> parse_command_line(const std::vector<std::string>& w
   request.options.model_cache_bytes = arguments->integer("--model-cache-bytes", 0, INT64_MAX);
   request.join = join_request(*arguments);
   request.seed = arguments->integer("--seed", 0, UINT64_MAX);
+  request.same_account_only = arguments->flag("--same-account-only");
   request.fault_injection = arguments->flag("--enable-fault-injection");
   request.clients_max = read_clients_max(*arguments, request.options.slots);
   request.listen = {arguments->host("--host"), port};

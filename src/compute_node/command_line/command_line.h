@@ -27,8 +27,9 @@ struct ServeRequest {
   WorkerOptions options;
   ml::KernelChoice kernel = ml::KernelChoice::kGradmill;
   double load_probability = 0;
-  std::uint64_t seed = 0;        ///< The random seed for simulated load and injected faults.
-  bool fault_injection = false;  ///< Whether clients may inject faults.
+  std::uint64_t seed = 0;          ///< The random seed for simulated load and injected faults.
+  bool fault_injection = false;    ///< Whether clients may inject faults.
+  bool same_account_only = false;  ///< Whether to reject other operating system accounts.
   JoinRequest join;
   std::optional<TlsFiles> tls;            ///< The TLS credentials; unset disables TLS.
   std::vector<std::string> coordinators;  ///< Certificate names accepted as coordinators.
