@@ -203,13 +203,13 @@ TEST_F(JobCommandsTest, ShowPrintsStatusAndSpecification) {
   job.training().round_deadline = std::chrono::milliseconds(1500);
   job.shards = {{sha256("one"), 1}};
   EXPECT_EQ(run({"job", "show", "j"}), 0);
-  for (const char* const line : {"state:              paused\n",
-                                 "requested:          pause\n",
-                                 "topology:           16-24-26\n",
-                                 "node:               h:1: 5 tasks, 0 refused, 0 failed\n",
-                                 "learning-rate:      0.5\n",
-                                 "quorum:             3\n",
-                                 "round-deadline-ms:  1500\n"}) {
+  for (const char* const line : {"state:                 paused\n",
+                                 "requested:             pause\n",
+                                 "topology:              16-24-26\n",
+                                 "node:                  h:1: 5 tasks, 0 refused, 0 failed\n",
+                                 "learning-rate:         0.5\n",
+                                 "quorum:                3\n",
+                                 "round-deadline-ms:     1500\n"}) {
     EXPECT_NE(out_.str().find(line), std::string::npos) << line << out_.str();
   }
   EXPECT_EQ(run({"job", "show", "j", "--format", "json"}), 0);

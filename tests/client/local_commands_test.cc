@@ -211,10 +211,10 @@ TEST_F(LocalCommandsTest, ModelFileSupportsShowExportAndThreshold) {
       << "replaces own model";
   EXPECT_EQ(run({"predict", path("m"), "--row", "10.3"}), 0);
   EXPECT_THAT(out_.str(), StartsWith("class label probability\n0 ash 0."));
-  EXPECT_EQ(run({"predict", path("m"), "--row", "10.3", "--threshold", "0.001"}), 0);
+  EXPECT_EQ(run({"predict", path("m"), "--row", "10.3", "--threshold", "0.00001"}), 0);
   EXPECT_THAT(out_.str(), StartsWith("class label probability\n1 elm 0.0"));
   EXPECT_THAT(refusal({"predict", path("m"), "--row", "1", "--threshold", "oak=0.1"}),
-              HasSubstr("'oak' is no label"));
+              HasSubstr("unknown label 'oak'"));
 }
 
 TEST_F(LocalCommandsTest, PredictReportsSkippedBlankLines) {

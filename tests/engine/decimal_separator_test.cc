@@ -48,7 +48,7 @@ TEST(DecimalSeparator, TrainingDataOutweighsOneInconsistentRow) {
             << odd << count;
       }
       EXPECT_THAT(read_for(input, row, 100, odd).notes,
-                  testing::ElementsAre(testing::HasSubstr("slip")));
+                  testing::ElementsAre(testing::HasSubstr("typo")));
     }
   }
 }

@@ -188,9 +188,10 @@ TEST(NumPy, ReadsAndWritesCompatibleNpzFiles) {
     write_model_file(path("m.npz"), model);
     write_model_file(path("m.safetensors"), model);
     // The system interpreter is the one that Debian's NumPy package is installed for.
-    const std::string command =
-        GRADMILL_SOURCE_DIR "/build/venv/bin/python -B " GRADMILL_SOURCE_DIR "/tests/exchange/read_npz.py " + path("m.npz") +
-        ' ' + path("m.safetensors") + ' ' + path("plain.npz");
+    const std::string command = GRADMILL_SOURCE_DIR "/build/venv/bin/python -B " GRADMILL_SOURCE_DIR
+                                                    "/tests/exchange/read_npz.py " +
+                                path("m.npz") + ' ' + path("m.safetensors") + ' ' +
+                                path("plain.npz");
     EXPECT_EQ(std::system(command.c_str()), 0);  // NOLINT(concurrency-mt-unsafe): one thread.
     const ModelFile plain = read_model_file(path("plain.npz"));
     EXPECT_EQ(plain.topology, model.topology);

@@ -290,10 +290,10 @@ TYPED_TEST(BatchKernelTest, AbortsOnMismatchedSamplesOrAnEmptyBatch) {
     static_cast<void>(
         kernel.batch(of, rows, block.data(), negative_gradient.data(), [](const auto&) {}));
   };
-  EXPECT_DEATH(batch(narrower, {0}), "gradmill: bug:");
-  EXPECT_DEATH(batch(samples, {}), "gradmill: bug:");
+  EXPECT_DEATH(batch(narrower, {0}), "gradmill: internal error:");
+  EXPECT_DEATH(batch(samples, {}), "gradmill: internal error:");
   EXPECT_DEATH(static_cast<void>(predicted_classes(kernel, narrower, block.data())),
-               "gradmill: bug:");
+               "gradmill: internal error:");
 }
 
 }  // namespace

@@ -113,10 +113,11 @@ TYPED_TEST(BlockKernelTest, AbortsOnMismatchedSizes) {
   BlockKernel<TypeParam> kernel(topology, Activation::kRelu, 1);
   std::vector<TypeParam> right(parameter_count(topology));
   std::vector<TypeParam> wrong(right.size() - 1);
-  EXPECT_DEATH(static_cast<void>(kernel.pass(samples, wrong, right)), "gradmill: bug:");
-  EXPECT_DEATH(static_cast<void>(kernel.pass(samples, right, wrong)), "gradmill: bug:");
-  EXPECT_DEATH(static_cast<void>(kernel.pass(narrower, right, right)), "gradmill: bug:");
-  EXPECT_DEATH(static_cast<void>(predicted_classes(kernel, samples, wrong)), "gradmill: bug:");
+  EXPECT_DEATH(static_cast<void>(kernel.pass(samples, wrong, right)), "gradmill: internal error:");
+  EXPECT_DEATH(static_cast<void>(kernel.pass(samples, right, wrong)), "gradmill: internal error:");
+  EXPECT_DEATH(static_cast<void>(kernel.pass(narrower, right, right)), "gradmill: internal error:");
+  EXPECT_DEATH(static_cast<void>(predicted_classes(kernel, samples, wrong)),
+               "gradmill: internal error:");
 }
 
 }  // namespace

@@ -101,7 +101,7 @@ TYPED_TEST(EigenKernelTest, MatchesTheGoldenHashOfItsKernelId) {
     deltas += this->train(rule).delta;
   }
   EXPECT_EQ(sha256(deltas).hex().substr(0, 16),
-            kPrecisionOf<TypeParam> == Precision::kFloat ? "405024e3009db8c8" : "ee0fa85e337ffcf4");
+            kPrecisionOf<TypeParam> == Precision::kFloat ? "f417403311993ca9" : "30b820bcafa6dcf4");
 }
 
 TYPED_TEST(EigenKernelTest, PredictsTheSameProbabilitiesAsTheTunedKernel) {

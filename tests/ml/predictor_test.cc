@@ -272,7 +272,7 @@ TYPED_TEST(PredictorTest, AbortsOnAMismatchedFeatureCount) {
   Predictor predictor(std::make_shared<const PreparedNetwork>(
       this->network_of(net, scaled_parameters<TypeParam>(net.topology, 1))));
   const Shard narrower = random_shard(5, 3, 2, 1);
-  EXPECT_DEATH(predicted(predictor, narrower, 5), "gradmill: bug:");
+  EXPECT_DEATH(predicted(predictor, narrower, 5), "gradmill: internal error:");
 }
 
 }  // namespace

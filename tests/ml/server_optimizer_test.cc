@@ -317,12 +317,12 @@ TEST(ServerStepDeathTest, AbortsOnInconsistentArguments) {
     const ServerRule rule = {ServerOptimizer::kMomentum, 1, 0.5};
     static_cast<void>(server_step(weights, deltas, Precision::kFloat, rule, round, state));
   };
-  EXPECT_DEATH(apply("12345678", {}), "gradmill: bug:");
-  EXPECT_DEATH(apply("12345678", {{"1234", 1}}), "gradmill: bug:");
-  EXPECT_DEATH(apply("12345678", {{"12345678", 0}}), "gradmill: bug:");
-  EXPECT_DEATH(apply("123456", {{"123456", 1}}), "gradmill: bug:");
-  EXPECT_DEATH(apply("12345678", {{"12345678", 1}}, {{0}, {}}), "gradmill: bug:");
-  EXPECT_DEATH(apply("12345678", {{"12345678", 1}}, {}, 0), "gradmill: bug:");
+  EXPECT_DEATH(apply("12345678", {}), "gradmill: internal error:");
+  EXPECT_DEATH(apply("12345678", {{"1234", 1}}), "gradmill: internal error:");
+  EXPECT_DEATH(apply("12345678", {{"12345678", 0}}), "gradmill: internal error:");
+  EXPECT_DEATH(apply("123456", {{"123456", 1}}), "gradmill: internal error:");
+  EXPECT_DEATH(apply("12345678", {{"12345678", 1}}, {{0}, {}}), "gradmill: internal error:");
+  EXPECT_DEATH(apply("12345678", {{"12345678", 1}}, {}, 0), "gradmill: internal error:");
 }
 
 template <class T>

@@ -100,9 +100,9 @@ TEST(StandardizationDeathTest, AbortsOnNoRowsOrMismatchedWidths) {
   const auto of = [](const std::vector<Shard>& shards) {
     static_cast<void>(standardization_of(shards));
   };
-  EXPECT_DEATH(of({}), "gradmill: bug:");
-  EXPECT_DEATH(of({shard_of(1, {})}), "gradmill: bug:");
-  EXPECT_DEATH(of({shard_of(1, {1, 2}), shard_of(2, {1, 2})}), "gradmill: bug:");
+  EXPECT_DEATH(of({}), "gradmill: internal error:");
+  EXPECT_DEATH(of({shard_of(1, {})}), "gradmill: internal error:");
+  EXPECT_DEATH(of({shard_of(1, {1, 2}), shard_of(2, {1, 2})}), "gradmill: internal error:");
 }
 
 template <class T>

@@ -82,8 +82,10 @@ TEST(LayerViews, CoverAllParametersOfAnyTopology) {
 }
 
 TEST(LayerViewsDeathTest, AbortsOnAnInvalidTopology) {
-  EXPECT_DEATH(static_cast<void>(layer_views({})), "gradmill: bug: parameter_count");
-  EXPECT_DEATH(static_cast<void>(layer_views({{kUnitsMax, kUnitsMax}})), "gradmill: bug:");
+  EXPECT_DEATH(static_cast<void>(layer_views({})),
+               "gradmill: internal error: check parameter_count");
+  EXPECT_DEATH(static_cast<void>(layer_views({{kUnitsMax, kUnitsMax}})),
+               "gradmill: internal error:");
 }
 
 }  // namespace

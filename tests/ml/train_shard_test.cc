@@ -234,7 +234,7 @@ TYPED_TEST(TrainShardTest, StartsJobsFromTheInitialParameters) {
 
 TYPED_TEST(TrainShardTest, AbortsOnAMismatchedParameterCount) {
   this->start_.pop_back();
-  EXPECT_DEATH(static_cast<void>(this->train()), "gradmill: bug:");
+  EXPECT_DEATH(static_cast<void>(this->train()), "gradmill: internal error:");
 }
 
 }  // namespace

@@ -39,11 +39,11 @@ TEST(ModelNameTest, NamesWhatIsWrong) {
   EXPECT_EQ(refusal_of_name("a/b"), "the model name 'a/b' must not contain '/'");
   EXPECT_EQ(refusal_of_name("a@b"), "the model name 'a@b' must not contain '@'");
   EXPECT_EQ(refusal_of_name("-v"), "the model name '-v' must not start with '-'");
-  EXPECT_EQ(refusal_of_name("a\nb"), R"(the model name 'a\x0ab' has a control character)");
+  EXPECT_EQ(refusal_of_name("a\nb"), R"(the model name 'a\x0ab' contains a control character)");
   EXPECT_EQ(refusal_of_name(std::string_view("a\0b", 3)),
-            R"(the model name 'a\x00b' has a control character)");
+            R"(the model name 'a\x00b' contains a control character)");
   EXPECT_EQ(refusal_of_name("a\xE2\x80\xAE"),
-            R"(the model name 'a\u202e' has a control character)");
+            R"(the model name 'a\u202e' contains a control character)");
   for (const char* bytes : {"\xFF", "\xC0\xAF", "\xED\xA0\x80", "\xF5\x80\x80\x80", "\xE2\x82"}) {
     EXPECT_NE(refusal_of_name(bytes).find("is not valid UTF-8"), std::string::npos);
   }

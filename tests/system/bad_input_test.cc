@@ -32,7 +32,8 @@ void expect_refused(const std::string& program,
   EXPECT_EQ(result.out, "");
   EXPECT_NE(result.err.find(culprit), std::string::npos) << culprit << ": " << result.err;
   EXPECT_EQ(std::count(result.err.begin(), result.err.end(), '\n'), 1) << result.err;
-  EXPECT_EQ(result.err.rfind(program + ": ", 0), 0U) << result.err;
+  EXPECT_EQ(result.err.rfind((program == "client" ? "gradmill" : program) + ": ", 0), 0U)
+      << result.err;
 }
 
 std::vector<std::string> client_words(std::size_t index, const std::string& value) {

@@ -137,7 +137,7 @@ class BadInput(Case):
                 self.refused(400, words, "POST predictions", body, JSON)
         for rows, words in [([], "non-empty array"), ([1, 2, 3, 4], "array of objects or arrays"), ([ROW, [1]], "row 2 has 1 columns; the model expects 4"),
                             ([{"weight": 1}], "no column 'colour'"), ([{**ROW, "weight": "\x1b[2J"}], "'weight' has '\\x1b[2J' in row 1"),
-                            ([{**ROW, "picked": "soon"}], "dates as %Y-%m-%d"), ([{**ROW, "price": {}}], "a cell must be"),
+                            ([{**ROW, "picked": "soon"}], "dates in the format %Y-%m-%d"), ([{**ROW, "price": {}}], "a cell must be"),
                             ([{**ROW, "picked": 20240517}], "expects dates in the format"), ([{**ROW, "price": "1,250"}], "decimal separator is ambiguous")]:
             self.refused(400, words, "POST predictions", {"model": "fruit", "rows": rows})
         self.refused(400, "'columns.ignore[0]' must be a string", "POST jobs", {"columns": {"ignore": [1]}})

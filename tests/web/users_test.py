@@ -70,7 +70,7 @@ class Users(Case):
 
         self.ok("GET users", None, bearer(signed(own_key)))
         pem = public.key.public_bytes(serialization.Encoding.PEM, serialization.PublicFormat.SubjectPublicKeyInfo)
-        confused = jwt.encode(claims, "", "HS256", {"kid": public.key_id}).rpartition(".")[0]
+        confused = jwt.encode(claims, "x" * 32, "HS256", {"kid": public.key_id}).rpartition(".")[0]
         confused += "." + jwt.utils.base64url_encode(hmac.digest(pem, confused.encode(), hashlib.sha256)).decode()
         head, now = secret.rpartition(".")[0], int(time.time())
         for n, forged in enumerate([

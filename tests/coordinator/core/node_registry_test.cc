@@ -283,7 +283,7 @@ TEST_F(NodeRegistryTest, AnOfferAnsweredTwiceIsABug) {
   nodes_.up(node_, {.hello = hello("a")}, now_);
   nodes_.offer(node_, task(1));
   nodes_.answered(node_, task(1));
-  EXPECT_DEATH(nodes_.answered(node_, task(1)), "bug: was_out");
+  EXPECT_DEATH(nodes_.answered(node_, task(1)), "internal error: check was_out");
 }
 
 TEST_F(NodeRegistryTest, TinyTasksOfAnotherJobKeepNoLongOnesFromANode) {

@@ -402,10 +402,10 @@ TEST_F(RoundTest, GoesAlongTheRowsOfAPredictionJob) {
 }
 
 TEST_F(RoundTest, AMoveThatMakesNoSenseIsABug) {
-  EXPECT_DEATH(static_cast<void>(round_.offer(0, now_)), "bug: .*kQueued");
-  EXPECT_DEATH(round_.refuse(0, 1, now_), "bug: known");
+  EXPECT_DEATH(static_cast<void>(round_.offer(0, now_)), "internal error: check .*kQueued");
+  EXPECT_DEATH(round_.refuse(0, 1, now_), "internal error: check known");
   round_.queue(0, kA);
-  EXPECT_DEATH(round_.queue(0, kB), "bug: .*kPending");
+  EXPECT_DEATH(round_.queue(0, kB), "internal error: check .*kPending");
 }
 
 }  // namespace

@@ -131,7 +131,7 @@ TEST(SchedulerFaults, WhenAllRefuseForEverTheJobFailsAndNamesThem) {
               AllOf(HasSubstr("no node accepted a task for 60 s"),
                     HasSubstr("node:4100 refused "),
                     HasSubstr("node:4101 refused "),
-                    HasSubstr("offers (simulated load)")));
+                    HasSubstr("task attempts (simulated load)")));
   // 4 tasks at 2 nodes, every 0.67 s or more once the pauses have grown.
   EXPECT_LT(cluster.offers_made(), 4U * 2 * (60 * 3 / 2 + 10));
 }

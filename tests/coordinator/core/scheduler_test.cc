@@ -213,10 +213,10 @@ TEST(Scheduler, ALateNodeJoinsTheRoundAtOnce) {
 
 TEST(Scheduler, AJobThatCannotBeIsABug) {
   Cluster cluster("load-balancing");
-  EXPECT_DEATH(cluster.submit("job", 0), "bug: .*rows");
-  EXPECT_DEATH(cluster.submit("job", 1, 0), "bug: .*rounds");
+  EXPECT_DEATH(cluster.submit("job", 0), "internal error: check .*rows");
+  EXPECT_DEATH(cluster.submit("job", 1, 0), "internal error: check .*rounds");
   cluster.submit("job", 1);
-  EXPECT_DEATH(cluster.submit("job", 1), "bug: is_new");
+  EXPECT_DEATH(cluster.submit("job", 1), "internal error: check is_new");
 }
 
 TEST(Scheduler, SurvivesAnEndlessCapacityTimeout) {

@@ -236,7 +236,7 @@ TEST(Explanation, TellsOfNodesThatThePolicySpares) {
       explain(cluster.scheduler(), cluster.job("b"), cluster.now());
   ASSERT_GT(all.waiting, 0);
   EXPECT_EQ(all.nodes[slow].reason, "policy");
-  EXPECT_EQ(all.nodes[slow].message.find("the policy load-balancing keeps "), 0U);
+  EXPECT_EQ(all.nodes[slow].message.find("the policy load-balancing is holding "), 0U);
 }
 
 TEST(Explanation, NamesTheJobThatAFreeSlotIsKeptFor) {
