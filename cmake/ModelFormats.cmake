@@ -1,10 +1,11 @@
-# What model files of other programs need. Debian's libzip package for CMake wants libzip's tools,
-# too, so pkg-config names the library. libonnx exists only shared: programs link its generated
-# messages (onnx_proto), and only tests its checker (onnx).
+# Dependencies of the .npz and ONNX model formats. libzip is found with pkg-config because Debian's
+# CMake package also requires the libzip tools. libonnx is available only as a shared library, so
+# programs link just the generated protobuf messages (onnx_proto); only tests link the model checker
+# (onnx).
 find_package(PkgConfig REQUIRED)
 pkg_check_modules(Libzip REQUIRED IMPORTED_TARGET libzip)
 find_library(PROTOBUF_LIBRARY protobuf REQUIRED)
-if(NOT TARGET protobuf::libprotobuf)  # CMake's own module would ask for protoc.
+if(NOT TARGET protobuf::libprotobuf)  # CMake's FindProtobuf module would require protoc.
   add_library(protobuf::libprotobuf SHARED IMPORTED)
   set_target_properties(protobuf::libprotobuf PROPERTIES IMPORTED_LOCATION "${PROTOBUF_LIBRARY}")
 endif()

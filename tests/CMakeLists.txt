@@ -8,7 +8,7 @@ macro(gradmill_optimise_tests)
   set(CMAKE_CXX_FLAGS_DEBUG "${optimised_debug_flags}")
 endmacro()
 
-# Less to compile: no function for each std::move, and no analysis of pointers.
+# Reduce compile time: fold trivial calls such as std::move, and disable pointer analysis.
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_CXX_COMPILER_VERSION VERSION_GREATER_EQUAL 12)
   add_compile_options(-ffold-simple-inlines -fno-ipa-modref -fno-tree-pta)
 endif()
@@ -16,7 +16,7 @@ endif()
 # The interpreter of the virtual environment that scripts/install-python-packages creates.
 set(python "${PROJECT_SOURCE_DIR}/build/venv/bin/python")
 
-# What most tests include, compiled once.
+# Precompile the headers that most tests include.
 file(CONFIGURE OUTPUT headers.cc CONTENT "")
 add_library(gradmill_test_headers OBJECT "${CMAKE_CURRENT_BINARY_DIR}/headers.cc")
 target_link_libraries(gradmill_test_headers PRIVATE GTest::gmock gradmill_options gradmill_warnings)
@@ -24,7 +24,7 @@ target_precompile_headers(gradmill_test_headers PRIVATE
     <algorithm> <array> <chrono> <condition_variable> <filesystem> <functional> <map> <memory> <mutex>
     <optional> <set> <span> <string> <string_view> <thread> <variant> <vector> <nlohmann/json.hpp> <gmock/gmock.h>)
 
-# gradmill_test_library(NAME SOURCES … LINK …): what several test programs share.
+# gradmill_test_library(NAME SOURCES … LINK …): adds a library shared by several test executables.
 function(gradmill_test_library name)
   add_library(${name} STATIC)
   gradmill_sources(${name} ${ARGN})
@@ -32,24 +32,26 @@ function(gradmill_test_library name)
   target_link_libraries(${name} PUBLIC gradmill_options PRIVATE gradmill_warnings)
 endfunction()
 
-# gradmill_test(NAME LABEL SOURCES … LINK …): one test program a box; every case is a ctest of its own.
+# gradmill_test(NAME LABEL SOURCES … LINK …): adds a component's test executable and registers its
+# test cases with CTest.
 cmake_path(GET PROJECT_BINARY_DIR FILENAME configuration)
 function(gradmill_test name label)
   cmake_parse_arguments(ARG "" "" "SOURCES;LINK" ${ARGN})
   add_executable(${name} ${ARG_SOURCES})
   gradmill_compile_together(${name})
-  if(CMAKE_CXX_FLAGS_RELEASE STREQUAL "-O0")  # Those of another -O are of no use.
+  if(CMAKE_CXX_FLAGS_RELEASE STREQUAL "-O0")  # Precompiled headers require the same -O level.
     target_precompile_headers(${name} REUSE_FROM gradmill_test_headers)
   endif()
   target_include_directories(${name} PRIVATE "${PROJECT_SOURCE_DIR}/tests")
   target_link_libraries(${name} PRIVATE ${ARG_LINK} GTest::gmock GTest::gtest_main gradmill_options
                         gradmill_warnings)
-  # Of the copies of a template the linker keeps the first. That should be the library's, which is
-  # optimised: with the test's own, the scheduler's tests take three times as long.
+  # The linker keeps the first copy of each template instantiation, so link the optimised library
+  # first. With the tests' unoptimised copies, the scheduler tests take three times as long.
   if(ARG_LINK MATCHES "gradmill_(coordinator|client|engine|node)(;|$)")
     target_link_options(${name} PRIVATE "LINKER:--whole-archive,$<TARGET_FILE:gradmill_${CMAKE_MATCH_1}>,$<TARGET_FILE:gradmill_common>,--no-whole-archive")
   endif()
-  # To start a process with a sanitizer takes longer than most cases, so that they share a few there.
+  # With sanitizers, process start-up takes longer than most unit tests, so run the tests in four
+  # shards instead of one process each.
   if(GRADMILL_SANITIZE AND label STREQUAL "unit")
     foreach(part RANGE 3)
       add_test(NAME ${configuration}.${name}.${part} COMMAND ${name} --gtest_brief=1)
@@ -58,8 +60,8 @@ function(gradmill_test name label)
     endforeach()
     return()
   endif()
-  # ctest starts what costs most first, so that no long test is left for the end. A cluster of real
-  # processes waits more than it calculates, but for one with sanitizers.
+  # CTest starts the tests with the highest COST first, so that no long test runs last. System tests
+  # mostly wait and need only one processor, except under sanitizers.
   set(cost 0)
   set(processors 1)
   if(label STREQUAL "system")
@@ -74,7 +76,7 @@ endfunction()
 
 add_subdirectory(certificates)
 add_subdirectory(mounts)
-if(NOT GRADMILL_TESTS STREQUAL "threads")  # It has the longest unit test, which so is not left for the end.
+if(NOT GRADMILL_TESTS STREQUAL "threads")  # Listed early: it has the longest unit test.
   add_subdirectory(engine)
 endif()
 add_subdirectory(rpc)
@@ -136,6 +138,6 @@ if(configuration STREQUAL "release" AND GRADMILL_TESTS STREQUAL "all")
   set_tests_properties(bench_report PROPERTIES LABELS bench TIMEOUT 30)
   add_test(NAME clang-tidy COMMAND ${python} -B ${CMAKE_CURRENT_SOURCE_DIR}/tidy.py
            ${PROJECT_SOURCE_DIR} ${PROJECT_BINARY_DIR})
-  # What needs two processors goes first: they are not free together again before the end.
+  # Start two-processor tests first; otherwise two processors are not free at once until the end.
   set_tests_properties(clang-tidy PROPERTIES LABELS analysis PROCESSORS 2 COST 100 TIMEOUT 1800)
 endif()

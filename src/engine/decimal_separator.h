@@ -10,7 +10,7 @@
 
 namespace gradmill::engine {
 
-/// A callback that parses the same input with a given decimal separator. Called up to four times.
+/// A callback that parses a table file with a given decimal separator. Called up to four times.
 using TableParseFunction = std::function<table::Table(table::DecimalSeparator)>;
 
 /// Parses a table with the decimal separator that best matches the data `encoder` was fitted on.

@@ -30,8 +30,8 @@ class LocalModel {
   [[nodiscard]] Predictions predict(const table::Table& table,
                                     std::span<const std::uint32_t> rows,
                                     int threads) const;
-  /// Computes metrics over the labelled rows of a prepared table. Rows listed in `incomplete` are
-  /// scored as having no prediction.
+  /// Computes metrics over the labelled rows of a table checked by Signature::prepare_table(). Rows
+  /// listed in `incomplete` are scored as having no prediction.
   [[nodiscard]] Metrics measure(const table::Table& table,
                                 int threads,
                                 const Rows& incomplete = {}) const;

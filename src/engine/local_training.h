@@ -12,26 +12,32 @@
 
 namespace gradmill::engine {
 
-/// A progress report for one completed training round or ensemble fit.
+/// A progress report for one completed training round or, in an ensemble job, one trained network.
 struct LocalRound {
-  std::uint32_t round = 0;  ///< One-based index of the round or fit.
+  /// One-based index of the training round or, in an ensemble job, of the trained network.
+  std::uint32_t round = 0;
   std::optional<double> validation_error;
-  double seconds = 0;  ///< Wall-clock time since the previous report.
-  double loss = 0;     ///< Loss of an ensemble fit that is not validated, such as a search trial.
+  double seconds = 0;  ///< Wall-clock time since the previous progress report.
+  /// The loss reported for a network of an ensemble job, such as a hyperparameter search trial,
+  /// after which the model as a whole is not validated.
+  double loss = 0;
 };
 
 struct LocalOptions {
   int threads = 1;
   std::stop_token stop{};  ///< Stops training early, keeping the model trained so far.
-  /// Progress callback, invoked in order after each round or fit. Calls never overlap.
+  /// Progress callback, invoked in order after each training round, search trial or ensemble
+  /// member. Calls never overlap.
   std::function<void(const LocalRound&)> finished = [](const LocalRound&) {};
 };
 
 struct LocalResult {
-  evaluation::Outcome outcome;  ///< The selected round and its metrics; round 0 means no model.
-  Blob weights;                 ///< The weights after the selected round.
-  std::string warning;          ///< A warning if the model performs poorly; otherwise empty.
-  bool diverged = false;        ///< Whether training stopped on non-finite weights or errors.
+  /// The training round chosen as the final model, and its metrics. Round 0 means that no model was
+  /// trained.
+  evaluation::Outcome outcome;
+  Blob weights;           ///< The weights of the final model.
+  std::string warning;    ///< A warning if the model performs poorly; otherwise empty.
+  bool diverged = false;  ///< Whether training stopped on non-finite weights or errors.
 };
 
 /// Trains `job` in this process. The weights are bit-identical to those from a cluster, for any

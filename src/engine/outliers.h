@@ -13,13 +13,17 @@ namespace gradmill::engine {
 /// empty string otherwise.
 [[nodiscard]] std::string dominant_weight_warning(const table::Column& weights, const Rows& rows);
 
-/// Removes from `rows` the validation outliers that would dominate a regression's squared error.
-/// Returns a warning that describes them, or an empty string if there are none.
+/// Excludes the validation outliers that would dominate a regression's squared error. Returns a
+/// warning that describes them, or an empty string if there are none.
 ///
-/// An outlier has a target or an unclipped feature far outside the range of the rows
-/// `training_rows` of `training`. Nothing is removed if over a quarter of the rows are outliers.
-/// Rows whose targets overflow a float are reported but kept if validation under `plan` skips them
-/// anyway. Both tables must use the encoder's column names.
+/// `rows` indexes the table `validation`, and the outliers are erased from it.
+/// `training_rows` indexes the table `training`, and gives each column's normal range [min, max].
+/// Both tables must use the column names of `encoder`.
+///
+/// An outlier has a target or unclipped feature more than 10 * (max - min) outside that range.
+/// Outliers are reported but kept in two cases:
+///   - More than a quarter of the rows would be erased.
+///   - The job (`plan`) already skips the row because its target overflows a float.
 [[nodiscard]] std::string exclude_validation_outliers(const table::Table& training,
                                                       const Rows& training_rows,
                                                       const table::Table& validation,

@@ -11,7 +11,8 @@ namespace gradmill::engine {
 
 struct PredictionJob {
   JobSpecification specification;
-  std::vector<Blob> blobs;         ///< The encoded shards that the specification refers to.
+  /// The serialised input shards, which the job specification refers to by digest.
+  std::vector<Blob> blobs;
   std::vector<std::string> notes;  ///< One-line warnings about the input data.
 };
 

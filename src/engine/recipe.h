@@ -28,10 +28,11 @@ struct DataShape {
                                                     std::span<const std::uint32_t> rows,
                                                     const TrainingOptions& options);
 
-/// Chooses the training plan, leaving its data references and standardization unset.
+/// Chooses a job's network architecture, hyperparameters and training method, leaving the data
+/// references and standardization unset.
 ///
-/// The plan is an ensemble unless the user requested round-based training or the table is too large
-/// for one. Explicit hyperparameters override the recipe's values.
+/// The job trains an ensemble, unless the user requested rounds of federated averaging or the table
+/// is too large. Hyperparameters that the user set override the automatic choices.
 [[nodiscard]] TrainingPlan plan_for(const DataShape& data, const TrainingOptions& options);
 
 }  // namespace gradmill::engine

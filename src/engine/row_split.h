@@ -13,7 +13,7 @@ namespace gradmill::engine {
 /// 50,000 from a large table. Requires at least two rows.
 [[nodiscard]] Rows hold_out(Rows& rows);
 
-/// Returns the number of shards for data of this size. It does not depend on the cluster size.
+/// Returns how many shards to split a training set into, based on its size but not the cluster's.
 [[nodiscard]] std::size_t shard_count(std::size_t rows, std::size_t features);
 
 /// Distributes rows round-robin into `shards` stratified shards of nearly equal size.

@@ -27,9 +27,11 @@ struct Signature {
   table::Encoder encoder;
   std::vector<std::string> labels;  ///< Class labels by class index; empty for regression.
 
-  /// Returns the signature of a model that takes raw numeric features without an encoder.
+  /// Returns the input and output description of a model that takes raw numeric features without an
+  /// encoder.
   [[nodiscard]] static Signature plain(const ServedModel& model);
-  /// Reads the signature from a model's metadata. `name` identifies the model in error messages.
+  /// Reads the feature encoder and class labels from a model's metadata. `name` identifies the
+  /// model in error messages.
   [[nodiscard]] static Signature of(const formats::ModelFile& model, const std::string& name);
 
   /// Validates `table` as model input and renames its columns to the names used in training.

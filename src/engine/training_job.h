@@ -12,11 +12,14 @@ namespace gradmill::engine {
 
 struct TrainingJob {
   JobSpecification specification;
-  std::vector<Blob> blobs;  ///< The shards and initial weights that the specification refers to.
-  table::Schema schema;     ///< The inferred schema, with notes and warnings for the user.
+  /// The serialised data shards and initial weights, which the job specification refers to by
+  /// digest.
+  std::vector<Blob> blobs;
+  table::Schema schema;  ///< The inferred schema, with notes and warnings for the user.
 };
 
-/// Infers the schema, fits the encoder, chooses a training plan and encodes the data into shards.
+/// Builds a training job: infers the schema, fits the encoder, chooses the hyperparameters and
+/// encodes the data into shards.
 ///
 /// Except with full-batch gradient descent, the job does not depend on row order, file boundaries
 /// or CSV dialect. Throws Error(kInvalidInput) if the data is unusable (for example, a single class

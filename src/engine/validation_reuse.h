@@ -6,7 +6,8 @@
 
 namespace gradmill::engine {
 
-/// Adapts rows decoded from the features of `source` so that `destination` can encode them.
+/// Adapts validation rows recovered from one model's features (encoder `source`) so that another
+/// model's encoder, `destination`, can encode them.
 ///
 /// Columns are matched by name if both encoders were fitted on tables with a header, and by
 /// position otherwise. Throws Error(kInvalidInput) if the rows have lost columns, categories,

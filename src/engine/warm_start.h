@@ -13,8 +13,9 @@ namespace gradmill::engine {
 /// encoder and standardization.
 class WarmStart {
  public:
-  /// Reads the model file and updates `options` to match its task and architecture. Throws
-  /// Error(kInvalidInput), naming the file, if it is unreadable or conflicts with explicit options.
+  /// Reads the warm-start model file and updates `options` to match its task and architecture.
+  /// Throws Error(kInvalidInput), naming the file, if it is unreadable or conflicts with explicit
+  /// options.
   explicit WarmStart(TrainingOptions& options);
 
   [[nodiscard]] const Signature& signature() const { return signature_; }
@@ -22,8 +23,9 @@ class WarmStart {
     return model_.standardization;
   }
 
-  /// Returns the initial weights for a job that uses `rule`. New classes start with zero weights
-  /// and the lowest existing bias. Ensemble members cycle through the members of the source model.
+  /// Returns the warm-start weights for a job with the training configuration `rule`. New classes
+  /// start with zero weights and the lowest existing bias. Ensemble members cycle through the
+  /// members of the source model.
   [[nodiscard]] Blob weights(const ml::TrainingRule& rule) const;
 
  private:

@@ -19,24 +19,28 @@ namespace gradmill::evaluation {
 /// rows is cross-validated: each trained member predicts its held-out fold. Not thread-safe.
 class Measurement {
  public:
-  /// Prepares to evaluate `weights` as of `round`, subsampling evenly to about `rows_max` rows. The
-  /// first advance() throws Error(kUnavailable) if the job's shards are not in `blobs`.
+  /// Prepares to evaluate the model `weights` from training round `round` on a job's validation
+  /// data, subsampled evenly to about `rows_max` rows. The first advance() throws
+  /// Error(kUnavailable) if the job's data shards are not in the cache `blobs`.
   Measurement(std::shared_ptr<const JobSpecification> specification,
               BlobCache& blobs,
               std::uint32_t round,
               Blob weights,
               std::uint64_t rows_max = UINT64_MAX);
 
-  /// Performs about one millisecond of evaluation. Returns true while work remains.
+  /// Evaluates the model on further rows for about one millisecond. Returns true while work
+  /// remains.
   [[nodiscard]] bool advance();
 
-  /// Returns the accumulated scores. Call only after advance() has returned false.
+  /// Returns the model's evaluation scores. Call only after advance() has returned false, which
+  /// means that evaluation is complete.
   [[nodiscard]] const Scores& scores() const { return *scores_; }
   /// Returns the number of regression rows skipped because a target or prediction overflowed.
   [[nodiscard]] std::uint64_t rows_left_out() const { return rows_left_out_; }
 
  private:
-  /// A strided range of shard rows that remain to be evaluated with the same parameters.
+  /// Evenly spaced rows of one data shard, such as a cross-validation fold, that remain to be
+  /// evaluated with the same model weights.
   struct Part {
     Blob shard;
     std::string_view parameters;

@@ -12,14 +12,16 @@ namespace gradmill::evaluation {
 /// result does not depend on how the work is divided. Not thread-safe.
 class RocAuc {
  public:
-  /// Adds the score of one example. Scores must not be NaN or be added after the first advance().
+  /// Adds one example's predicted score to the AUC computation. Scores must not be NaN or be added
+  /// after the first advance().
   void add_positive(float score) { positives_.push_back(score); }
   void add_negative(float score) { negatives_.push_back(score); }
 
-  /// Performs about one millisecond of pair counting; the first call also sorts the smaller class.
-  /// Returns true while work remains.
+  /// Counts correctly ranked positive-negative pairs for the AUC for about one millisecond; the
+  /// first call also sorts the minority class's scores. Returns true while work remains.
   [[nodiscard]] bool advance();
-  /// Returns the AUC, doing any work that advance() has left, or nullopt if either class is empty.
+  /// Returns the AUC, finishing its incremental computation if necessary, or nullopt if either
+  /// class is empty.
   [[nodiscard]] std::optional<double> value() const;
   /// Returns the standard error of the AUC of random scores (Mann and Whitney, 1947), or nullopt if
   /// either class is empty.

@@ -21,14 +21,15 @@ class Scores {
   /// A sparse confusion matrix: row counts keyed by (actual class, predicted class).
   using Confusions = std::map<std::pair<std::uint32_t, std::uint32_t>, std::uint64_t>;
 
-  /// Creates an accumulator for the class `labels` (empty for regression). `rows` is the expected
-  /// number of rows and determines the subsampling rates.
+  /// Creates a metrics accumulator for the class `labels` (empty for regression). `rows` is the
+  /// expected number of rows and determines the subsampling rates.
   Scores(std::vector<std::string> labels, std::uint64_t rows);
 
   /// Adds one classification result. An out-of-range index denotes an unknown label or a missing
   /// prediction and counts as an error. `probabilities` has one entry per class, or is empty.
   void add(std::uint32_t label, std::uint32_t predicted, std::span<const double> probabilities);
-  /// Adds one regression result. Both spans have one entry per target.
+  /// Adds one row's actual and predicted regression values to the metrics. Both spans have one
+  /// entry per target.
   void add(std::span<const double> targets, std::span<const double> predicted);
 
   /// Performs a bounded part of the AUC computation, so that a later metrics() call is fast. Call

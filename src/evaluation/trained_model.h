@@ -15,7 +15,8 @@
 
 namespace gradmill::evaluation {
 
-/// Identifies the round selected as a job's result, together with its validation metrics.
+/// Identifies the training round whose weights became a job's final model, together with its
+/// validation metrics.
 struct Outcome {
   std::string job;  ///< The job ID; empty for local training.
   std::uint32_t round = 0;
@@ -26,8 +27,8 @@ struct Outcome {
 /// Returns the class labels by class index, or an empty list for regression.
 [[nodiscard]] std::vector<std::string> labels_of(const TrainingPlan& plan);
 
-/// Returns the prefix of `weights` that is trained after `round`: the completed members of an
-/// ensemble, or all weights of a single network.
+/// Returns the leading part of a job's `weights` that has been trained by the end of round `round`:
+/// the completed members of an ensemble, or all weights of a single network.
 [[nodiscard]] std::string_view trained_weights(const TrainingPlan& plan,
                                                std::uint32_t round,
                                                std::string_view weights);

@@ -18,12 +18,13 @@
 
 namespace gradmill::evaluation {
 
-/// A memory budget, shared by all jobs, for caching validation rows in kernel layout. Thread-safe.
+/// A memory budget, shared by all jobs, for caching preprocessed validation data. Thread-safe.
 class ValidationCacheBudget {
  public:
   explicit ValidationCacheBudget(std::uint64_t bytes_max) : bytes_max_(bytes_max) {}
-  /// Tries to reserve `more` bytes for a job that already holds `held` bytes. A job may hold at
-  /// most half of what other jobs leave free, so that a large job cannot starve later ones.
+  /// Tries to reserve `more` bytes of the validation data cache for a job that already holds `held`
+  /// bytes. A job may hold at most half of what other jobs leave free, so that a large job cannot
+  /// starve later ones.
   [[nodiscard]] bool try_reserve(std::uint64_t held, std::uint64_t more) {
     const std::lock_guard lock(mutex_);
     const std::uint64_t others = taken_ - held;
@@ -44,11 +45,12 @@ class ValidationCacheBudget {
   std::uint64_t taken_ = 0;  // guarded by mutex_
 };
 
-/// A job's validation rows, converted lazily to kernel layout in chunks. Chunks are cached while
+/// A job's validation rows, preprocessed for inference lazily, in chunks. Chunks are cached while
 /// the memory budget allows and are otherwise rebuilt on each use. Not thread-safe.
 class ValidationRows {
  public:
-  /// Reads no data yet. The job's shards must be in `blobs` when the first chunk is requested.
+  /// Creates a lazy loader for a job's validation data. The job's data shards must be in the cache
+  /// `blobs` by the time the first rows are requested.
   ValidationRows(std::shared_ptr<const JobSpecification> specification,
                  BlobCache& blobs,
                  ValidationCacheBudget& budget)
@@ -58,12 +60,14 @@ class ValidationRows {
   ~ValidationRows() { budget_.release(cached_bytes_); }
 
   [[nodiscard]] const JobSpecification& specification() const { return *specification_; }
-  /// Creates a Measurement that computes all metrics for the weights of `round`.
+  /// Creates an incremental evaluation of all validation metrics for the model `weights` from
+  /// training round `round`.
   [[nodiscard]] Measurement measurement(std::uint32_t round, Blob weights) const {
     return {specification_, blobs_, round, std::move(weights)};
   }
-  /// Returns the chunk with index `number`, or null past the end. Evaluating a chunk takes about a
-  /// millisecond. Throws Error(kUnavailable) if a validation shard is missing.
+  /// Returns the chunk of preprocessed validation rows with index `number`, or null past the end.
+  /// Evaluating a chunk takes about a millisecond. Throws Error(kUnavailable) if a validation shard
+  /// is missing.
   [[nodiscard]] std::shared_ptr<const ml::Samples> chunk(std::size_t number);
 
  private:
@@ -87,7 +91,8 @@ class ValidationPass {
  public:
   ValidationPass(std::shared_ptr<ValidationRows> rows, Blob weights)
       : rows_(std::move(rows)), weights_(std::move(weights)) {}
-  /// Evaluates the next chunk and returns its per-row results, or an empty vector at the end.
+  /// Evaluates the next chunk of validation rows and returns its per-row results, or an empty
+  /// vector at the end.
   [[nodiscard]] std::vector<ml::EvaluatedRow> next();
 
  private:
@@ -97,21 +102,22 @@ class ValidationPass {
   std::size_t chunk_ = 0;
 };
 
-/// Incrementally computes the validation error and selection metric for the weights of a round.
-/// Does nothing if the plan does not validate that round. Not thread-safe.
+/// Incrementally computes the validation error and the model selection metric after one training
+/// round. Does nothing if the job is configured to skip validation in that round. Not thread-safe.
 class Validator {
  public:
   Validator(std::uint32_t round, const Blob& weights, const std::shared_ptr<ValidationRows>& rows);
 
-  /// Performs about one millisecond of validation. Returns true while work remains.
+  /// Evaluates the model on validation rows for about one millisecond. Returns true while work
+  /// remains.
   [[nodiscard]] bool advance();
-  /// Returns the validation result. Call only after advance() has returned false.
+  /// Returns a training round's validation result. Call only after advance() has returned false.
   [[nodiscard]] ValidationResult result() const;
 
  private:
   [[nodiscard]] bool count_errors();
-  /// Returns whether full network outputs are needed. The plain error of a single network can be
-  /// computed by a faster kernel path.
+  /// Returns whether validation needs all class probabilities or predicted values, as it does for
+  /// an ensemble or a user-selected metric. Otherwise a faster path computes only the error.
   [[nodiscard]] bool needs_outputs() const { return plan_.is_ensemble() || !plan_.metric.empty(); }
 
   const TrainingPlan& plan_;

@@ -29,7 +29,8 @@ class OnnxGraph {
 
   /// Adds a graph input of shape [N, columns], where N is the dynamic batch size.
   std::string input(const std::string& name, Type type, std::size_t columns);
-  /// Marks the value `name` as a graph output of shape [N, columns], or [N] without `columns`.
+  /// Marks the tensor `name` as a graph output of shape [N, columns], where N is the batch size.
+  /// The shape is [N] if `columns` is nullopt.
   void output(const std::string& name, Type type, std::optional<std::size_t> columns);
 
   /// Adds a constant tensor from raw little-endian float32 bytes.
@@ -64,7 +65,7 @@ class OnnxGraph {
   onnx::TensorProto& constant(const std::string& name,
                               Type type,
                               const std::vector<std::int64_t>& shape);
-  /// Adds an attribute to the most recently added node.
+  /// Adds an attribute to the most recently added ONNX graph node.
   onnx::AttributeProto& attribute(const char* name, onnx::AttributeProto::AttributeType type);
 
   onnx::GraphProto& graph_;

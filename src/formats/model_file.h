@@ -23,10 +23,11 @@
 
 namespace gradmill::formats {
 
-/// The `format` metadata value of a single network with no encoder or `labels` key.
+/// The format version written to a model file that holds a single network without a feature encoder
+/// or class labels.
 inline constexpr std::string_view kNetworkFormat = "gradmill 1";
-/// The `format` metadata value of a model with several ensemble members, an encoder or `labels`.
-/// The higher version keeps older releases from misreading such a model.
+/// The format version written to a model file that holds an ensemble, a feature encoder or class
+/// labels. The higher version keeps older releases from misreading such a model.
 inline constexpr std::string_view kTableModelFormat = "gradmill 3";
 
 /// The in-memory contents of a model file: architecture, parameters and metadata.
@@ -35,7 +36,8 @@ struct ModelFile {
   ml::Precision precision = ml::Precision::kFloat;
   /// The per-column scaling to apply whenever the model is used. Empty if there is none.
   ml::Standardization standardization;
-  /// All entries of the file's `__metadata__` except the standardization.
+  /// The model file's key-value metadata (safetensors `__metadata__`), without the standardization
+  /// statistics.
   std::map<std::string, std::string> metadata;
   /// The raw bytes of every ensemble member's flat parameter vector, concatenated.
   std::string parameters;

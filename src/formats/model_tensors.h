@@ -23,7 +23,8 @@ struct TensorInfo {
   std::size_t layer = 0;
   bool bias = false;
   ml::Precision precision = ml::Precision::kFloat;
-  std::vector<std::uint32_t> shape;       ///< [out, in] for a weight, [out] for a bias.
+  /// The tensor's shape: [out, in] for a weight, [out] for a bias.
+  std::vector<std::uint32_t> shape;
   std::optional<std::uint32_t> member{};  ///< Ensemble member index; unset for a single network.
 
   /// Returns the tensor's name in the file, such as "members.0.layers.1.bias".
@@ -56,7 +57,8 @@ void set_shape(TensorInfo& tensor, std::span<const std::uint64_t> shape, const s
 /// Orders tensors as they are stored: by ensemble member, then by layer, weight before bias.
 [[nodiscard]] bool in_file_order(const TensorInfo& a, const TensorInfo& b);
 
-/// Sorts `tensors` into file order by their `info` field and returns those fields in that order.
+/// Sorts `tensors` as a model file stores them (by ensemble member, then layer, weight before bias)
+/// and returns their descriptions in that order.
 template <class Tensor>
 [[nodiscard]] std::vector<TensorInfo> sort_into_file_order(std::vector<Tensor>& tensors) {
   std::sort(tensors.begin(), tensors.end(), [](const Tensor& a, const Tensor& b) {

@@ -9,10 +9,10 @@
 
 namespace gradmill::formats {
 
-/// A parsed node list.
+/// The parsed contents of a file that lists compute node addresses.
 struct NodeList {
   std::vector<Address> nodes;         ///< Node addresses in file order, without duplicates.
-  std::vector<std::string> warnings;  ///< One message for each duplicate line.
+  std::vector<std::string> warnings;  ///< One warning for each line that repeats a node address.
 };
 
 /// Parses `text`, the contents of the node list file `name`.

@@ -9,10 +9,11 @@
 
 namespace gradmill::formats {
 
-/// An array file with a parsed header. The elements have not been validated.
+/// A NumPy or IDX array file with a parsed header. The elements have not been validated.
 struct NpyArray {
-  std::string bytes;                 ///< The file contents, or the prefix given to the parser.
-  std::size_t header_bytes = 0;      ///< The offset of the first element in `bytes`.
+  /// The array file's contents, or only its first bytes if the rest is streamed.
+  std::string bytes;
+  std::size_t header_bytes = 0;      ///< The byte offset of the first array element in the file.
   std::string dtype;                 ///< The NumPy type string, such as "<f4".
   std::vector<std::uint64_t> shape;  ///< The size of each dimension; empty for a scalar.
   bool is_fortran_order = false;     ///< True if the elements are in column-major order.

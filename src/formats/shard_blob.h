@@ -17,7 +17,7 @@
 
 namespace gradmill::formats {
 
-/// The magic string at the start of every shard blob.
+/// The magic string at the start of every serialised data shard.
 inline constexpr std::string_view kShardMagic = "GMSHARD1";
 
 /// Largest number of classes a shard or a job may have.

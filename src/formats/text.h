@@ -19,7 +19,8 @@ namespace gradmill::formats {
 /// CRLF; a lone CR is treated as an ordinary character.
 class LineReader {
  public:
-  /// `text` must outlive the reader and its lines.
+  /// Creates a reader over the lines of `text`, which must outlive the reader and the returned
+  /// lines.
   explicit LineReader(std::string_view text);
   /// Returns the next line without its terminator, or nullopt at the end of the input.
   [[nodiscard]] std::optional<std::string_view> next();

@@ -45,11 +45,13 @@ class ZipReader {
 
   [[nodiscard]] const std::vector<Entry>& entries() const { return entries_; }
 
-  /// Returns the contents of entry `index`. Throws Error(kInvalidInput) if its checksum is wrong.
+  /// Returns the contents of zip entry `index`. Throws Error(kInvalidInput) if its checksum is
+  /// wrong.
   [[nodiscard]] std::string read(std::size_t index) const;
 
-  /// Returns a function that streams entry `index`. Each call appends a chunk to its argument, or
-  /// returns false at the end of the entry. It throws like read() and must not outlive the reader.
+  /// Returns a function that streams zip entry `index`. Each call appends a chunk to its argument,
+  /// or returns false at the end of the entry. It throws like read() and must not outlive the
+  /// reader.
   [[nodiscard]] std::function<bool(std::string&)> chunk_reader(std::size_t index) const;
 
  private:

@@ -33,7 +33,8 @@ class Exchange {
   /// Reserves an additional `bytes` of the server's memory budget until the response is sent.
   /// Blocks while the budget is exhausted, and throws HttpError(503) after the idle timeout.
   virtual void reserve_memory(std::uint64_t bytes) = 0;
-  /// Shrinks or grows the memory reservation to `bytes`. Growing behaves like reserve_memory().
+  /// Shrinks or grows the memory reserved for this HTTP request to `bytes`. Growing blocks while
+  /// the server's memory budget is exhausted, and throws HttpError(503) after the idle timeout.
   virtual void resize_reservation(std::uint64_t bytes) = 0;
   /// Throws HttpError(503) if the client has disconnected and other requests are waiting for this
   /// request's memory. Long-running handlers should call it periodically.
@@ -49,7 +50,7 @@ class Exchange {
   [[nodiscard]] std::string read_all(std::uint64_t bytes_max, std::uint64_t factor = 2);
 
  private:
-  /// Returns this request's reservation in the shared budget for spill files.
+  /// Returns the disk space reserved for spilling this HTTP request's data to temporary files.
   [[nodiscard]] virtual ByteShare& disk() = 0;
 };
 

@@ -54,7 +54,8 @@ struct Response {
   std::string_view type{};  ///< The Content-Type. Must refer to a string with static lifetime.
   std::string body{};
   Fields headers{};  ///< Additional headers. Values must not contain line breaks.
-  /// If set, produces the response as an event stream. The connection closes when it returns.
+  /// An optional callback that streams events to the client in place of a response body. The
+  /// connection closes when the callback returns.
   std::function<void(EventStream&)> stream{};
   std::shared_ptr<void> held{};  ///< An arbitrary resource kept alive until the response is sent.
 };

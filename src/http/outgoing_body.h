@@ -15,10 +15,11 @@ namespace gradmill::http {
 /// client does not block them. Not thread-safe.
 class OutgoingBody {
  public:
-  /// Charges the body to `reservation`, which must outlive this object and is released with it.
+  /// Takes ownership of an HTTP response body and charges its memory to `reservation`, which must
+  /// outlive this object and is released on destruction.
   ///
-  /// If the body cannot be spilled, it may block other callers for up to `timeout`. Further
-  /// requests from the same caller wait until it has been sent.
+  /// A body that cannot be spilled to disk may keep other clients waiting for memory for up to
+  /// `timeout`. Further requests from the same client wait until the body has been sent.
   OutgoingBody(std::string bytes,
                RequestReservation& reservation,
                std::chrono::milliseconds timeout);
@@ -29,10 +30,12 @@ class OutgoingBody {
     reservation_.disk().give_back();
   }
 
-  /// Spills the body to disk under memory pressure; call it several times per second. Returns false
-  /// if the response should be aborted because it cannot be spilled and its timeout has expired.
+  /// Spills the HTTP response body to disk under memory pressure; call this several times per
+  /// second. Returns false if the response should be aborted because the body cannot be spilled and
+  /// its timeout has expired.
   [[nodiscard]] bool spill_if_needed();
-  /// Returns up to `bytes` bytes of the body starting at `offset`, or "" past the end.
+  /// Returns up to `bytes` bytes of the HTTP response body starting at `offset`, or "" past the
+  /// end.
   [[nodiscard]] std::string part(std::size_t offset, std::size_t bytes) const;
 
  private:

@@ -24,8 +24,8 @@ namespace gradmill::ml {
 ///
 /// When the caller does not request the full gradient, the kernel skips the zeros of sparse
 /// matrices. It also makes piecewise-linear encoded inputs sparse, using summation by parts within
-/// each panel: sum x[k] w[k] = sum (x[k] - x[k + 1]) (w[0] + ... + w[k]). This reduces the 17
-/// inputs of a typical numeric column to 4 non-zeros.
+/// each group of adjacent inputs: sum x[k] w[k] = sum (x[k] - x[k + 1]) (w[0] + ... + w[k]). This
+/// reduces the 17 inputs of a typical numeric column to 4 non-zeros.
 template <class T>
 class BatchKernel final : public GradientKernel<T> {
  public:
@@ -71,7 +71,8 @@ class BatchKernel final : public GradientKernel<T> {
                    T* result) override;
 
  private:
-  /// The location of a layer in the parameter buffer: weights [panel][in][width], then biases.
+  /// The location of one layer's weights and biases in the parameter buffer. The weights come
+  /// first, grouped into panels of adjacent output units: [panel][inputs][panel width].
   struct Layer {
     std::size_t in;
     std::size_t out;
@@ -79,7 +80,8 @@ class BatchKernel final : public GradientKernel<T> {
     std::size_t weight;   // offset of the weights, in elements
     std::size_t bias;     // offset of the biases, in elements
   };
-  /// A unit of parallel work: a parameter chunk and, for weights, its position in the matrix.
+  /// A range of parameters whose gradient one thread computes. For weights, it also records where
+  /// the range lies in the layer's weight matrix.
   struct Work {
     Chunk chunk;
     std::size_t unit = 0;

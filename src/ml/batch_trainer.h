@@ -25,20 +25,21 @@ class BatchTrainer {
  public:
   BatchTrainer(const TrainingRule& rule, int threads);
 
-  /// Returns whether `rule` has the architecture, loss and optimiser this trainer was built for.
+  /// Returns whether the training configuration `rule` has the architecture, loss and optimiser
+  /// this trainer was built for.
   [[nodiscard]] bool is_compatible(const TrainingRule& rule) const;
 
   /// Hooks for holding out validation rows and stopping early.
   struct ValidationHooks {
     std::span<const std::uint32_t> rows;  ///< Indices of the training rows; empty means all rows.
-    /// Called after each epoch (counted from 1) with the current parameters in `kernel`'s layout.
-    /// Returning false stops training.
+    /// Called after each epoch (counted from 1) with the current parameters in the memory layout
+    /// that `kernel` uses. Returning false stops training.
     std::function<bool(std::uint32_t epoch, GradientKernel<T>& kernel, const T* parameters)>
         after_epoch;
   };
 
-  /// Trains on one shard, as described at train_shard(). Full-batch gradient descent ignores
-  /// `hooks`.
+  /// Trains a network on one data shard, starting from `parameters`, and returns the parameter
+  /// update (see train_shard()). Full-batch gradient descent ignores the early-stopping `hooks`.
   [[nodiscard]] TrainingResult train(const TrainingRule& rule,
                                      const SampleRows<T>& samples,
                                      std::string_view parameters,

@@ -30,7 +30,7 @@ class BlockKernel {
 
   /// Runs a forward and a backward pass and fills `negative_gradient`. Returns the loss: the sum
   /// over all rows of -log(probability of the label + 1e-6). `parameters` and `negative_gradient`
-  /// have parameter_count() elements in the layout of layer_views().
+  /// are flat vectors of each layer's weights and biases (see layer_views()).
   [[nodiscard]] double pass(const SampleBlocks<T>& samples,
                             std::span<const T> parameters,
                             std::span<T> negative_gradient);
@@ -41,28 +41,32 @@ class BlockKernel {
                 std::span<const T> parameters,
                 std::span<std::int32_t> classes);
 
-  /// Copies and packs the parameters for later calls to predict().
+  /// Copies the network's weights and biases into the memory layout that predict() reads.
   void prepare(std::span<const T> parameters);
   /// Predicts the most probable class and its probability for up to kBlockRows samples. Ties go to
   /// the lowest class index. `features` is [features][kBlockRows]. Both output arrays must hold
   /// `rows` rounded up to a multiple of the SIMD width. Call prepare() first.
   void predict(const T* features, std::size_t rows, std::int32_t* classes, T* probabilities);
 
-  /// The largest parameter count for which this kernel is used. In larger networks the gradient
-  /// accumulators no longer fit in the cache, and BatchKernel is faster.
+  /// The largest parameter count for which BlockKernel, the full-batch gradient implementation, is
+  /// used. In larger networks the gradient accumulators no longer fit in the cache, and BatchKernel
+  /// is faster.
   static constexpr std::uint64_t kMaxParameters = 8192;
 
  private:
   struct Workspace {
-    /// Activations of each layer, [units][kBlockRows]. Backpropagation overwrites them with deltas.
+    /// Each layer's activations for one group of samples, [units][kBlockRows]. Backpropagation
+    /// overwrites the activations with the error terms (deltas).
     std::vector<AlignedArray<T>> outputs;
-    /// Gradient accumulators: one SIMD vector per parameter, ordered by sums_order_.
+    /// Gradient accumulators: one SIMD vector of partial sums per network parameter, stored in the
+    /// order in which backpropagation writes them within each layer.
     AlignedArray<T> sums;
     std::vector<std::int32_t> classes;
   };
-  /// A weight matrix rearranged into the order in which the tiled product reads it.
+  /// A copy of a weight matrix, reordered so that matrix multiplication reads it sequentially.
   struct Packed {
-    std::vector<std::uint32_t> order;  ///< The index of each element in the flat parameter vector.
+    /// For each reordered weight, its index in the network's flat parameter vector.
+    std::vector<std::uint32_t> order;
     AlignedArray<T> values;
     void pack(const T* parameters);
   };

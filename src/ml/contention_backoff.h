@@ -31,7 +31,8 @@ class ContentionBackoff {
   }
 
   static constexpr int kBackoffFactor = 20;
-  /// The time that may be lost without backing off. It covers a rare preemption or a slow wake-up.
+  /// How much time parallel loops may lose, relative to serial execution, before parallelism is
+  /// suspended. The allowance covers a rare thread preemption or a slow wake-up.
   static constexpr std::chrono::nanoseconds kCredit = std::chrono::milliseconds(5);
 
  private:

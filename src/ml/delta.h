@@ -12,9 +12,9 @@
 
 namespace gradmill::ml {
 
-/// Stores `parameters - start` in `result.delta`, overwriting `parameters` with the difference.
-/// Sets `result.diverged` instead if the difference is not finite. Does nothing if training was
-/// cancelled or has already diverged.
+/// Stores a training task's parameter update, `parameters - start`, in `result.delta`, overwriting
+/// `parameters` with the difference. Sets `result.diverged` instead if the difference is not
+/// finite. Does nothing if training was cancelled or has already diverged.
 template <class T>
 void set_delta(TrainingResult& result, std::span<const T> start, std::span<T> parameters) {
   if (result.cancelled || result.diverged) {

@@ -13,19 +13,20 @@ namespace gradmill::ml {
 /// mask does not depend on threads or evaluation order. Immutable and thread-safe.
 class Dropout {
  public:
-  /// Creates a mask that keeps every unit.
+  /// Creates a dropout mask that keeps every unit.
   Dropout() = default;
-  /// Creates a mask that drops each unit with probability `rate`, in [0, 1). `step` is the number
-  /// of optimiser steps since the start of the job.
+  /// Creates a dropout mask that drops each unit with probability `rate`, in [0, 1). `step` is the
+  /// number of optimiser steps since the start of the job.
   Dropout(double rate, std::uint64_t seed, std::uint32_t shard, std::uint64_t step);
 
   [[nodiscard]] bool is_disabled() const { return bound_ == 0; }
 
-  /// Returns the mask for the remainder of the batch after its first `rows` rows.
+  /// Returns the dropout mask for the remainder of the batch after its first `rows` rows.
   [[nodiscard]] Dropout after(std::size_t rows) const;
 
-  /// Applies the mask in place to one row of activations or deltas: dropped units become 0, and the
-  /// others are scaled by 1 / (1 - rate). `first` is the index of `units[0]` within the layer.
+  /// Applies the dropout mask in place to one row of activations or deltas: dropped units become 0,
+  /// and the others are scaled by 1 / (1 - rate). `first` is the index of `units[0]` within the
+  /// layer.
   template <class T>
   void apply(std::span<T> units, std::size_t first, std::size_t layer, std::size_t row) const;
 

@@ -25,7 +25,7 @@ struct NetworkLayout {
 template <class T>
 struct RowBatch {
   const SampleRows<T>& samples;
-  std::span<const std::uint32_t> rows;  ///< Row indices into `samples`.
+  std::span<const std::uint32_t> rows;  ///< The indices of the samples in the mini-batch.
   Dropout dropout{};
 };
 
@@ -34,7 +34,7 @@ inline constexpr std::size_t kEigenRows = 128;
 
 /// Returns the loss summed over `batch` and writes its negative gradient to `negative_gradient`, in
 /// the same layout as `parameters`. Applies the batch's dropout to hidden units. Results are
-/// bit-identical for equal eigen_id(). Thread-safe.
+/// bit-identical for the same Eigen version and instruction set. Thread-safe.
 template <class T>
 [[nodiscard]] double eigen_gradient(const NetworkLayout& net,
                                     const RowBatch<T>& batch,

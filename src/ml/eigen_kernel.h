@@ -11,9 +11,9 @@
 
 namespace gradmill::ml {
 
-/// A readable alternative to the tuned kernels, selected by `--kernel eigen`. It applies the
-/// formulas of eigen_gradient.cc to blocks of rows in parallel. Parameters are ordered as in
-/// layer_views(), with each tensor padded to the SIMD width. Not thread-safe.
+/// Computes an MLP's predictions and gradients with the Eigen library, processing groups of rows in
+/// parallel. `--kernel eigen` selects this readable alternative to the hand-tuned SIMD code.
+/// Parameters are stored layer by layer, each tensor padded to the SIMD width. Not thread-safe.
 template <class T>
 class EigenKernel final : public GradientKernel<T> {
  public:

@@ -16,19 +16,20 @@ namespace gradmill::ml {
 /// Returns the number of networks to train: search trials plus ensemble members.
 [[nodiscard]] std::uint32_t fit_count(const TrainingRule& rule);
 
-/// Returns the zero-based index of the fit (search trial or member) that an ensemble task trains.
-/// In an ensemble job, `round` is the one-based index of the first unfinished fit, and `task` is
-/// the offset from that fit.
+/// Returns the zero-based index of the network that a task trains: round - 1 + task. The network is
+/// a search trial or an ensemble member. `round` is the one-based index of the job's first
+/// unfinished network, and `task` is the offset from that network.
 [[nodiscard]] constexpr std::uint32_t fit_at(std::uint32_t round, std::uint32_t task) {
   return round - 1 + task;
 }
 
-/// Returns the index of the first fit that depends on the result of `fit`, or fit_count() if none
-/// does. The fits from `fit` up to that index can run in parallel.
+/// Returns the end (exclusive) of the range of fits, starting at index `fit`, that are independent
+/// and can run in parallel. A fit is the training of one search trial or ensemble member.
 [[nodiscard]] std::uint32_t end_of_rung(const TrainingRule& rule, std::uint32_t fit);
 
-/// Returns how many ensemble members exist once the first `fits` fits have finished. Search trials
-/// do not count. Members that hold out the same fold are consecutive.
+/// Returns how many ensemble members exist once a job has trained its first `fits` networks, some
+/// of which may be hyperparameter search trials. Members that hold out the same fold are
+/// consecutive.
 [[nodiscard]] std::uint32_t networks_after(const TrainingRule& rule, std::uint32_t fits);
 
 /// A byte range in a job's weight buffer.
@@ -37,16 +38,17 @@ struct ResultRange {
   std::uint64_t bytes = 0;
 };
 
-/// Returns where the result of a fit is stored in the weight buffer. A member stores its
-/// parameters. A search trial stores its score in the space reserved for the last member, which
-/// overwrites the scores only when they are no longer needed.
+/// Returns the byte range of a job's weight buffer that receives the result of training network
+/// number `fit`: an ensemble member's parameters, or a search trial's score. Scores borrow the last
+/// member's space, and are no longer needed by the time that member overwrites them.
 [[nodiscard]] ResultRange fit_result_range(const TrainingRule& rule, std::uint32_t fit);
 
-/// Trains one search trial or ensemble member.
+/// Trains the hyperparameter search trial or ensemble member with the index `fit`.
 ///
-/// `weights` must contain the results of all fits that this fit depends on. The result's `delta`
-/// holds the bytes to store at fit_result_range(); for a trial, `loss` is the validation score.
-/// Throws Error(kInvalidInput) if `fit` is out of range or there are fewer rows than folds.
+/// `weights` must contain the results of the earlier trials that this training run depends on. The
+/// result's `delta` holds the bytes to store at fit_result_range(); for a trial, `loss` is the
+/// validation score. Throws Error(kInvalidInput) if `fit` is out of range or there are fewer rows
+/// than folds.
 template <class T>
 [[nodiscard]] TrainingResult train_fit(const TrainingRule& rule,
                                        const SampleRows<T>& samples,

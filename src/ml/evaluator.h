@@ -23,14 +23,14 @@ struct EvaluatedRow {
 class Evaluator {
  public:
   /// Creates an evaluator that uses up to `threads` threads. `parameters` holds parameter_count()
-  /// little-endian values in the rule's precision.
+  /// little-endian values in the floating-point type `rule.precision`.
   Evaluator(const TrainingRule& rule, std::string_view parameters, int threads);
   Evaluator(Evaluator&&) noexcept;
   Evaluator& operator=(Evaluator&&) noexcept;
   ~Evaluator();
 
-  /// Returns one result per sample. `samples` must come from prepare_samples() with the same rule.
-  /// Ties go to the lowest class index.
+  /// Returns the prediction and error for each sample. `samples` must come from prepare_samples()
+  /// with the evaluator's training configuration. Ties go to the lowest class index.
   [[nodiscard]] std::vector<EvaluatedRow> evaluate(const Samples& samples);
 
  private:
@@ -42,7 +42,7 @@ class Evaluator {
   std::unique_ptr<Network> network_;
 };
 
-/// Returns the sum of the per-row errors.
+/// Returns the prediction error (zero-one loss or mean squared error) summed over all samples.
 [[nodiscard]] double errors_of(const std::vector<EvaluatedRow>& rows);
 
 }  // namespace gradmill::ml

@@ -14,12 +14,12 @@
 
 namespace gradmill::ml {
 
-/// Returns the convergence tolerance for a loss summed over `rows` rows.
+/// Returns the convergence tolerance for a loss summed over `rows` rows:
+///   rule.min_loss_change * s * min(s, 1), where s = rows / 1500.
 ///
-/// `rule.min_loss_change` is the tolerance for 1500 rows, the shard size of the letters dataset.
-/// Below that size the tolerance scales quadratically, because both the loss and the step shrink
-/// with the row count. Above it the scaling is linear, because more rows need a lower learning
-/// rate.
+/// 1500 rows is the shard size of the letters dataset. Below that size the scaling is quadratic,
+/// because both the loss and the gradient descent update shrink with the row count. Above it the
+/// scaling is linear, because more rows need a lower learning rate.
 [[nodiscard]] inline double convergence_tolerance(const TrainingRule& rule, std::size_t rows) {
   const double share = static_cast<double>(rows) / 1500;
   return rule.min_loss_change * share * std::min(share, 1.0);

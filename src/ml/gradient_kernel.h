@@ -28,23 +28,27 @@ class GradientKernel {
 
   /// Returns the number of elements in a parameter buffer, including zero padding.
   [[nodiscard]] virtual std::size_t size() const = 0;
-  /// Converts parameters from the layout of layer_views() to the kernel's layout. `block` must have
-  /// size() elements and be aligned to 64 bytes.
+  /// Copies the layer-by-layer parameter vector `flat` into the buffer `block`, in the kernel's
+  /// internal memory layout. `block` must have size() elements and be aligned to 64 bytes.
   virtual void import_parameters(std::span<const T> flat, T* block) const = 0;
-  /// Converts parameters from the kernel's layout back to the layout of layer_views().
+  /// Converts network parameters from the kernel's internal memory layout to a flat vector of each
+  /// layer's weights and biases.
   virtual void export_parameters(const T* block, std::span<T> flat) const = 0;
 
   /// A contiguous range of the parameter buffer. Its size is a multiple of the SIMD width.
   struct Chunk {
     std::size_t offset = 0;
     std::size_t size = 0;
-    bool is_weight = false;                ///< True for weights, false for biases.
-    const T* negative_gradient = nullptr;  ///< Has `size` elements; valid only in the callback.
-    std::size_t inputs = 0;                ///< The layer's fan-in for weights; 0 for biases.
+    /// True if the parameter range holds weights, false if it holds biases.
+    bool is_weight = false;
+    /// The negative loss gradient for a range of parameters. The pointer is valid only during the
+    /// callback that receives it.
+    const T* negative_gradient = nullptr;
+    std::size_t inputs = 0;  ///< The layer's fan-in for weights; 0 for biases.
   };
-  /// A callback that runs once per chunk, as soon as the chunk's gradient is complete. It may
-  /// update the chunk's parameters. It must not throw, and may run concurrently for different
-  /// chunks.
+  /// A callback that backpropagation runs for each contiguous range of parameters as soon as the
+  /// range's gradient is complete. The callback may update those parameters. It must not throw, and
+  /// may run concurrently for different ranges.
   using Step = std::function<void(const Chunk& chunk)>;
 
   /// Runs a forward and a backward pass over the samples with the indices `rows`, and calls `step`
@@ -62,7 +66,8 @@ class GradientKernel {
                                      const Step& step,
                                      const Dropout& dropout = {}) = 0;
 
-  /// Makes batch() cancellable. After a stop request it returns early with unspecified results.
+  /// Sets the token that cancels gradient computation. After a stop request, batch() returns early
+  /// with unspecified results.
   void set_stop_token(const std::stop_token& stop) { stop_ = stop; }
 
   /// The maximum number of rows per forward pass, which bounds the memory used for activations.
@@ -96,8 +101,8 @@ class GradientKernel {
   std::stop_token stop_;
 };
 
-/// Creates the kernel selected by choose_kernel() for the network described by `rule`. The kernel
-/// uses up to `threads` threads.
+/// Creates the gradient implementation (hand-tuned or Eigen, see choose_kernel()) for the network
+/// described by `rule`. The implementation uses up to `threads` threads.
 template <class T>
 [[nodiscard]] std::unique_ptr<GradientKernel<T>> make_gradient_kernel(const TrainingRule& rule,
                                                                       int threads);

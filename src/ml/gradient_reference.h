@@ -17,8 +17,8 @@ struct Regularization {
 };
 
 /// Returns the loss summed over all rows of `shard` and fills `negative_gradient`. `parameters` and
-/// `negative_gradient` use the layout of layer_views(). Features are not standardised. Tests and
-/// benchmarks compare the optimised kernels with this function.
+/// `negative_gradient` are flat vectors of each layer's weights and biases. Features are not
+/// standardised. Tests and benchmarks compare the optimised kernels with this function.
 template <class T>
 [[nodiscard]] double gradient_reference(const Topology& topology,
                                         Activation activation,

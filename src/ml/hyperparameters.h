@@ -20,27 +20,33 @@ namespace gradmill::ml {
 /// Describes one numeric hyperparameter. To add a hyperparameter, add a member to TrainingRule and
 /// append an entry to the table in hyperparameters.cc.
 struct Hyperparameter {
-  /// The serialised key, which must never change. JSON uses '_' for '-'. See also option_name().
+  /// The hyperparameter's name in serialised data, which must never change. In JSON, hyphens in the
+  /// name become underscores.
   std::string_view name;
   std::variant<double TrainingRule::*, std::uint32_t TrainingRule::*> field;
   NumberRange range;
   std::span<const Optimizer> optimizers;  ///< The optimisers that use this hyperparameter.
-  std::optional<Objective> objective{};   ///< If set, the only loss function that it applies to.
-  /// The default value, or std::nullopt if the user or a preset must supply the value.
+  /// If set, the hyperparameter applies only to this loss function.
+  std::optional<Objective> objective{};
+  /// The hyperparameter's default value, or std::nullopt if the user or a preset must supply the
+  /// value.
   std::optional<double> default_value{};
-  /// If true, 0 means "disabled", even if it is outside `range`. Job digests omit disabled values,
-  /// so adding such a hyperparameter does not change the digests of existing jobs.
+  /// If true, the value 0 disables the hyperparameter and is accepted even outside its valid range.
+  /// The hash that identifies a job omits disabled hyperparameters, so adding such a hyperparameter
+  /// does not change the hashes of existing jobs.
   bool zero_disables = false;
   std::string_view help;
 
   /// Returns true if the hyperparameter applies to the given optimiser or loss function.
   [[nodiscard]] bool applies_to(Optimizer optimizer) const;
   [[nodiscard]] bool applies_to(Objective of) const { return objective.value_or(of) == of; }
-  /// Returns the value of this hyperparameter in `rule`.
+  /// Returns the value of this hyperparameter in the training configuration `rule`.
   [[nodiscard]] double get(const TrainingRule& rule) const;
-  /// Stores `value` in `rule`. Throws Error(kInvalidInput) if the value is out of range.
+  /// Sets this hyperparameter to `value` in the training configuration `rule`. Throws
+  /// Error(kInvalidInput) if the value is out of range.
   void set(TrainingRule& rule, double value) const;
-  /// Throws Error(kInvalidInput), naming the key and the valid range, if `value` is out of range.
+  /// Throws Error(kInvalidInput), naming the hyperparameter and its valid range, if `value` is out
+  /// of range.
   void check(double value) const;
 };
 
@@ -57,7 +63,8 @@ struct Hyperparameter {
 /// Describes one numeric hyperparameter of the server optimiser, with which the coordinator applies
 /// the averaged update of each round.
 struct ServerHyperparameter {
-  std::string_view name;  ///< The serialised key, which must never change.
+  /// The hyperparameter's name in serialised data, which must never change.
+  std::string_view name;
   double ServerRule::*field;
   NumberRange range;
   /// The default values, indexed by ServerOptimizer. std::nullopt means that the optimiser does not
@@ -70,7 +77,8 @@ struct ServerHyperparameter {
   }
 };
 
-/// All server hyperparameters, in the order in which they are hashed into a job digest.
+/// All hyperparameters of the federated-averaging server optimiser, in the order in which they are
+/// hashed to identify a job.
 inline constexpr std::array<ServerHyperparameter, 2> kServerHyperparameters = {{
     {"server-eta", &ServerRule::learning_rate, kAboveZero, {1, 1, 0.01}, "server learning rate"},
     {"server-momentum",

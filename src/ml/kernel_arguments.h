@@ -6,7 +6,7 @@
 
 namespace gradmill::ml {
 
-/// Returns the kernels' identifier for an activation function.
+/// Converts an activation function to the enum value that the SIMD kernels use for it.
 [[nodiscard]] constexpr KernelActivation kernel_activation(Activation activation) {
   switch (activation) {
     case Activation::kRelu:

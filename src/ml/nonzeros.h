@@ -20,14 +20,17 @@ class Nonzeros {
             std::size_t units,
             std::size_t rows);
   void mark_dense() { is_sparse_ = false; }
-  /// Builds the per-column masks. Call it after find() and before column_masks().
+  /// Builds bit masks of each matrix column's non-zero elements by transposing the row masks that
+  /// find() computed. Must be called before column_masks().
   void transpose();
 
-  /// Returns the per-row masks starting at `row`, or null if the matrix is treated as dense.
+  /// Returns the bit masks of each matrix row's non-zero elements, starting at `row`, or null if
+  /// the matrix is treated as dense.
   [[nodiscard]] const Mask* row_masks(std::size_t row) const {
     return is_sparse_ ? &by_row_[row * panels_] : nullptr;
   }
-  /// Returns the per-column masks of one panel of units, or null if the matrix is treated as dense.
+  /// Returns the bit masks of each column's non-zero elements for one group of adjacent matrix
+  /// columns, or null if the matrix is treated as dense.
   [[nodiscard]] const Mask* column_masks(std::size_t panel) const {
     return is_sparse_ ? &by_column_[panel * (by_column_.size() / panels_)] : nullptr;
   }

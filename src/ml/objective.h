@@ -40,7 +40,7 @@ inline constexpr std::array<std::string_view, 2> kObjectiveNames = {"cross-entro
   return has_classes(objective) ? 0 : topology.outputs();
 }
 
-/// Returns the number of columns in a Standardization: features plus regression targets.
+/// Returns the number of columns to standardise: features plus regression targets.
 [[nodiscard]] inline std::size_t columns_of(Objective objective, const Topology& topology) {
   return std::size_t{topology.features()} + regression_target_count(objective, topology);
 }
@@ -51,7 +51,8 @@ inline constexpr std::array<std::string_view, 2> kObjectiveNames = {"cross-entro
 }
 
 /// Returns the mean squared error of one regression row in the targets' original units. `targets`
-/// and `predicted` are standardised; their statistics start at column `features` of `stats`.
+/// and `predicted` are standardised. `features` is the feature count: target k has its mean and
+/// deviation at index features + k of `stats`.
 template <class T>
 [[nodiscard]] double row_error(std::span<const T> targets,
                                const T* predicted,

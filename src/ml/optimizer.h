@@ -23,10 +23,12 @@ class BatchOptimizer {
   /// optimiser that was passed to the constructor.
   void start(const TrainingRule& rule);
 
-  /// Begins a step for a batch of `rows` rows, with the learning rate multiplied by `factor`.
+  /// Begins an optimiser step for a batch of `rows` rows, with the learning rate multiplied by
+  /// `factor`.
   void begin_step(double factor, std::size_t rows);
-  /// Updates the elements [offset, offset + size) of `parameters`. `negative_gradient`, [size], is
-  /// summed over the batch. `inputs` is the layer's fan-in, or 0 for biases.
+  /// Applies the optimiser's update to the elements [offset, offset + size) of `parameters`.
+  /// `negative_gradient`, [size], is summed over the batch. `inputs` is the layer's fan-in, or 0
+  /// for biases.
   void update_chunk(T* parameters,
                     const T* negative_gradient,
                     std::size_t offset,

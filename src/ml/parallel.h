@@ -25,10 +25,11 @@ void run_on_team(std::size_t count, int threads, const LoopBody& body);
 
 /// Calls body(i, worker) for each i in [0, count), for loops that last only microseconds.
 ///
-/// Uses the team of the enclosing with_team(), or else opens a region for this loop. `threads` must
-/// be 1, for a serial loop, or the size of that team. The caller works too, and waits only for
-/// iterations that have already started. Subnormal numbers are flushed to zero in `body`. Nested
-/// loops run serially. If `body` throws, one exception is rethrown after all threads have stopped.
+/// Uses the thread team of the enclosing with_team(), or else opens an OpenMP parallel region for
+/// this loop. `threads` must be 1, for a serial loop, or the size of that team. The caller works
+/// too, and waits only for iterations that have already started. Subnormal numbers are flushed to
+/// zero in `body`. Nested loops run serially. If `body` throws, one exception is rethrown after all
+/// threads have stopped.
 template <class F>
 void parallel_for(std::size_t count, int threads, const F& body) {
   if (threads > 1 && count > 1) {

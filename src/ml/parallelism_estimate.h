@@ -11,10 +11,10 @@ namespace gradmill::ml {
 /// thread-safe.
 class ParallelismEstimate {
  public:
-  /// Initially assumes that all `threads` threads are available.
+  /// Creates an estimate of the available parallelism, initially assuming all `threads` threads.
   explicit ParallelismEstimate(int threads) : previous_peak_(threads) {}
 
-  /// Records how many threads, including the calling thread, took part in one loop.
+  /// Records how many threads, including the calling thread, took part in one parallel loop.
   void add(int participants) {
     current_peak_ = std::max(current_peak_, participants);
     if (++loops_ == kLoops) {
@@ -23,11 +23,12 @@ class ParallelismEstimate {
     }
   }
 
-  /// Returns how many parts to split the next loop into: twice the recent peak thread count, so
-  /// that the estimate can grow when more threads become available.
+  /// Returns how many parts to split the next parallel loop into: twice the recent peak thread
+  /// count, so that the estimate can grow when more threads become available.
   [[nodiscard]] int parts() const { return 2 * std::max(previous_peak_, current_peak_); }
 
-  /// The length of the observation window in loops. Most single loops end before all threads wake.
+  /// The number of parallel loops over which the peak count of active threads is measured. A single
+  /// loop is not enough, because most loops end before all threads wake.
   static constexpr int kLoops = 32;
 
  private:

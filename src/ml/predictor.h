@@ -20,8 +20,10 @@ struct Network {
   Activation activation = Activation::kRelu;
   Precision precision = Precision::kFloat;
   Standardization standardization{};
-  std::string parameters;  ///< The members' flat parameter vectors, concatenated, little endian.
-  bool returns_all_probabilities = false;  ///< If false, only the top class is reported.
+  /// The weights and biases of all ensemble members, concatenated, as little-endian values.
+  std::string parameters;
+  /// Whether predictions include every class probability or only the most probable class.
+  bool returns_all_probabilities = false;
 };
 
 /// A non-owning view of unstandardised features: row-major [rows, features], as bytes or floats.
@@ -34,7 +36,8 @@ struct RowsView {
 /// A network converted to the kernels' memory layout. Immutable, so threads may share it.
 class PreparedNetwork {
  public:
-  /// Converts `network`. The sizes of its parameters and standardisation must match its topology.
+  /// Converts `network` to the memory layout used for inference. The sizes of its parameters and
+  /// standardisation must match its topology.
   explicit PreparedNetwork(Network network);
   PreparedNetwork(const PreparedNetwork&) = delete;
   PreparedNetwork& operator=(const PreparedNetwork&) = delete;
@@ -42,7 +45,7 @@ class PreparedNetwork {
 
   [[nodiscard]] const Topology& topology() const;
   [[nodiscard]] Objective objective() const;
-  /// Returns the approximate memory use in bytes.
+  /// Returns the approximate memory use of the loaded network in bytes.
   [[nodiscard]] std::size_t bytes() const;
 
  private:

@@ -19,8 +19,8 @@ struct RowChoice {
 /// shard). The last batch of an epoch may be smaller than the others.
 class RowOrder {
  public:
-  /// Positions the iterator at the job's zero-based global `step`. `rows` is the number of selected
-  /// rows. Both `rows` and `batch_size` must be at least 1.
+  /// Creates a mini-batch iterator that resumes after `step` optimiser steps of the job. `rows` is
+  /// the number of training rows. Both `rows` and `batch_size` must be at least 1.
   RowOrder(std::uint64_t seed,
            std::uint32_t shard,
            std::uint32_t rows,

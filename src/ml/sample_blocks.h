@@ -14,13 +14,14 @@ namespace gradmill::ml {
 /// The maximum number of rows that one call to transpose_from_bytes() converts.
 inline constexpr std::size_t kByteTileRows = 16;
 
-/// The number of rows per block. It is fixed so that the summation order, and therefore the result,
-/// does not depend on the thread count.
+/// The number of consecutive samples that one thread processes together in full-batch training. The
+/// number is fixed so that the summation order, and therefore the result, does not depend on the
+/// thread count.
 inline constexpr std::size_t kBlockRows = 384;
 
-/// Samples in blocks of kBlockRows: features [blocks][features][kBlockRows] and labels
-/// [blocks][kBlockRows]. The last block is padded with zero features and the label 0. Immutable
-/// once built, so threads may share it.
+/// Training samples, split into blocks of kBlockRows consecutive rows for SIMD processing: features
+/// [blocks][features][kBlockRows] and labels [blocks][kBlockRows]. The last block is padded with
+/// zero features and the label 0. Immutable once built, so threads may share it.
 template <class T>
 class SampleBlocks {
  public:
@@ -28,16 +29,16 @@ class SampleBlocks {
 
   [[nodiscard]] std::size_t rows() const { return rows_; }
   [[nodiscard]] std::size_t blocks() const { return (rows_ + kBlockRows - 1) / kBlockRows; }
-  /// Returns the number of samples in a block, excluding padding.
+  /// Returns the number of real (non-padding) samples in the `block`-th group of kBlockRows rows.
   [[nodiscard]] std::size_t rows_of(std::size_t block) const {
     return block + 1 < blocks() ? kBlockRows : rows_ - block * kBlockRows;
   }
   [[nodiscard]] std::size_t features() const { return features_; }
-  /// Returns the features of a block, [features][kBlockRows].
+  /// Returns the features, [features][kBlockRows], of the `block`-th group of kBlockRows samples.
   [[nodiscard]] const T* features_of(std::size_t block) const {
     return values_.data() + block * features_ * kBlockRows;
   }
-  /// Returns the class labels of a block, [kBlockRows].
+  /// Returns the class labels of the `block`-th group of kBlockRows samples.
   [[nodiscard]] const std::int32_t* labels_of(std::size_t block) const {
     return labels_.data() + block * kBlockRows;
   }

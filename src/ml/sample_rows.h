@@ -26,7 +26,7 @@ template <class T>
 class SampleRows {
  public:
   SampleRows(const BorrowedShard& shard, const Standardization& standardization);
-  /// Copies `all`, keeping only the feature columns with the given indices.
+  /// Copies the dataset `all`, keeping only the feature columns with the given indices.
   SampleRows(const SampleRows& all, std::span<const std::uint32_t> features);
 
   [[nodiscard]] std::size_t rows() const { return rows_; }

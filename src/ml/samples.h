@@ -12,7 +12,8 @@
 
 namespace gradmill::ml {
 
-/// A shard in the memory layout and precision of one kernel. Immutable, so threads may share it.
+/// A data shard converted to the memory layout and floating-point type used for training.
+/// Immutable, so threads may share it.
 struct Samples {
   std::variant<SampleBlocks<float>, SampleBlocks<double>, SampleRows<float>, SampleRows<double>>
       layout;
@@ -22,15 +23,17 @@ struct Samples {
   }
 };
 
-/// Returns whether `rule` is trained with BlockKernel rather than a GradientKernel. BlockKernel
-/// handles full-batch training of small classifiers without label smoothing, unless the Eigen
-/// kernel is selected.
+/// Returns whether the training configuration `rule` uses BlockKernel, the gradient implementation
+/// that is vectorised across samples. BlockKernel handles full-batch training of small classifiers
+/// without label smoothing, unless the Eigen implementation is selected.
 [[nodiscard]] bool uses_blocks(const TrainingRule& rule);
 
-/// Standardises `shard` and converts it to the layout and precision that `rule` needs.
+/// Standardises `shard` and converts it to the memory layout and precision that the training
+/// configuration `rule` needs.
 [[nodiscard]] Samples prepare_samples(const BorrowedShard& shard, const TrainingRule& rule);
 
-/// Returns a cache key for prepare_samples(). Rules with equal keys can share prepared samples.
+/// Returns a cache key for preprocessed training data. Training configurations with equal keys can
+/// share the result of prepare_samples().
 [[nodiscard]] std::string samples_key(const TrainingRule& rule);
 
 }  // namespace gradmill::ml

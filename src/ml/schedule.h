@@ -11,8 +11,8 @@ namespace gradmill::ml {
 /// 1 at its end. The result is bit-identical on every machine.
 [[nodiscard]] double schedule_factor(Schedule schedule, double position);
 
-/// Returns the fraction of the job completed before the zero-based `step` of a task that has
-/// `steps` steps.
+/// Returns the completed fraction of a training job: (task.round - 1 + step / steps) / task.rounds.
+/// `step` is the zero-based optimiser step within the task, which has `steps` steps in total.
 [[nodiscard]] double schedule_position(const TaskPosition& task,
                                        std::uint64_t step,
                                        std::uint64_t steps);

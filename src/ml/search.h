@@ -15,19 +15,19 @@
 
 namespace gradmill::ml {
 
-/// A configuration tried by the hyperparameter search. Its network is no larger than the baseline
-/// network, so it can be stored in the baseline topology.
+/// A configuration tried by the hyperparameter search. Its network is no larger than the job's
+/// default (baseline) network, so its weights can be stored in the same tensor shapes.
 struct Candidate {
   TrainingRule rule;      ///< The configuration for training a single network.
   bool uses_bins = true;  ///< Whether the inputs include the piecewise-linear encoded features.
 };
 
-/// Returns search candidate `number`. Candidate 0 is the baseline `rule`, 1 to 3 are fixed simpler
-/// variants, and the rest are sampled randomly with `number` as the seed.
+/// Returns hyperparameter search candidate `number`. Candidate 0 is the baseline `rule`, 1 to 3 are
+/// fixed simpler variants, and the rest are sampled randomly with `number` as the seed.
 [[nodiscard]] Candidate candidate_of(const TrainingRule& rule, std::uint32_t number);
 
-/// Returns the total number of trials in both successive-halving rungs, or 0 if search is disabled.
-/// The first rung has one trial per candidate.
+/// Returns the total number of hyperparameter search trials in both successive-halving rungs, or 0
+/// if search is disabled. The first rung has one trial per candidate.
 [[nodiscard]] std::uint32_t trial_count(const TrainingRule& rule);
 
 /// The maximum number of training rows and epochs for one search trial.
@@ -40,13 +40,15 @@ struct TrialBudget {
                                        std::size_t rows,
                                        std::uint32_t rung);
 
-/// Returns the candidates promoted to the second rung, in trial order, given the first rung's
-/// `scores` (lower is better). The baseline, candidate 0, is always promoted and comes first.
+/// Returns the hyperparameter candidates promoted to the second successive-halving rung, in trial
+/// order, given the first rung's `scores` (lower is better). The baseline, candidate 0, is always
+/// promoted and comes first.
 [[nodiscard]] std::vector<std::uint32_t> second_rung(const TrainingRule& rule,
                                                      std::span<const double> scores);
-/// Returns the kFinalists candidates that form the final ensemble, given the scores of all trials.
-/// A candidate must beat the baseline in both rungs, and by 5 % in the second, because small wins
-/// on one fold are often noise. The baseline comes first and also fills any remaining places.
+/// Returns the kFinalists hyperparameter candidates that form the final ensemble, given the scores
+/// of all trials. A candidate must beat the baseline configuration in both successive-halving
+/// rungs, and by 5 % in the second, because small wins on one fold are often noise. The baseline
+/// comes first and also fills any remaining places.
 [[nodiscard]] std::vector<std::uint32_t> finalists(const TrainingRule& rule,
                                                    std::span<const double> scores);
 

@@ -26,25 +26,30 @@ enum class ServerOptimizer {
 struct ServerRule {
   ServerOptimizer optimizer = ServerOptimizer::kAverage;
   double learning_rate = 1;  ///< The server learning rate; must be positive.
-  double momentum = 0;       ///< The momentum coefficient, in [0, 1); 0 for kAverage.
+  /// The server optimiser's momentum coefficient, in [0, 1); 0 for plain federated averaging.
+  double momentum = 0;
 };
 
 /// The state of the coordinator's optimiser between rounds. An empty vector means all zeros.
 struct ServerState {
-  std::vector<double> first;   ///< kMomentum: velocity; kAdam: first moment.
-  std::vector<double> second;  ///< kAdam: second moment.
+  std::vector<double> first;   ///< Per parameter, the velocity (FedAvgM) or first moment (FedAdam).
+  std::vector<double> second;  ///< Per parameter, the second moment (FedAdam only).
 };
 
 /// The parameter update from one shard, with its weight in the average.
 struct WeightedDelta {
-  std::string_view delta;  ///< The update as little-endian values, one per parameter.
-  std::uint64_t rows = 0;  ///< The shard's row count, used as its weight; at least 1.
-  /// An optional reader that replaces `delta` when the update is not in memory. It must fill `to`
-  /// with the bytes starting at `offset`. Exceptions propagate and abort the step.
+  /// A shard's parameter update, as one little-endian value per parameter.
+  std::string_view delta;
+  /// The shard's row count, which weights its update in federated averaging; at least 1.
+  std::uint64_t rows = 0;
+  /// An optional callback that reads a shard's parameter update when the update is not in memory.
+  /// It must fill `to` with the bytes starting at `offset`. Its exceptions abort the averaging and
+  /// propagate to the caller.
   std::function<void(std::uint64_t offset, std::span<char> to)> read{};
 };
 
-/// Averages `deltas`, applies the server optimiser, updates `state` and returns the new weights.
+/// Averages the shards' parameter updates `deltas`, applies the server optimiser, updates `state`
+/// and returns the new weights.
 ///
 /// The average is weighted by row count and summed in the given order. All arithmetic is in double
 /// precision, with one final rounding to `precision`. `round` is one-based and is used for Adam's
@@ -56,12 +61,14 @@ struct WeightedDelta {
                                       std::uint32_t round,
                                       ServerState& state);
 
-/// An incremental form of server_step() that lets the caller do other work between chunks. The
-/// result is bit-identical. Not thread-safe.
+/// Averages the shards' parameter updates and applies them to the model weights in small chunks, so
+/// that the caller can do other work in between. The result is bit-identical to that of
+/// server_step(). Not thread-safe.
 class ServerStep {
  public:
-  /// Takes the same arguments as server_step(), but does not modify the optimiser state `before`.
-  /// `before` and the data behind `weights` and `deltas` must outlive this object.
+  /// Prepares to average the parameter updates `deltas` and apply them to `weights`. The optimiser
+  /// state `before` is not modified. `before` and the data behind `weights` and `deltas` must
+  /// outlive this object.
   ServerStep(std::string_view weights,
              std::vector<WeightedDelta> deltas,
              Precision precision,
@@ -69,18 +76,20 @@ class ServerStep {
              std::uint32_t round,
              const ServerState& before);
 
-  /// Computes the next chunk of weights, which takes about a millisecond. Returns the chunk's
-  /// bytes, valid until the next call, or an empty view when the step is complete.
+  /// Applies the averaged parameter update to the next chunk of model weights, which takes about a
+  /// millisecond. Returns the chunk's bytes, valid until the next call, or an empty view when all
+  /// weights have been updated.
   [[nodiscard]] std::string_view advance();
-  /// Moves out the new weights. The step must be complete.
+  /// Moves out the updated model weights. Call only after advance() has processed all weights.
   [[nodiscard]] std::string take_weights() { return std::move(next_); }
-  /// Moves out the new optimiser state. The step must be complete.
+  /// Moves out the updated optimiser state. Call only after advance() has processed all weights.
   [[nodiscard]] ServerState take_state() { return std::move(after_); }
 
  private:
   template <class T>
   void make(std::size_t first, std::size_t last);
-  /// Stores the weighted sum of the deltas for elements [first, first + size) in sums_.
+  /// Sums the shards' updates to the parameters [first, first + size), weighted by row count, into
+  /// an internal buffer.
   template <class T>
   void sum(std::size_t first, std::size_t size);
 

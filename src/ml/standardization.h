@@ -24,8 +24,9 @@ struct Standardization {
 /// passes. A constant column gets a deviation of 1. There must be at least one row.
 [[nodiscard]] Standardization standardization_of(std::span<const Shard> shards);
 
-/// Returns whether `stats` changes any of the first `features` columns. A non-empty standardisation
-/// may leave the features unchanged and scale only the regression targets.
+/// Returns whether standardising with `stats` changes any of the first `features` columns. A
+/// non-empty standardisation may leave the features unchanged and scale only the regression
+/// targets.
 [[nodiscard]] bool changes_features(const Standardization& stats, std::size_t features);
 
 /// Standardises one value of `column` in double precision and rounds the result to T.
@@ -66,7 +67,7 @@ class StandardizedRows {
  public:
   StandardizedRows(const BorrowedShard& shard, const Standardization& standardization);
 
-  /// Writes the features of `row` to `target`.
+  /// Writes the standardised features of `row` to `target`.
   void write(std::size_t row, T* target) const;
 
  private:

@@ -24,24 +24,28 @@ namespace gradmill::ml {
 /// loops, workers spin briefly and then sleep.
 class Team {
  public:
-  /// Creates a team for a region of at most `threads` threads. `backoff` must outlive the team.
+  /// Creates the work scheduler for an OpenMP parallel region of at most `threads` threads.
+  /// `backoff` decides when loops run serially instead, and must outlive this object.
   Team(int threads, ContentionBackoff& backoff);
   Team(const Team&) = delete;
   Team& operator=(const Team&) = delete;
   ~Team();
 
   [[nodiscard]] int threads() const { return threads_; }
-  /// Returns how many parts the next loop should have, judging by the threads in recent loops.
+  /// Returns how many parts to split the next parallel loop into, based on how many threads took
+  /// part in recent loops.
   [[nodiscard]] int useful_parts() const;
-  /// Calls body(i, worker) for each i in [0, count) and rethrows an exception of `body`.
+  /// Calls body(i, worker) for each i in [0, count), in parallel, and rethrows an exception of
+  /// `body`.
   void run(std::size_t count, const LoopBody& body);
-  /// Makes every worker thread return from serve().
+  /// Tells all worker threads to stop waiting for parallel loops and return from serve().
   void stop();
 
-  /// Executes iterations on a worker thread until stop() is called. `worker` is in [1, threads).
+  /// Executes iterations of parallel loops on a worker thread until stop() is called. `worker` is
+  /// in [1, threads).
   void serve(int worker);
 
-  /// Returns whether the calling thread is executing a loop body of any team.
+  /// Returns whether the calling thread is executing an iteration of a parallel loop.
   [[nodiscard]] static bool is_in_loop() noexcept;
 
  private:

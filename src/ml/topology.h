@@ -19,7 +19,7 @@ struct Topology {
 
   [[nodiscard]] std::uint32_t features() const { return units.front(); }
   [[nodiscard]] std::uint32_t outputs() const { return units.back(); }
-  /// Returns the number of classes of a classifier, which equals outputs().
+  /// Returns the number of classes of a classifier, which equals the width of its output layer.
   [[nodiscard]] std::uint32_t classes() const { return units.back(); }
   /// Returns the number of weight layers: the hidden layers plus the output layer.
   [[nodiscard]] std::size_t layers() const { return units.size() - 1; }
@@ -31,8 +31,9 @@ struct Topology {
 struct LayerView {
   std::uint32_t in = 0;
   std::uint32_t out = 0;
-  std::size_t weight = 0;  ///< Offset of weight [out, in], row-major, in elements.
-  std::size_t bias = 0;    ///< Offset of bias [out], in elements.
+  /// The index in the flat parameter vector of the layer's row-major [out, in] weight matrix.
+  std::size_t weight = 0;
+  std::size_t bias = 0;  ///< The index in the flat parameter vector of the layer's first bias.
 };
 
 /// Returns the number of weights and biases, or 0 if the topology is invalid: it exceeds a size

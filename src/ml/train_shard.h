@@ -27,7 +27,8 @@ namespace gradmill::ml {
                                          int threads,
                                          const std::stop_token& stop);
 
-/// Returns the initial parameters of all networks of a job, little endian, in the rule's precision.
+/// Returns the initial parameters of all networks of a job, little endian, in the floating-point
+/// type `rule.precision`.
 [[nodiscard]] std::string initial_parameter_bytes(const TrainingRule& rule);
 
 }  // namespace gradmill::ml

@@ -11,8 +11,8 @@
 
 namespace gradmill::ml {
 
-/// A stateful form of train_shard() that reuses its buffers while consecutive tasks have the same
-/// architecture and optimiser. Not thread-safe.
+/// Trains a network on one data shard per task, like train_shard(), but reuses its buffers while
+/// consecutive tasks have the same architecture and optimiser. Not thread-safe.
 class Trainer {
  public:
   /// Creates a trainer that uses up to `threads` threads per task.

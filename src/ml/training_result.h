@@ -8,7 +8,9 @@ namespace gradmill::ml {
 
 /// The parameter update and statistics produced by one training task.
 struct TrainingResult {
-  std::string delta;         ///< New parameters minus old, little endian, in the rule's precision.
+  /// The parameter update (new minus old), as little-endian values of the job's floating-point
+  /// type.
+  std::string delta;
   std::uint32_t epochs = 0;  ///< The number of complete passes over the shard.
   std::uint64_t steps = 0;   ///< The number of optimiser steps.
   /// The training loss, summed over the shard. For full-batch gradient descent it is the loss of

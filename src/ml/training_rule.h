@@ -33,8 +33,10 @@ enum class Optimizer {
 /// The learning rate schedule: a multiplier that varies over the whole job.
 enum class Schedule {
   kConstant,
-  kCosine,    ///< Cosine annealing from 1 to 0.
-  kOneCycle,  ///< Cosine warm-up from 1/25 to 1 over the first 30 %, then annealing to 1e-4/25.
+  kCosine,  ///< Cosine annealing of the learning rate multiplier from 1 to 0.
+  /// One-cycle schedule: the learning rate multiplier rises from 1/25 to 1 over the first 30 % of
+  /// training and then falls to 1e-4/25, both along cosine curves.
+  kOneCycle,
 };
 
 /// The architecture and hyperparameters of a training job. hyperparameters.cc has the valid ranges.
@@ -44,16 +46,17 @@ struct TrainingRule {
   Activation activation = Activation::kRelu;
   Precision precision = Precision::kFloat;
   Optimizer optimizer = Optimizer::kGd;
-  /// Multiplies the summed gradient in full-batch gradient descent, and the mean gradient
-  /// otherwise.
+  /// The learning rate. It multiplies the summed gradient in full-batch gradient descent, and the
+  /// mean gradient otherwise.
   double learning_rate = 0;
   std::uint32_t epochs = 0;           ///< Epochs per round; 0 if steps_per_round is set.
   std::uint32_t steps_per_round = 0;  ///< Optimiser steps per round; 0 if epochs is set.
   std::uint32_t batch_size = 0;       ///< Rows per mini-batch; 0 for full-batch gradient descent.
   double momentum = 0.9;
-  double weight_decay = 0;     ///< Decoupled weight decay; not applied to biases.
-  double label_smoothing = 0;  ///< With smoothing s, the target is (1 - s) * one_hot + s / classes.
-  double dropout = 0;          ///< The probability of dropping a hidden unit, per row and step.
+  double weight_decay = 0;  ///< Decoupled weight decay; not applied to biases.
+  /// The label smoothing s: the target distribution is (1 - s) * one_hot + s / classes.
+  double label_smoothing = 0;
+  double dropout = 0;  ///< The probability of dropping a hidden unit, per row and step.
   Schedule schedule = Schedule::kConstant;
   double min_loss_change = 0.2;       ///< Convergence tolerance of full-batch gradient descent.
   std::uint64_t seed = 1;             ///< Seeds weight initialisation, shuffling and dropout.
@@ -67,9 +70,9 @@ struct TrainingRule {
   std::uint32_t learning_rate_fan_in = 0;
   double dropout_fade = 0;   ///< The final fraction of training over which dropout anneals to 0.
   std::uint32_t search = 0;  ///< The number of hyperparameter search candidates; 0 disables search.
-  /// Enlarges an ensemble member's initial weights for inputs that are not piecewise-linear bins,
-  /// so that it learns a column's overall trend before its detail. At 1, those weights are as large
-  /// as in a network without bins. They are never reduced, so 0 has no effect.
+  /// Scales up an ensemble member's initial weights for all input features except piecewise-linear
+  /// bins, so that the network learns a column's overall trend before its detail. A value of 1
+  /// makes those weights as large as in a network without bins; 0 leaves them unchanged.
   double smooth_start = 0;
 
   friend bool operator==(const TrainingRule&, const TrainingRule&) = default;
@@ -82,7 +85,8 @@ inline constexpr std::uint32_t kBatchMax = 1'000'000'000;
 /// Upper limits on the number of ensemble members and of search candidates.
 inline constexpr std::uint32_t kMembersMax = 64;
 inline constexpr std::uint32_t kCandidatesMax = 1024;
-/// The number of search candidates that are trained on every fold and form the final ensemble.
+/// The number of hyperparameter search candidates that are trained on every fold and form the final
+/// ensemble.
 inline constexpr std::uint32_t kFinalists = 3;
 
 /// Identifies a task within its job: its one-based round, the total rounds, and its shard index.

@@ -30,7 +30,8 @@ class Arguments {
   [[nodiscard]] bool flag(const std::string& name) const { return given(name); }
   /// Returns true if the argument has a non-empty value, either specified or by default.
   [[nodiscard]] bool has(const std::string& name) const;
-  /// Returns the value or its default. An explicitly specified empty string is invalid.
+  /// Returns a command-line argument's value or its default. An explicitly specified empty string
+  /// is invalid.
   [[nodiscard]] const std::string& text(const std::string& name) const;
   /// Parses an integer in the inclusive range from `min` to `max`.
   [[nodiscard]] std::uint64_t integer(const std::string& name,
@@ -47,7 +48,7 @@ class Arguments {
   [[nodiscard]] double number(const std::string& name, const NumberRange& range) const;
   /// Parses a non-negative number followed by the unit ms, s or min.
   [[nodiscard]] std::chrono::milliseconds duration(const std::string& name) const;
-  /// Returns the value, which must be one of `choices`.
+  /// Returns a command-line argument's value, which must be one of `choices`.
   [[nodiscard]] const std::string& choice(const std::string& name,
                                           std::span<const std::string_view> choices) const;
   /// Returns a host name or IP address, removing the optional brackets of an IPv6 address.
@@ -74,7 +75,8 @@ struct Completion;
 /// completion from them. Not thread-safe.
 class CommandLine {
  public:
-  /// `program` is the name in the usage line; `purpose` is a one-line description for the help.
+  /// Creates a command-line parser. `program` is the name in the usage line; `purpose` is a
+  /// one-line description for the help.
   CommandLine(std::string program, std::string purpose);
 
   /// Adds the next required positional argument. `name` includes angle brackets, as in "<port>".
@@ -92,7 +94,8 @@ class CommandLine {
   /// Accepts `name` as another spelling of the most recently added option. Arguments and messages
   /// use the primary name; the help and shell completion do not list aliases.
   CommandLine& alias(const std::string& name);
-  /// Sets the completion candidates of the most recently added argument. They are not enforced.
+  /// Sets the shell completion candidates of the most recently added argument. They are not
+  /// enforced.
   CommandLine& values(std::span<const std::string_view> names);
   /// Adds an option that takes no value.
   CommandLine& flag(const std::string& name, const std::string& help);
@@ -125,7 +128,8 @@ class CommandLine {
   /// Maps the primary name of each specified option to its values, and "" to the positional values.
   [[nodiscard]] std::map<std::string, std::vector<std::string>> tokenize(
       const std::vector<std::string>& words) const;
-  /// Throws Completion if `words` contains --complete=PREFIX.
+  /// Detects a shell completion request (--complete=PREFIX) among the arguments `words`, and throws
+  /// a Completion that describes the candidates.
   void throw_if_completing(const std::vector<std::string>& words) const;
   /// Returns the option with this name or alias, or nullptr if there is none.
   [[nodiscard]] const Option* find_option(const std::string& name) const;

@@ -17,7 +17,7 @@ struct RedrawnLine;
 /// Each write must contain complete UTF-8 characters. As thread-safe as the underlying stream.
 class PlainOutput final : public std::streambuf {
  public:
-  /// Installs the filter on `stream`, which must outlive this object.
+  /// Starts escaping control characters written to `stream`, which must outlive this object.
   explicit PlainOutput(std::ostream& stream) : stream_(stream), target_(stream.rdbuf(this)) {}
   PlainOutput(const PlainOutput&) = delete;
   PlainOutput& operator=(const PlainOutput&) = delete;

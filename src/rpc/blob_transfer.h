@@ -38,9 +38,9 @@ class BlobReceiver {
                                         std::uint64_t offset,
                                         std::string_view chunk);
 
-  /// Returns the number of bytes received of the current partial blob.
+  /// Returns how many bytes of the blob being transferred have arrived so far.
   [[nodiscard]] std::uint64_t received() const noexcept { return bytes_.size(); }
-  /// Discards the partial blob and releases its memory reservation.
+  /// Discards the partially received blob and releases its memory reservation.
   void reset() noexcept;
 
  private:
@@ -58,13 +58,14 @@ class BlobReceiver {
 
 namespace internal {
 
-/// Chooses the next chunk size from the previous chunk's throughput, aiming at one second per call.
-/// Short calls keep the peer informed that the transfer is alive, but every extra call is another
-/// chance for the whole transfer to fail.
+/// Chooses the next chunk size of a blob transfer from the previous chunk's throughput, aiming at
+/// one second per call. Short calls keep the peer informed that the transfer is alive, but every
+/// extra call is another chance for the whole transfer to fail.
 [[nodiscard]] std::uint64_t next_chunk_bytes(std::uint64_t bytes,
                                              std::chrono::duration<double> elapsed);
 
-/// Throws Error(kFailed) unless the peer acknowledged either `expected` bytes or the entire blob.
+/// Checks the progress of an upload. Throws Error(kFailed) unless the peer acknowledged either
+/// `expected` bytes or the entire blob.
 void check_acknowledged(const BlobRef& blob, std::uint64_t expected, std::uint64_t acknowledged);
 
 /// Throws ClosedByServer if `error` reports an out-of-order chunk. That happens when the client has

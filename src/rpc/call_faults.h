@@ -9,10 +9,11 @@ namespace gradmill::rpc {
 /// Optional hooks that delay or drop RPCs for fault injection. Each hook receives the method name,
 /// must be thread-safe and must not throw.
 struct CallFaults {
-  /// Runs before the handler and may block. Returning false closes the connection without
-  /// executing the request.
+  /// A fault injection hook that runs before an RPC's handler and may block. Returning false closes
+  /// the connection without executing the request.
   std::function<bool(std::string_view method)> admit;
-  /// Runs after the handler. Returning false closes the connection without sending the response.
+  /// A fault injection hook that runs after an RPC's handler. Returning false closes the connection
+  /// without sending the response.
   std::function<bool(std::string_view method)> respond;
 };
 

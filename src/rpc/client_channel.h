@@ -27,8 +27,8 @@ struct ConnectionOptions {
   /// The total time allowed for trying the host's addresses and for the TLS handshake. DNS
   /// resolution counts against neither this timeout nor the call's deadline.
   std::chrono::milliseconds connect_timeout = kConnectTimeout;
-  /// Cancels calls on all connections that share it. If null, the connection creates its own
-  /// Interrupt, which costs a file descriptor.
+  /// A cancellation signal that aborts the RPCs of every connection that shares the signal. If
+  /// null, the connection creates its own signal, which costs a file descriptor.
   std::shared_ptr<Interrupt> interrupt = nullptr;
   ClientTls tls{};
   /// A memory budget for large messages, shared between connections. Null means unlimited.
@@ -36,7 +36,7 @@ struct ConnectionOptions {
   /// If set, calls busy-wait briefly for the response before blocking. This lowers the latency to
   /// servers that respond within microseconds.
   std::shared_ptr<SpinWait> spin = nullptr;
-  /// Resolves the server's host name. Must not be null.
+  /// The DNS resolver with which the connection looks up the server's host name. Must not be null.
   std::shared_ptr<Resolver> resolver = Resolver::system_resolver();
 };
 
@@ -64,17 +64,18 @@ class ClientChannel {
   [[nodiscard]] bool reuse();
   /// Opens a new connection within the current call's deadline.
   [[nodiscard]] std::shared_ptr<apache::thrift::protocol::TProtocol> connect();
-  /// Records that the initial hello exchange with the server has succeeded.
+  /// Records that the initial handshake (the `hello` RPC) with the server has succeeded.
   void mark_established() noexcept { peer_is_known_ = true; }
-  /// Handles a failed call from within a catch block. Returns if the call should be retried, and
-  /// otherwise throws the error for the caller. `established` is true if hello had completed.
+  /// Handles a failed RPC from within a catch block. Returns if the call should be retried, and
+  /// otherwise throws the error for the caller. `established` is true if the connection's handshake
+  /// had completed.
   void handle_exception(bool established);
   void drop() noexcept;
   void interrupt() noexcept { interrupt_->trigger(); }
 
   [[nodiscard]] const Address& address() const noexcept { return address_; }
   [[nodiscard]] bool is_open() const noexcept { return socket_ != nullptr; }
-  /// Returns the byte counters, accumulated across reconnections. Thread-safe.
+  /// Returns the counts of bytes sent and received, accumulated across reconnections. Thread-safe.
   [[nodiscard]] const Traffic& traffic() const noexcept { return *traffic_; }
 
  private:

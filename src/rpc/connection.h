@@ -21,7 +21,8 @@ namespace gradmill::rpc {
 template <class Client>
 class Connection {
  public:
-  /// A callback that runs first on every new connection, typically to call hello. It may throw.
+  /// A callback that runs first on every new connection, typically to perform the `hello` handshake
+  /// RPC. It may throw.
   using Hook = std::function<void(Client&)>;
 
   explicit Connection(Address address, ConnectionOptions options = {}, Hook on_connect = {})

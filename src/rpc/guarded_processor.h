@@ -16,10 +16,11 @@ namespace gradmill::rpc {
 /// with an error. The wrapper also runs the fault injection hooks. Not thread-safe.
 class GuardedProcessor final : public apache::thrift::TProcessor {
  public:
-  /// Wraps the processor `guarded` and replaces its event handler.
+  /// Wraps the Thrift processor `guarded` so that its exceptions cannot crash the server. Replaces
+  /// the processor's event handler.
   GuardedProcessor(std::shared_ptr<apache::thrift::TProcessor> guarded, CallFaults faults);
 
-  /// Processes one request. Throws only TException and its subclasses.
+  /// Processes one Thrift request. Throws only TException and its subclasses.
   bool process(std::shared_ptr<apache::thrift::protocol::TProtocol> in,
                std::shared_ptr<apache::thrift::protocol::TProtocol> out,
                void* context) override;

@@ -13,7 +13,7 @@ class IdleTracker {
  public:
   using Clock = std::chrono::steady_clock;
 
-  /// Creates a tracker for a connection that is idle as of now.
+  /// Creates an idle-time tracker for a connection that is idle as of now.
   IdleTracker() { mark_idle(Clock::now()); }
   /// Marks the connection as idle from `since`. A future time grants a grace period, during which
   /// the connection is evicted only if its host has more than a fair share of connections.

@@ -11,13 +11,16 @@ namespace gradmill::rpc {
 /// future waiters and cannot be reset. Thread-safe; it must outlive its waiters.
 class Interrupt {
  public:
-  /// Throws Error(kUnavailable) when the process has no file descriptor left.
+  /// Creates an untriggered cancellation signal. Throws Error(kUnavailable) when the process has no
+  /// file descriptor left.
   Interrupt();
 
-  /// Wakes all waiters. Idempotent, thread-safe and async-signal-safe.
+  /// Signals cancellation and wakes all waiting threads. Idempotent, thread-safe and
+  /// async-signal-safe.
   void trigger() noexcept;
   [[nodiscard]] bool triggered() const noexcept { return triggered_.load(); }
-  /// Returns a descriptor for poll() that becomes readable after trigger(). Do not read from it.
+  /// Returns a descriptor for poll() that becomes readable once cancellation is signalled. Do not
+  /// read from it.
   [[nodiscard]] int fd() const noexcept { return fd_.get(); }
 
  private:

@@ -7,30 +7,31 @@
 
 namespace gradmill::rpc {
 
-/// The maximum size of a frame, and therefore of a message, in either direction.
+/// The maximum size in bytes of a Thrift frame, and therefore of a message, in either direction.
 inline constexpr std::int32_t kFrameBytesMax = 8 << 20;
-/// The maximum size of a received string or binary field.
+/// The maximum size in bytes of a received string or binary field.
 inline constexpr std::int32_t kStringBytesMax = 8 << 20;
 /// The maximum number of elements in a received list, set or map.
 inline constexpr std::int32_t kContainerElementsMax = 65'536;
 /// The maximum nesting depth of received structs.
 inline constexpr std::int32_t kRecursionMax = 32;
-/// The maximum size of the blob chunk transferred by one call.
+/// The maximum size in bytes of the blob chunk transferred by one call.
 inline constexpr std::int32_t kBlobChunkBytesMax = 4 << 20;
-/// The initial chunk size of a blob transfer, which is also the minimum on a slow network.
+/// The initial chunk size of a blob transfer, in bytes. It is also the minimum on a slow network.
 inline constexpr std::int32_t kBlobChunkBytesMin = 1 << 20;
-/// The maximum size of a blob embedded in another message instead of being transferred in chunks.
+/// The maximum size in bytes of a blob embedded in another message instead of being sent in chunks.
 inline constexpr std::int32_t kInlineBlobBytesMax = 1 << 20;
-/// The largest buffer that a connection retains between messages. Larger buffers are charged to the
-/// memory budget and freed after use.
+/// The maximum size in bytes of a buffer that a connection retains between messages. Larger buffers
+/// are charged to the memory budget and freed after use.
 inline constexpr std::uint32_t kRetainedBufferBytesMax = 64 << 10;
-/// The memory budget for large messages, shared by all connections of a server or client. When it
-/// is exhausted, a message waits for memory until its deadline (backpressure).
+/// The memory budget in bytes for large messages, shared by all connections of a server or client.
+/// When it is exhausted, a message waits for memory until its deadline (backpressure).
 inline constexpr std::uint64_t kMessageBytesMax = std::uint64_t{256} << 20;
 /// The grace period before a slow transfer may be aborted to free its memory for other messages.
 inline constexpr std::chrono::milliseconds kSlowTransferGracePeriod{200};
 
-/// The base time allowed for sending or receiving one frame. Steady progress extends it.
+/// The base time allowed for sending or receiving one RPC message. Steady progress extends the
+/// deadline.
 inline constexpr std::chrono::milliseconds kFrameDeadline{5'000};
 /// The minimum throughput at which a transfer's deadline keeps being extended. Large messages thus
 /// succeed on slow networks, unless other callers are waiting for their memory.
@@ -47,7 +48,7 @@ inline constexpr std::chrono::milliseconds kAcceptRetryPause{50};
 inline constexpr std::chrono::milliseconds kEvictionGracePeriod{1'000};
 /// How long a server waits for the thread of an evicted connection to finish.
 inline constexpr std::chrono::milliseconds kEvictionTimeout{500};
-/// How far a server may exceed its connection limit while evicted connections are still closing.
+/// The number of connections by which a server may exceed its limit while evicted ones are closing.
 inline constexpr int kClosingClientsMax = 4;
 /// How long Server::stop lets calls in progress finish.
 inline constexpr std::chrono::milliseconds kDrainTimeout{3'000};

@@ -42,7 +42,8 @@ class Listener {
 /// Returns how many file descriptors connections may use: RLIMIT_NOFILE minus a reserve for the
 /// rest of the process.
 [[nodiscard]] std::uint64_t descriptors_for_connections() noexcept;
-/// Returns whether `fd` is in the reserved range, meaning that descriptors are nearly exhausted.
+/// Returns whether the number of `fd` is so close to the process's open-file limit that file
+/// descriptors are nearly exhausted.
 [[nodiscard]] bool is_reserved_descriptor(const Descriptor& fd) noexcept;
 
 }  // namespace gradmill::rpc

@@ -38,7 +38,8 @@ class Socket final : public apache::thrift::transport::TVirtualTransport<Socket>
          std::string origin,
          std::shared_ptr<Traffic> traffic = nullptr);
 
-  /// Makes reads busy-wait briefly with `spin` before blocking. It is not owned and may be null.
+  /// Makes socket reads busy-wait briefly before blocking, to reduce latency. `spin` is not owned;
+  /// null disables busy-waiting.
   void set_spin_wait(SpinWait* spin) noexcept { spin_ = spin; }
   /// Sets an absolute deadline and a cancellation signal for all subsequent I/O. `interrupt` is not
   /// owned and may be null.
@@ -48,7 +49,7 @@ class Socket final : public apache::thrift::transport::TVirtualTransport<Socket>
   /// promptly. Use it only for transfers of bounded size.
   void set_adaptive_deadline(Clock::time_point deadline, const Interrupt* interrupt) noexcept;
   [[nodiscard]] Clock::time_point deadline() const noexcept { return deadline_; }
-  /// Returns how far transfer progress has extended the current deadline.
+  /// Returns how much time has been added to the socket's I/O deadline because data kept flowing.
   [[nodiscard]] Clock::duration deadline_extension() const noexcept {
     return adaptive_ ? adaptive_->extension : Clock::duration{};
   }

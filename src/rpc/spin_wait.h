@@ -16,7 +16,7 @@ class SpinWait {
  public:
   explicit SpinWait(std::chrono::nanoseconds limit) : limit_(limit) {}
 
-  /// Returns true if the predicate became true within the time limit. A false result is
+  /// Busy-waits briefly for `predicate` and returns whether it became true. A false result is
   /// inconclusive, because spinning may have been skipped.
   template <class F>
   [[nodiscard]] bool spin_until(const F& predicate) noexcept {

@@ -16,11 +16,11 @@ struct StreamStep {
     kNeedsInput,   ///< The operation would block. Retry when the descriptor is readable.
     kNeedsOutput,  ///< The operation would block. Retry when the descriptor is writable.
     kEnded,        ///< The peer closed or reset the connection.
-    kFailed,       ///< A system error occurred; `error` holds its number.
+    kFailed,       ///< The I/O attempt failed with a system error (an errno value).
   };
   State state = State::kDone;
   std::uint32_t bytes = 0;
-  int error = 0;  ///< The errno value if the state is kFailed.
+  int error = 0;  ///< The errno value if the I/O attempt failed with a system error.
 };
 
 /// A byte stream over a connected socket. No method blocks. Implementations may throw
@@ -32,7 +32,8 @@ class Stream {
   Stream& operator=(const Stream&) = delete;
   virtual ~Stream() = default;
 
-  /// Advances the handshake. It must return kDone before the first read or write.
+  /// Continues the TLS handshake, if any, without blocking. Call repeatedly until the result is
+  /// kDone before the first read or write.
   virtual StreamStep handshake() = 0;
   virtual StreamStep read(std::uint8_t* buffer, std::uint32_t bytes) = 0;
   /// Writes up to `bytes` bytes. If the write would block, it must be retried with the same data.
@@ -64,7 +65,8 @@ class PlainStream final : public Stream {
   Descriptor fd_;
 };
 
-/// Converts the errno of a failed socket call to a StreamStep. EAGAIN and EINTR map to `waiting`.
+/// Converts `error`, the errno of a failed socket call, to a non-blocking I/O result. `waiting` is
+/// the state to return for EAGAIN and EINTR: kNeedsInput for a read, kNeedsOutput for a write.
 [[nodiscard]] StreamStep step_from_error(int error, StreamStep::State waiting) noexcept;
 
 /// Returns whether the socket is open and has neither unread data nor a pending EOF.

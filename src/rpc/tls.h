@@ -16,8 +16,12 @@ namespace gradmill::rpc {
 /// How a program uses its certificate, which determines the key usages that it must permit.
 enum class TlsRole {
   kClient,
-  kServer,     ///< Requires serverAuth and clientAuth, because servers also call each other.
-  kWebServer,  ///< Does not request client certificates, because web users sign in instead.
+  /// An RPC server. Its certificate must permit both serverAuth and clientAuth, because servers
+  /// also call each other.
+  kServer,
+  /// The web UI's HTTPS server. It does not request client certificates, because web users sign in
+  /// instead.
+  kWebServer,
 };
 
 /// Creates TLS streams from this process's credentials. A peer's certificate must be signed by the
@@ -27,7 +31,7 @@ class TlsContext {
   /// Loads the certificate, key and CA files. Throws Error(kInvalidInput) if any is unusable.
   TlsContext(TlsFiles files, TlsRole role);
 
-  /// Reloads the credentials for new connections and logs `tls_reloaded`. Open connections are
+  /// Reloads the TLS credentials for new connections and logs `tls_reloaded`. Open connections are
   /// unaffected. On failure, logs `tls_reload_failed` and keeps the previous credentials.
   void reload();
 
@@ -52,7 +56,8 @@ class TlsContext {
 /// An allowlist of peer certificate names.
 struct AllowedNames {
   std::set<std::string> names;
-  std::string option;  ///< The command-line option that sets the list, for error messages.
+  /// The command-line option that sets the allowed certificate names, for error messages.
+  std::string option;
 };
 
 /// The TLS settings of a client connection.

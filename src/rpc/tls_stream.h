@@ -15,11 +15,12 @@
 
 namespace gradmill::rpc {
 
-/// A TLS handshake or protocol error. what() is worded to follow the peer's "HOST:PORT: ".
+/// A TLS handshake or protocol error. Its message, such as "presented no certificate", does not
+/// name the peer. The code that catches the error prepends the peer's "HOST:PORT: ".
 class TlsFailure final : public apache::thrift::transport::TTransportException {
  public:
-  /// `code` is kNotAllowed if either side rejected the other's certificate, kUnavailable if the
-  /// server is at capacity, and kUnreachable otherwise.
+  /// Creates a TLS error with the message `why`. `code` is kNotAllowed if either side rejected the
+  /// other's certificate, kUnavailable if the server is at capacity, and kUnreachable otherwise.
   TlsFailure(ErrorCode code, const std::string& why)
       : TTransportException(NOT_OPEN, why), code_(code) {}
   [[nodiscard]] ErrorCode code() const noexcept { return code_; }
@@ -30,9 +31,9 @@ class TlsFailure final : public apache::thrift::transport::TTransportException {
 
 /// The alert codes (RFC 8446) that a server sends to reject a connection before the handshake.
 enum class TlsAlert : std::uint8_t {
-  kNoTls = 70,  ///< protocol_version: only one of the two sides uses TLS.
-  kAtCapacity =
-      80,  ///< internal_error: the server is at its connection limit; the client may retry.
+  kNoTls = 70,  ///< TLS alert protocol_version: only one of the two sides uses TLS.
+  /// TLS alert internal_error: the server is at its connection limit; the client may retry.
+  kAtCapacity = 80,
 };
 
 /// Encodes `alert` as an unencrypted TLS record, which both TLS and plaintext clients recognise.

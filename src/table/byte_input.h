@@ -17,16 +17,17 @@ namespace gradmill::table {
 /// throw Error(kInvalidInput) on an I/O error or corrupt gzip data. Not thread-safe.
 class ByteInput {
  public:
-  /// Opens the file, or standard input for "-".
+  /// Opens the file at `path` for reading, or standard input for "-".
   explicit ByteInput(const std::string& path);
   /// Reads `file` from its current offset. Reading throws after `bytes_max` decompressed bytes.
   ByteInput(Descriptor file, const std::string& name, std::uint64_t bytes_max);
   /// Reads from memory, without decompression. `bytes` must outlive this object.
   ByteInput(std::string_view bytes, const std::string& name);
 
-  /// Returns the first chunk without consuming it, for format detection. Empty after read().
+  /// Returns the first bytes of the input without consuming them, for file format detection. The
+  /// result is empty once read() has been called.
   [[nodiscard]] std::string_view start() const { return start_; }
-  /// Appends the next chunk to `bytes`. Returns false at end of file.
+  /// Appends the next chunk of the decompressed input to `bytes`. Returns false at end of file.
   bool read(std::string& bytes);
   /// Tries to buffer the whole input so that start() returns all of it. Returns false if the input
   /// exceeds `bytes_max`; no data is lost in that case. Call before read().

@@ -79,7 +79,7 @@ class Cells {
   };
 
   Cells() = default;
-  /// Copies `cells` without reserving spare capacity.
+  /// Creates a compressed copy of the table values `cells`, without reserving spare capacity.
   explicit Cells(std::span<const Cell> cells);
 
   [[nodiscard]] std::size_t size() const {
@@ -89,7 +89,7 @@ class Cells {
   [[nodiscard, gnu::pure]] Cell operator[](std::size_t row) const;
   [[nodiscard]] Iterator begin() const { return {*this, 0}; }
   [[nodiscard]] Iterator end() const { return {*this, size()}; }
-  /// Returns the text and missing cells in row order. All-numeric chunks are skipped undecoded.
+  /// Returns a column's text and missing cells in row order, skipping its numbers.
   [[nodiscard]] Cells without_numbers() const;
   /// Returns the number of bytes allocated for the encoded cells.
   [[nodiscard]] std::size_t bytes() const;

@@ -13,12 +13,12 @@
 namespace gradmill::table {
 
 enum class ColumnType {
-  kNumber,      ///< Numeric. Occasional non-numeric values are treated as missing.
+  kNumber,      ///< A numeric column. Occasional non-numeric values are treated as missing.
   kCategory,    ///< Categorical: repeated strings, possibly mixed with numbers.
   kDate,        ///< Dates, times or timestamps. Occasional other values are treated as missing.
   kText,        ///< Free text, such as sentences or names, that is unique in most rows.
   kIdentifier,  ///< Row numbers, or IDs that are unique in most rows.
-  kConstant,    ///< The same value in every row, or missing in every row.
+  kConstant,    ///< A constant column: the value is the same, or missing, in every row.
 };
 inline constexpr std::array<std::string_view, 6> kColumnTypeNames = {
     "number", "category", "date", "text", "identifier", "constant"};
@@ -39,7 +39,7 @@ struct ColumnSummary {
   std::string name;
   ColumnType type = ColumnType::kNumber;
   std::uint64_t missing = 0;  ///< Number of rows whose value is missing or treated as missing.
-  std::uint64_t values = 0;   ///< Number of distinct values.
+  std::uint64_t values = 0;   ///< Number of distinct values in the column.
   std::string minimum;        ///< Minimum of a numeric or date column; empty for other columns.
   std::string maximum;        ///< Maximum of a numeric or date column; empty for other columns.
   /// The ten most frequent values, in descending frequency. Empty for numeric and date columns.
@@ -51,22 +51,26 @@ struct ColumnSummary {
   bool is_used = false;  ///< Whether training uses the column as a feature or a label.
 };
 
-/// Fixed-size statistics of a column. They are kept instead of the full ValueCounts, which can be
-/// several times larger than the column itself.
+/// Fixed-size statistics of a column. They are kept instead of the frequency of every distinct
+/// value, which can be several times larger than the column itself.
 struct ValueStats {
-  std::uint64_t values = 0;   ///< Number of distinct values.
-  std::uint64_t numbers = 0;  ///< Number of distinct numeric values.
+  std::uint64_t values = 0;   ///< Number of distinct values in the column.
+  std::uint64_t numbers = 0;  ///< Number of distinct numeric values in the column.
   std::uint64_t missing = 0;  ///< Number of rows with a missing value.
-  Cell first;  ///< First value in sorted order (numbers, then strings); missing if there is none.
-  Cell last;   ///< Last value in sorted order; missing if there is none.
+  /// The column's smallest value, with numbers sorted before strings; missing if it has no values.
+  Cell first;
+  /// The column's largest value, with numbers sorted before strings; missing if it has no values.
+  Cell last;
   bool has_only_integers = false;
-  /// An outlier extreme enough to dominate standardisation; missing if there is none.
+  /// A value of the column that is extreme enough to dominate standardisation, or a missing cell if
+  /// the column has no such outlier.
   Cell outlier;
 };
 
-/// Finds an extreme outlier, such as a sentinel like 999999, among the three smallest and three
-/// largest distinct numbers. Its distance from the remaining numbers must exceed `spans` times
-/// their range. Returns a missing cell if there is no outlier or too little data to decide.
+/// Finds an extreme outlier, such as the sentinel 999999, in a column's value counts. The
+/// candidates are the three smallest and three largest distinct numbers. An outlier lies more than
+/// spans * (max - min) outside the range [min, max] of the remaining numbers. Returns a missing
+/// cell if there is no outlier or too little data to decide.
 [[nodiscard]] Cell find_outlier(const ValueCounts& counts, double spans);
 
 /// Reduces a column's value counts to fixed-size statistics.

@@ -20,7 +20,7 @@ struct Dialect {
   friend bool operator==(const Dialect&, const Dialect&) = default;
 };
 
-/// Detects the dialect from `sample`, the start of a file, which may end mid-row. Unless
+/// Detects the CSV dialect from `sample`, the start of a file, which may end mid-row. Unless
 /// `delimiter` is given, picks the delimiter that best yields equally wide rows of plausible
 /// values.
 [[nodiscard]] Dialect detect_dialect(std::string_view sample, std::optional<char> delimiter = {});
@@ -36,7 +36,7 @@ struct Dialect {
 /// Returns the most common number of fields in the first rows of `sample`, and at least 1.
 [[nodiscard]] std::size_t detect_column_count(std::string_view sample, const Dialect& dialect);
 
-/// The terminator that read_field() found after a field.
+/// What follows a parsed CSV field, such as a delimiter or the end of the row.
 enum class FieldEnd {
   kDelimiter,
   kRow,

@@ -43,7 +43,7 @@ struct NumericInput {
   /// table had such text in this column.
   bool allows_invalid_text = false;
 
-  /// Returns whether `number` can be encoded without overflowing a float.
+  /// Returns whether `number` can be encoded as a model feature without overflowing a float.
   [[nodiscard]] bool can_encode(double number) const;
   /// Estimates the absolute rounding error of a number returned by Encoder::decode(). Returns
   /// infinity where clipping saturates and the original value cannot be recovered.
@@ -81,8 +81,9 @@ struct Header {
   std::vector<std::string> targets;  ///< Names of the label columns, which the model predicts.
   bool has_header = false;  ///< Whether the table had a header. If not, names are "1", "2", ...
 
-  /// Returns the names of the prediction output columns. If the training table had no header, the
-  /// name is `unnamed`, followed by a number if there are several targets.
+  /// Returns the column names under which predictions are written. `unnamed` is the fallback name
+  /// if the training table had no header. With several targets it is numbered: "value" gives "value
+  /// 1", "value 2", ...
   [[nodiscard]] std::vector<std::string> target_names(const std::string& unnamed) const;
 
   friend bool operator==(const Header&, const Header&) = default;
@@ -103,7 +104,7 @@ struct EncoderOptions {
 /// Lightweight row storage for prediction requests, where building a Table would take longer than
 /// the prediction itself.
 struct CellRows {
-  std::vector<Cell> cells;  ///< Row-major [rows, Encoder::columns().size()].
+  std::vector<Cell> cells;  ///< The unencoded input values, row-major [rows, feature columns].
   TextPool texts;
 };
 
@@ -124,7 +125,8 @@ class Encoder {
                         std::span<const std::uint32_t> rows,
                         const EncoderOptions& options);
 
-  /// Returns whether this is the identity encoder plain(), apart from missing-value imputation.
+  /// Returns whether the encoder passes a headerless numeric table through unchanged, apart from
+  /// imputing missing values.
   [[nodiscard]] bool is_plain() const;
   [[nodiscard]] const Header& header() const { return header_; }
   [[nodiscard]] const std::vector<EncodedColumn>& columns() const { return columns_; }
@@ -132,8 +134,9 @@ class Encoder {
   [[nodiscard]] std::size_t features() const { return features_; }
 
   /// Assigns the training column names to the columns of `table` by position. Does nothing if both
-  /// tables have a header. `table` may contain all training columns, all except the labels, or only
-  /// the feature columns. Throws Error(kInvalidInput) for any other column count.
+  /// `table` and the training table have a header. `table` may contain all training columns, all
+  /// except the labels, or only the feature columns. Throws Error(kInvalidInput) for any other
+  /// column count.
   void name_columns(Table& table) const;
 
   /// Encodes the given rows as a row-major [rows.size(), features()] matrix, matching columns by
@@ -146,13 +149,14 @@ class Encoder {
   [[nodiscard]] std::vector<float> encode(const CellRows& rows,
                                           std::size_t first,
                                           std::size_t count) const;
-  /// Approximately inverts encode(). Numbers are recovered to float precision, dates as seconds,
-  /// and categories encoded as "other" as missing values.
+  /// Converts encoded feature vectors back to approximate table values. Numbers are recovered to
+  /// float precision, dates as seconds, and categories encoded as "other" as missing values.
   [[nodiscard]] Table decode(std::span<const float> features) const;
 
   /// Serialises the encoder as JSON for the model's metadata.
   [[nodiscard]] std::string text() const;
-  /// Parses the JSON written by text(). Throws Error(kInvalidInput) if it is not a valid encoder.
+  /// Parses a feature encoder from its JSON serialisation. Throws Error(kInvalidInput) if it is not
+  /// a valid encoder.
   [[nodiscard]] static Encoder from_text(std::string_view text);
 
   friend bool operator==(const Encoder&, const Encoder&) = default;

@@ -18,8 +18,8 @@ struct FileTable {
   Table table;
   Fields first_row;      ///< The raw fields of the first row; empty if it cannot be a header.
   Fields comment_names;  ///< Column names from a leading comment, used if there is no header.
-  /// Number of leading rows whose fields are all empty. They are omitted from `table`, and restored
-  /// if the file turns out to have no header.
+  /// Number of rows at the start of a file whose fields are all empty. They are omitted from the
+  /// parsed table, and restored if the file turns out to have no header.
   std::size_t empty_rows = 0;
   char delimiter = ',';
   std::optional<char> decimal;        ///< The decimal separator used for parsing, if known.

@@ -10,8 +10,9 @@
 namespace gradmill::table {
 
 /// Detects headers, resolves ambiguous numbers, and concatenates the rows of `files`. Columns are
-/// matched by name if the files have headers, and by position otherwise. See read_table() for
-/// `expected`. Throws Error(kInvalidInput) if the columns differ or there are no data rows.
+/// matched by name if the files have headers, and by position otherwise. `expected` lists known
+/// column names, if any, to help header detection. Throws Error(kInvalidInput) if the columns
+/// differ or there are no data rows.
 [[nodiscard]] Table join_files(std::vector<FileTable> files, std::span<const std::string> expected);
 
 }  // namespace gradmill::table

@@ -26,8 +26,12 @@ void set_names(Table& table, const Fields& names, const std::string& file);
 /// The strength of the evidence that a table's first row is a header.
 enum class HeaderEvidence {
   kNone,
-  kWeak,    ///< The row has strings found in no other row, or a few consecutive integers.
-  kStrong,  ///< The row has strings above numeric columns, years, or many evenly spaced numbers.
+  /// The first row may be a header: it has strings found in no other row, or a few consecutive
+  /// integers.
+  kWeak,
+  /// The first row is very likely a header: it has strings above numeric columns, years, or many
+  /// evenly spaced numbers.
+  kStrong,
 };
 
 /// Rates how much the first row looks like a header by comparing it with all other rows. The result

@@ -16,20 +16,21 @@ namespace gradmill::table {
 /// tabs counts as one delimiter.
 [[nodiscard]] std::size_t count_fields(std::string_view line, char delimiter);
 
-/// Returns whether at least two continuation lines of the multi-line `row` have exactly `columns`
-/// fields, and so look like separate rows.
+/// Returns whether a CSV record with quoted line breaks looks like several rows merged by stray
+/// quotes: at least two of the lines after its first have exactly `columns` fields.
 [[nodiscard]] bool continues_with_rows(std::string_view row, std::size_t columns, char delimiter);
 
 /// Collects evidence that a file's multi-line rows are accidental. Quoted text may contain line
 /// breaks, but two stray quotes also merge all rows between them into one cell. Not thread-safe.
 class QuotedLines {
  public:
-  /// Records the raw text of a multi-line row that starts on line number `line`. `columns` is the
-  /// table's column count.
+  /// Checks a CSV record that spans several lines for signs of stray quotes, and records the
+  /// result. The record starts on line number `line`; `columns` is the table's column count.
   void add(std::string_view row, std::uint64_t line, std::size_t columns, char delimiter);
-  /// Returns a warning if rows appear to have been merged, or nullopt otherwise. It warns if a row
-  /// spans three or more lines that mostly look like separate rows, or if most multi-line rows (and
-  /// at least three) are two such lines joined by a lone quote used as a ditto mark.
+  /// Returns a warning if stray quotes appear to have merged CSV rows, or nullopt otherwise. It
+  /// warns if a row spans three or more lines that mostly look like separate rows, or if most
+  /// multi-line rows (and at least three) are two such lines joined by a lone quote used as a ditto
+  /// mark.
   [[nodiscard]] std::optional<std::string> warning() const;
 
  private:

@@ -15,9 +15,10 @@ namespace gradmill::table {
 struct RawRows {
   Dialect dialect;
   std::optional<char> decimal;  ///< The file's decimal separator, if known.
-  Fields names;                 ///< One name per field; empty strings if there is no header.
+  Fields names;                 ///< The column names; empty strings if the file has no header.
   std::string text;
-  std::vector<std::size_t> starts;  ///< The offset of each table row in `text`.
+  /// The byte offset at which each row starts in the table's unparsed text.
+  std::vector<std::size_t> starts;
 
   /// Returns the original fields of the given table row, with quoting removed.
   [[nodiscard]] Fields fields_of(std::size_t row) const;

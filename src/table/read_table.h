@@ -36,13 +36,15 @@ class RereadableFiles {
   /// Maximum number of bytes of a pipe to buffer for rereading.
   static constexpr std::size_t kPipeBytesMax = std::size_t{64} << 20U;
 
-  /// Takes the same arguments as read_table(). Both spans must outlive this object.
+  /// Creates a reader for the table files `files`. `expected` lists known column names, if any, to
+  /// help header detection. Both spans must outlive this object.
   RereadableFiles(std::span<const std::string> files, std::span<const std::string> expected)
       : files_(files), expected_(expected) {}
 
   /// Reads all files into one table. `separators` selects the decimal separator of each file.
   [[nodiscard]] Table read(std::span<const DecimalSeparator> separators);
-  /// Returns whether read() may be called again, which is false if a pipe was too large to buffer.
+  /// Returns whether the input files can be read again, which is false if a pipe was too large to
+  /// buffer.
   [[nodiscard]] bool can_be_read_again() const { return can_be_read_again_; }
 
  private:

@@ -40,13 +40,13 @@ struct Schema {
   std::vector<ColumnSummary> columns;  ///< One summary per column, in table order.
   std::vector<std::size_t> targets;    ///< Label column indices; exactly one for classification.
   Task task = Task::kClassification;
-  /// Labels and counts by class index; empty for regression.
+  /// Each class's label and row count, indexed by class; empty for regression.
   std::vector<ValueFrequency> classes;
   std::vector<std::string> notes;       ///< Messages on automatic choices and how to override them.
   std::vector<std::string> warnings;    ///< Messages on likely data problems and how to fix them.
   std::optional<std::size_t> weight{};  ///< Index of the column of non-negative sample weights.
-  /// The first label value of a spreadsheet-style totals row, which is excluded from training. A
-  /// missing cell means that there is no such row.
+  /// Identifies a spreadsheet-style totals row, which is excluded from training, by its value in
+  /// the first label column. A missing value means that the table has no totals row.
   Cell total{};
 
   /// Returns whether the column with this index is a model input.

@@ -20,7 +20,7 @@ enum class DecimalSeparator : std::uint8_t { kDetect, kPoint, kComma };
 
 struct Column {
   std::string name;
-  Cells cells;     ///< One cell per row.
+  Cells cells;     ///< The column's values, one per row.
   TextPool texts;  ///< The strings that text cells refer to. May contain unused strings.
 
   /// Formats a cell of this column. A missing value gives "", and numbers use a canonical form, so
@@ -41,8 +41,8 @@ struct Table {
   std::vector<std::uint32_t> origins = {};
   /// Whether date columns hold seconds instead of text, as in the output of Encoder::decode().
   bool has_dates_as_seconds = false;
-  /// Rereading with the other decimal separator is justified only if it makes more than this many
-  /// cells of a file plausible. nullopt means that the detected separator is not in doubt.
+  /// The detected decimal separator is reconsidered only if a file has more than this many values
+  /// that are implausible given the training data. nullopt if the detection is certain.
   std::optional<std::size_t> decimal_override_cost = {};
 
   [[nodiscard]] std::size_t rows() const {

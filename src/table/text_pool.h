@@ -21,21 +21,23 @@ namespace gradmill::table {
 /// are safe; writes need exclusive access.
 class TextPool {
  public:
-  /// Length of the string prefix that always stays in memory. It is long enough for any date.
+  /// The number of leading bytes of a pooled string that stay in memory when the rest is spilled to
+  /// disk. The prefix is long enough for any date.
   static constexpr std::size_t kPrefixBytes = 48;
 
-  /// Returns the index of `text`, adding it to the pool if it is new.
+  /// Returns the index of `text`, adding it to the string pool if it is new.
   [[nodiscard]] std::uint32_t intern(std::string_view text);
-  /// Returns the full string with the given index, reading it from disk if necessary.
+  /// Returns the string stored at `index` in the string pool, reading any part spilled to disk.
   [[nodiscard]] std::string operator[](std::uint32_t index) const;
-  /// Returns up to kPrefixBytes leading bytes of a string without disk access. Adding a string
-  /// invalidates the view.
+  /// Returns up to kPrefixBytes leading bytes of the pooled string at `index` without disk access.
+  /// Adding a string invalidates the view.
   [[nodiscard]] std::string_view prefix(std::uint32_t index) const {
     return stored_bytes(index).substr(0, kPrefixBytes);
   }
-  /// Returns the checksum() of the full string, which is the same in every process.
+  /// Returns a hash of the string stored at `index` in the string pool, including any part spilled
+  /// to disk. The hash is the same in every process.
   [[nodiscard]] std::uint64_t key(std::uint32_t index) const { return entries_[index].key; }
-  /// Compares the strings with indices `a` and `b`, like std::string::compare().
+  /// Compares the pooled strings with indices `a` and `b`, like std::string::compare().
   [[nodiscard]] int compare(std::uint32_t a, std::uint32_t b) const;
   [[nodiscard]] std::size_t size() const { return entries_.size(); }
   /// Formats a cell as "" (missing), a number in canonical form, or its string from this pool.
@@ -44,8 +46,9 @@ class TextPool {
  private:
   struct Entry {
     std::uint64_t key;
-    std::uint64_t end : 63;  ///< End offset of the entry's data in bytes_.
-    /// If set, bytes_ holds a prefix and the file Extent of the rest.
+    /// The offset just past this string's data in the string pool's in-memory buffer.
+    std::uint64_t end : 63;
+    /// Whether the string was spilled to disk, leaving only its prefix and file location in memory.
     std::uint64_t is_spilled : 1;
   };
   struct Extent {
@@ -55,8 +58,8 @@ class TextPool {
 
   [[nodiscard]] std::string_view stored_bytes(std::uint32_t index) const;
   void grow_slots();
-  /// Stores the prefix of `text` in memory and the rest on disk. Returns false and stores nothing
-  /// if the pool or the string is small, or if the write fails.
+  /// Adds `text` to the string pool's storage, with its first bytes in memory and the rest on disk.
+  /// Returns false and stores nothing if the pool or the string is small, or if the write fails.
   [[nodiscard]] bool spill(std::string_view text);
 
   std::string bytes_;

@@ -1,6 +1,6 @@
 gradmill_optimise_tests()
 
-# With real threads, for a thread sanitizer to judge as well.
+# Multi-threaded tests, which also run under ThreadSanitizer.
 gradmill_test(ml_threads_test unit
   SOURCES batch_kernel_test.cc block_kernel_test.cc parallel_test.cc sparse_tiles_test.cc LINK gradmill_ml gradmill_openmp)
 if(GRADMILL_TESTS STREQUAL "threads")
@@ -17,13 +17,13 @@ gradmill_test(ml_test unit
     train_batches_test.cc train_shard_test.cc trainer_test.cc unit_tiles_test.cc
   LINK gradmill_ml gradmill_common)
 target_compile_definitions(ml_test PRIVATE GRADMILL_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
-# Some tests instantiate the kernels' templates directly; use this machine's widest registers for them.
+# Some tests instantiate kernel templates directly; use this machine's widest SIMD registers.
 target_compile_options(ml_test PRIVATE -march=native)
-# Under sanitizers, optimising the kernels' tiles that it instantiates takes minutes.
+# Under sanitizers, optimising the kernel templates that ml_test instantiates takes minutes.
 target_compile_options(ml_test PRIVATE $<$<CONFIG:Debug>:-O0>)
 
-# The environment chooses the kernels once in a process. Where the processor lacks the set, this runs
-# the best that it has.
+# GRADMILL_KERNEL is read once per process, so each instruction set needs a separate test. If the
+# CPU lacks the requested instruction set, the test uses the best supported set.
 foreach(set baseline avx2 avx512)
   if(TARGET gradmill_kernels_${set})
     set(test "${configuration}.KernelChoice.${set}")
@@ -33,8 +33,9 @@ foreach(set baseline avx2 avx512)
   endif()
 endforeach()
 
-# The promise of kernel/lanes.h: what is compiled for one instruction set stays in its namespace, so
-# that the linker cannot keep it for a program that must run without that set.
+# Check that code compiled for an instruction set stays in that set's namespace (see
+# kernel/lanes.h). Otherwise the linker could select it for callers that must run on CPUs without
+# those instructions.
 foreach(set baseline avx2 avx512 native)
   if(TARGET gradmill_kernels_${set})
     set(test "${configuration}.KernelSymbols.${set}")

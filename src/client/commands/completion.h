@@ -9,8 +9,8 @@
 
 namespace gradmill::client {
 
-/// Returns whether completing the current argument takes a query to the coordinator, as it does for
-/// job ids and model names.
+/// Returns whether shell completion of the current argument requires a query to the coordinator, as
+/// it does for job ids and model names.
 [[nodiscard]] bool completion_needs_coordinator(const program::Completion& completion);
 
 /// Fetches the completion candidates for the current argument: recent job ids, model names

@@ -16,7 +16,8 @@ namespace gradmill::client {
 [[nodiscard]] int run(const SetFaultsRequest& request,
                       CoordinatorClient& link,
                       const Console& console);
-/// Turns off fault injection on the target servers. Failures are reported as when setting faults.
+/// Turns off fault injection on the target servers. With a single target, a failure throws Error;
+/// with several, failures are listed in the output.
 [[nodiscard]] int run(const ClearFaultsRequest& request,
                       CoordinatorClient& link,
                       const Console& console);

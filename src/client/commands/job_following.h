@@ -30,11 +30,12 @@ struct SubmittedJob {
   const Digest digest;
   const Address& coordinator;
   bool with_tasks = false;
-  std::string model{};  ///< The name under which its model is registered, or empty.
+  std::string model{};  ///< The name under which the job's model is registered, or empty.
 };
 
-/// Follows a newly submitted job like follow_until_done(), adding recovery hints to errors. If the
-/// job has been deleted, the Error(kNotFound) names the model version that it registered, if any.
+/// Displays a newly submitted job's progress until the job ends, adding recovery hints to errors.
+/// If the job has been deleted, the Error(kNotFound) names the model version that it registered, if
+/// any.
 [[nodiscard]] std::optional<FollowedJob> follow_submitted(CoordinatorClient& link,
                                                           const SubmittedJob& submitted,
                                                           Progress& progress,

@@ -23,7 +23,7 @@ namespace gradmill::client {
 [[nodiscard]] int run(const PromoteModelRequest& request,
                       CoordinatorClient& link,
                       const Console& console);
-/// Moves an alias back to the version that it pointed to before.
+/// Moves a model alias, such as `champion`, back to the version that it pointed to before.
 [[nodiscard]] int run(const RollBackModelRequest& request,
                       CoordinatorClient& link,
                       const Console& console);

@@ -23,12 +23,13 @@ namespace gradmill::client {
 [[nodiscard]] std::optional<std::string> resolve_model_file(CoordinatorClient& link,
                                                             const std::string& name);
 
-/// Fetches the details of a registered version. Prints a notice if a bare model name falls back to
-/// the newest version because the model has no `champion` alias.
+/// Fetches the details of a registered model version. Prints a notice if a bare model name falls
+/// back to the newest version because the model has no `champion` alias.
 [[nodiscard]] wire::ModelDetails resolve_model(CoordinatorClient& link,
                                                const std::string& reference,
                                                const Console& console);
-/// Like resolve_model(), but fetches only the metadata needed for prediction.
+/// Looks up NAME, NAME@VERSION or NAME@ALIAS in the model registry and fetches only the metadata
+/// needed for prediction.
 [[nodiscard]] ServedModel resolve_served_model(CoordinatorClient& link,
                                                const std::string& reference,
                                                const Console& console);
@@ -51,8 +52,11 @@ namespace gradmill::client {
                                          const std::vector<std::string>& tables,
                                          engine::Rows* incomplete = nullptr);
 
-/// Returns a notice if a column of `table` is assumed to be the label because of its position
-/// alone, and otherwise an empty string. The notice applies when --labelled was not given.
+/// Returns a notice that a column of the prediction input `table` is assumed to be the label and
+/// ignored, or an empty string if none is. Call it only if --labelled was not given.
+///
+/// The assumed label has the same column index as the label of the training table. The assumption
+/// is made when both tables have the same column count and at least one has no header.
 [[nodiscard]] std::string label_notice(const engine::Signature& signature,
                                        const table::Table& table);
 

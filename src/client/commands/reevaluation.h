@@ -9,8 +9,9 @@
 
 namespace gradmill::client {
 
-/// Locally evaluates the version to be promoted (`candidate`) and the version that currently has
-/// the alias, on the --validation table or, by default, on the validation set of `candidate`.
+/// Locally evaluates the model version to be promoted (`candidate`) and the version that currently
+/// has the target alias, on the --validation table or, by default, on the validation set of
+/// `candidate`.
 ///
 /// Returns nullopt if there is no version to compare with, or if the recorded metrics already come
 /// from the same rows and are not dominated by outliers. Throws Error(kInvalidInput) if the

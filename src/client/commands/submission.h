@@ -15,7 +15,8 @@ namespace gradmill::client {
 /// A job that is ready to be submitted, together with its data.
 struct Submission {
   JobSpecification specification;
-  std::vector<Blob> blobs;  ///< The data that the specification refers to by digest.
+  /// The data to upload, such as shards, which the job specification refers to by digest.
+  std::vector<Blob> blobs;
   SubmitOptions options;
   std::string notice{};  ///< A one-line notice about the input files, or empty.
 };

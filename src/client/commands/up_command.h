@@ -6,8 +6,8 @@
 
 namespace gradmill::client {
 
-/// Parses the arguments of `up`. Returns nullopt after printing help; throws Error(kInvalidInput)
-/// for invalid arguments.
+/// Parses the arguments of `gradmill up`, which starts a local cluster. Returns nullopt after
+/// printing help; throws Error(kInvalidInput) for invalid arguments.
 [[nodiscard]] std::optional<Request> parse_up(const std::vector<std::string>& words);
 /// Runs a coordinator and compute nodes as child processes until Ctrl-C is pressed or the
 /// coordinator exits. Returns the coordinator's exit code.

@@ -67,21 +67,25 @@ inline constexpr bool kIsMutation = requires(Request request) {
 
 /// Controls how long failed calls are retried and where retry messages go.
 struct ReconnectOptions {
-  std::chrono::milliseconds timeout{60'000};       ///< From the first failure; 0 disables retries.
-  std::function<void(const std::string&)> notify;  ///< Prints one status message.
+  /// How long to keep retrying an RPC after its first failure; 0 disables retries.
+  std::chrono::milliseconds timeout{60'000};
+  /// A callback that shows the user a status message about RPC retries.
+  std::function<void(const std::string&)> notify;
 };
 
 /// Makes RPCs to the coordinator, retrying while it is unreachable or busy.
 ///
 /// Retries back off exponentially from 100 ms to 1 s and are reported to the user. Nothing is
-/// retried until the coordinator has been reached once, so a wrong address fails immediately. A
-/// change that was accepted but is not yet durable is polled without a timeout.
+/// retried until the coordinator has been reached once, so a wrong address fails immediately. If
+/// the coordinator has accepted a request but not yet saved its effect to disk, the client polls
+/// without a timeout.
 ///
 /// Calls throw Error(kUnreachable) if there is no valid response, or the Error that the coordinator
 /// returned. Not thread-safe, except for interrupt().
 class CoordinatorClient {
  public:
-  /// Creates a client. `channel` and `timer` must outlive it.
+  /// Creates a coordinator RPC client that retries failed calls. `channel` and `timer` must outlive
+  /// it.
   CoordinatorClient(CallChannel& channel, RetryTimer& timer, ReconnectOptions options);
 
   /// Calls `method` with a request populated by `fill(request)`. A mutating request gets a random
@@ -97,8 +101,8 @@ class CoordinatorClient {
     return call(method, [](const Request&) {});
   }
 
-  /// Uploads `blob`, then calls `method` like call(). Each retry uploads the blob again, because
-  /// the coordinator may have restarted or evicted it.
+  /// Uploads `blob`, then calls the coordinator's RPC `method`. Each retry uploads the blob again,
+  /// because the coordinator may have restarted or evicted it.
   template <class Response, class Request, class Fill>
   Response call_with_blob(const Blob& blob, Method<Response, Request> method, const Fill& fill) {
     const auto request = make_request<Request>(fill);
@@ -154,7 +158,7 @@ class CoordinatorClient {
     return all;
   }
 
-  /// Looks up, by digest, a blob of the job that the coordinator has asked to be uploaded.
+  /// A callback that returns the job data with the given digest, for upload to the coordinator.
   using BlobSource = std::function<const Blob&(const std::string& digest)>;
   /// Submits a job and uploads the blobs that the coordinator is missing.
   ///
@@ -167,7 +171,8 @@ class CoordinatorClient {
   /// Downloads a blob and verifies its SHA-256 digest.
   [[nodiscard]] Blob get_blob(const BlobRef& blob);
 
-  /// Returns whether the last successful call had an earlier attempt that may have taken effect.
+  /// Returns whether the last successful RPC was a retry of an attempt that the coordinator may
+  /// also have executed.
   [[nodiscard]] bool was_retried() const { return was_retried_; }
 
   /// Makes the current call and all later calls fail immediately with kUnavailable. Thread-safe.
@@ -259,8 +264,8 @@ class CoordinatorClient {
   [[nodiscard]] std::chrono::milliseconds deadline_min() const;
   /// Drops the connection and throws if a response has another job id or digest than the request.
   void check_echo(const std::string& got, const std::string& sent);
-  /// Sleeps before polling an accepted change that is not yet durable. Returns false if
-  /// interrupted.
+  /// Sleeps before repeating a request that the coordinator has accepted but not yet saved to disk.
+  /// Returns false if interrupted.
   bool wait_for_durability(const NotDurableYet& response, RetryState& retry);
   /// Decides whether to retry after `error`. If so, sleeps for the backoff delay and returns true.
   bool prepare_retry(const Error& error, RetryState& retry);

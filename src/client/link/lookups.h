@@ -16,10 +16,11 @@ namespace gradmill::client {
 [[nodiscard]] wire::GetJobResponse find_job(CoordinatorClient& link, const std::string& id);
 /// Downloads the trained weights of a job. `job.parameters_sha256` must be set.
 [[nodiscard]] Blob fetch_weights(CoordinatorClient& link, const wire::JobStatus& job);
-/// Acknowledges that the weights were saved, so that the coordinator can garbage-collect their job
-/// early. Errors are ignored: the job is then simply retained for longer.
+/// Tells the coordinator that the client has saved a job's trained weights, so that the job can be
+/// garbage-collected early. Errors are ignored: the job is then simply retained for longer.
 void acknowledge_weights(CoordinatorClient& link, const BlobRef& weights);
-/// Lists the versions of `model`, newest first, or each model's champion if `model` is empty.
+/// Lists the registered versions of `model`, newest first. If `model` is empty, lists the default
+/// (champion) version of every model.
 [[nodiscard]] std::vector<wire::ModelSummary> find_models(CoordinatorClient& link,
                                                           const std::string& model);
 /// Fetches the details of the model version named by NAME, NAME@VERSION or NAME@ALIAS.

@@ -13,7 +13,8 @@ class RetryTimer {
   [[nodiscard]] virtual std::chrono::steady_clock::time_point now() = 0;
   /// Sleeps for `duration` and returns true, or returns false as soon as it is interrupted.
   [[nodiscard]] virtual bool pause(std::chrono::milliseconds duration) = 0;
-  /// Wakes the current pause() and makes all later ones return immediately. Thread-safe.
+  /// Interrupts the timer's current sleep and makes all later sleeps return immediately.
+  /// Thread-safe.
   virtual void interrupt() = 0;
 };
 

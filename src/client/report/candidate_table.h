@@ -14,7 +14,7 @@ namespace gradmill::client {
 [[nodiscard]] nlohmann::ordered_json candidates_to_json(
     const ml::TrainingRule& rule, const std::vector<wire::RoundReport>& rounds);
 
-/// Prints the result of candidates_to_json() as a table.
+/// Prints a table of hyperparameter search candidates and their scores, given as a JSON array.
 void write_candidates(std::ostream& to, const nlohmann::ordered_json& candidates);
 
 }  // namespace gradmill::client

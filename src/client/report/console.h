@@ -13,13 +13,14 @@ namespace gradmill::client {
 
 /// The output streams of a command and its Ctrl-C state.
 struct Console {
-  std::ostream& out;                     ///< Receives results only (stdout).
-  std::ostream& err;                     ///< Receives progress, warnings and hints (stderr).
-  unsigned columns = 0;                  ///< The terminal width, or 0 if `err` is no terminal.
+  std::ostream& out;                     ///< The stream for a command's results (stdout).
+  std::ostream& err;                     ///< The stream for progress, warnings and hints (stderr).
+  unsigned columns = 0;                  ///< The terminal width, or 0 if stderr is not a terminal.
   const std::atomic<bool>& interrupted;  ///< Set once the user presses Ctrl-C.
-  std::stop_token stop{};                ///< Also signalled by Ctrl-C; cancels local work.
+  /// A token that cancels in-process work when the user presses Ctrl-C.
+  std::stop_token stop{};
 
-  /// Writes `parts` to `err` as one line. Control characters are escaped, so untrusted text is
+  /// Writes `parts` to stderr as one line. Control characters are escaped, so untrusted text is
   /// safe.
   template <class... Parts>
   void print_line(const Parts&... parts) const {
@@ -28,7 +29,8 @@ struct Console {
     err << plain_line(line.str()) << '\n' << std::flush;
   }
 
-  /// Writes `parts` to `err` as one escaped line, prefixed with the program name.
+  /// Writes `parts` to stderr as one line, prefixed with the program name and with control
+  /// characters escaped.
   template <class... Parts>
   void notify(const Parts&... parts) const {
     print_line(program_name(), ": ", parts...);

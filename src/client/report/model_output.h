@@ -35,9 +35,9 @@ void check_guarded_output(const std::string& path);
 /// Returns a file's modification time, or file_time_type::min() if it does not exist.
 [[nodiscard]] std::filesystem::file_time_type modification_time(const std::filesystem::path& file);
 
-/// Chooses the path for a fully trained model. Returns `output`, unless another model was saved
-/// there since its modification time was `before`; then returns an unused sibling such as
-/// NAME.2.safetensors.
+/// Chooses where to save a fully trained model. Returns `output`, or an unused sibling such as
+/// NAME.2.safetensors if another model was saved to `output` during training. `before` is the
+/// modification time that `output` had before training.
 [[nodiscard]] std::filesystem::path final_model_path(const std::filesystem::path& output,
                                                      std::filesystem::file_time_type before);
 

@@ -24,7 +24,7 @@ void write_model_details(std::ostream& to,
                          Format format,
                          const table::Encoder& encoder = {});
 
-/// Prints the new and previous version of an alias after a promotion or rollback.
+/// Prints which model version an alias pointed to before and after a promotion or rollback.
 void write_alias_move(std::ostream& to,
                       const std::string& model,
                       const wire::AliasMove& move,

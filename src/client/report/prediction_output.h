@@ -21,14 +21,16 @@ namespace gradmill::client {
 /// could not be predicted is replaced by an error message.
 class PredictionOutput {
  public:
-  /// Starts text or JSON output. `to` and `model` must outlive this object.
+  /// Starts writing predictions as text or JSON. `to` and `model` must outlive this object.
   PredictionOutput(std::ostream& to, const ServedModel& model, Format format);
-  /// Starts CSV output and writes its header. The columns are the predicted label and each class
-  /// probability, or the regression targets. A row that could not be predicted has missing values.
+  /// Starts writing predictions as CSV, beginning with the header. The columns are the predicted
+  /// label and each class probability, or the regression targets. A row that could not be predicted
+  /// has missing values.
   PredictionOutput(std::ostream& to, const ServedModel& model, const table::Header& header);
   /// Writes the predictions for the next `rows` rows and flushes the stream.
   void write(const PredictionsView& predictions, std::uint32_t rows);
-  /// Finishes the output. JSON output includes `metrics`, if any; the other formats ignore them.
+  /// Finishes the prediction output. JSON output includes `metrics`, if any; the other formats
+  /// ignore them.
   void end(const Metrics& metrics);
 
   /// Returns how many of the rows written so far could not be predicted.

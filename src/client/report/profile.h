@@ -11,22 +11,26 @@
 
 namespace gradmill::client {
 
-/// The work of one node in a round, or summed over all rounds. Times are in seconds.
+/// One compute node's task count, row count, and seconds spent computing, transferring and waiting.
+/// Covers either one training round or the sum of all rounds.
 struct NodeProfile {
-  std::string node;  ///< host:port
+  std::string node;  ///< The compute node's address, as host:port.
   std::uint32_t tasks = 0;
   std::uint64_t rows = 0;  ///< Training rows processed, counting each row once per epoch.
   double compute = 0;
   double transfer = 0;
-  double wait = 0;  ///< Time spent idle or delayed by simulated load.
+  double wait = 0;  ///< Seconds that the node spent idle or delayed by simulated load.
 };
 
 /// The timing of one round, with an entry for every node of the job. Times are in seconds.
 struct RoundProfile {
   std::int32_t round = 0;
   double seconds = 0;
-  double aggregate = 0;  ///< Time spent averaging weights; included in `seconds`.
-  double validate = 0;   ///< Validation time; overlaps later rounds, so not in `seconds`.
+  /// Seconds spent averaging weights, which count towards the training round's duration.
+  double aggregate = 0;
+  /// Seconds spent validating a training round's weights. Validation overlaps later rounds, so it
+  /// does not count towards the round's duration.
+  double validate = 0;
   std::vector<NodeProfile> nodes;
 };
 
@@ -46,7 +50,8 @@ struct JobProfile {
   double aggregate_share = 0;
   double wait_share = 0;
 
-  /// Returns the job's throughput relative to a single node without overhead, or 0 if unknown.
+  /// Returns the job's speed-up: its rows per second divided by those of a single node. The node's
+  /// rate counts compute time only, without transfers or waiting. Returns 0 if unknown.
   [[nodiscard]] double speedup() const { return baseline_rate > 0 ? rate / baseline_rate : 0; }
 };
 

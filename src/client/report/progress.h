@@ -15,11 +15,12 @@ namespace gradmill::client {
 /// Displays a job's progress: a progress bar on a terminal, otherwise log lines. Not thread-safe.
 class Progress {
  public:
-  /// Creates a display on `to`. `columns` is the terminal width, or 0 if `to` is not a terminal.
+  /// Creates a progress display on `to`. `columns` is the terminal width, or 0 if `to` is not a
+  /// terminal.
   Progress(std::ostream& to, unsigned columns);
   /// Sets each round's relative cost for estimating the remaining time. The default is equal costs.
   void set_round_costs(std::vector<double> costs) { costs_ = std::move(costs); }
-  /// Updates the display. Call this whenever the job's status changes.
+  /// Updates the progress display. Call this whenever the job's status changes.
   void show(const FollowedJob& job);
   /// Ends the progress bar's line, if one was drawn, so that other output can follow.
   void finish();

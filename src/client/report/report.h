@@ -28,7 +28,8 @@ struct FollowedJob {
   [[nodiscard]] bool is_ensemble() const {
     return status.kind == "ensemble" || status.kind == "search";
   }
-  /// Returns the word for one unit of progress in messages: "fit", "member" or "round".
+  /// Returns the noun that progress messages use for a job's unit of work: "fit" in a
+  /// hyperparameter search, "member" for an ensemble, and "round" otherwise.
   [[nodiscard]] const char* step() const {
     return status.kind == "search" ? "fit" : is_ensemble() ? "member" : "round";
   }

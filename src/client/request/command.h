@@ -23,9 +23,10 @@ struct Command {
   using Parse = std::function<std::optional<Request>(const std::vector<std::string>& words)>;
 
   std::string_view name;
-  std::string_view alias;     ///< An alternative name such as "rm"; empty if there is none.
-  std::string_view synopsis;  ///< The usage without the group name, such as "follow ID".
-  std::string_view purpose;   ///< A short description for the command list in the help.
+  std::string_view alias;  ///< An alternative command name such as "rm"; empty if there is none.
+  /// The subcommand's usage text without its parent command, such as "follow ID" for `job follow`.
+  std::string_view synopsis;
+  std::string_view purpose;  ///< A short description for the command list in the help.
   Parse parse;
 };
 
@@ -56,7 +57,7 @@ struct Command {
                                                       const std::vector<std::string>& words);
 
 /// Handles a command line that names no command. Passes --help, --version and completion requests
-/// to `line`; otherwise throws Error(kInvalidInput) with the message `missing`.
+/// to the parser `line`; otherwise throws Error(kInvalidInput) with the message `missing`.
 std::nullopt_t handle_missing_command(program::CommandLine line,
                                       std::vector<std::string_view> commands,
                                       const std::vector<std::string>& words,

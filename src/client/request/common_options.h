@@ -28,7 +28,7 @@ void add_common_options(program::CommandLine& line);
 
 /// Returns the address from --coordinator or GRADMILL_COORDINATOR. Throws if neither is set.
 [[nodiscard]] Address read_coordinator(const program::Arguments& arguments);
-/// Reads the options that add_common_options() adds into `request`.
+/// Stores the values of --format, --reconnect-timeout and the TLS options in `request`.
 void read_common_options(const program::Arguments& arguments, CommonRequest& request);
 
 /// Parses a command that requires a coordinator: adds --coordinator and the common options to
@@ -41,7 +41,8 @@ void read_common_options(const program::Arguments& arguments, CommonRequest& req
 /// Returns true if neither --coordinator nor GRADMILL_COORDINATOR is set.
 [[nodiscard]] bool is_local(const program::Arguments& arguments);
 
-/// Like parse_common(), but the coordinator is optional. Without one, sets `request.is_local`.
+/// Parses a command that can run locally or on a cluster, and stores the connection and output
+/// options in `request`. Sets `request.is_local` if no coordinator is configured.
 [[nodiscard]] std::optional<program::Arguments> parse_local_or_common(
     program::CommandLine& line, const std::vector<std::string>& words, CommonRequest& request);
 

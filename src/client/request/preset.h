@@ -19,12 +19,13 @@ struct Preset {
   std::uint32_t rounds = 0;
   std::vector<std::uint32_t> hidden;
   bool standardize = false;
-  ml::TrainingRule rule;  ///< Data-independent settings; always uses a mini-batch optimiser.
+  /// The preset's data-independent hyperparameters. The optimiser always uses mini-batches.
+  ml::TrainingRule rule;
   ml::ServerRule server;
   std::uint32_t validate_every = 1;  ///< The validation interval, in rounds.
 };
 
-/// Returns all presets. Their names are unique, and the first preset is the default.
+/// Returns all hyperparameter presets. Their names are unique, and the first preset is the default.
 [[nodiscard]] std::span<const Preset> presets();
 
 }  // namespace gradmill::client

@@ -39,20 +39,25 @@ struct CommonRequest {
   std::chrono::milliseconds reconnect_timeout{60'000};
 };
 
-/// The arguments of `gradmill train`, `gradmill job submit train` and the positional form.
+/// The parsed arguments of a command that trains a model. Three commands share them:
+///   - `gradmill train`
+///   - `gradmill job submit train`
+///   - `client <coordinator_ip> <coordinator_port> <dir> ...`
 struct TrainRequest : CommonRequest, engine::TrainingOptions {
   std::vector<std::string> tables;  ///< One or more files or directories; "-" is stdin.
   std::string validation;  ///< The path of the validation set; chosen automatically if empty.
   std::string job;         ///< The job ID, which is random by default.
   std::string timing;      ///< The path of the timing CSV file; empty writes no file.
   std::string output;      ///< The path of the model file; empty writes no file.
-  /// If true, `output` may have any extension but may overwrite only a gradmill model file.
+  /// If true, the model's output path may have any extension but may overwrite only a gradmill
+  /// model file.
   bool output_is_guarded = false;
-  bool output_is_default = false;  ///< True if `output` was derived, not set with --output.
-  std::string model;               ///< The name in the model registry; empty uses the table's name.
-  JobPriority priority;            ///< The scheduling priority and fair-share weight.
-  bool wait = true;                ///< Whether to wait until the job finishes.
-  int threads = 0;                 ///< The number of threads for local training; 0 uses all cores.
+  /// True if the model's output path was chosen automatically rather than with --output.
+  bool output_is_default = false;
+  std::string model;     ///< The name in the model registry; empty uses the table's name.
+  JobPriority priority;  ///< The scheduling priority and fair-share weight.
+  bool wait = true;      ///< Whether to wait until the job finishes.
+  int threads = 0;       ///< The number of threads for local training; 0 uses all cores.
   std::chrono::milliseconds time{0};  ///< The hyperparameter search's time budget; 0 if unset.
 };
 
@@ -78,7 +83,8 @@ struct FollowJobRequest : CommonRequest {
 
 /// The arguments of `gradmill job scheduling`, which shows or sets how jobs share the nodes.
 struct SchedulingRequest : CommonRequest {
-  std::optional<SchedulingMode> mode;  ///< The new mode; if unset, the current mode is shown.
+  /// The scheduling mode to set; if unset, the current mode is shown.
+  std::optional<SchedulingMode> mode;
 };
 
 struct JobLogsRequest : CommonRequest {
@@ -120,15 +126,18 @@ struct ExportModelRequest : CommonRequest {
 
 struct ImportModelRequest : CommonRequest {
   std::string file;
-  std::string model;                         ///< The model name, without a version or alias.
-  std::optional<ml::Activation> activation;  ///< Used if the file names no activation function.
+  std::string model;  ///< The model name, without a version or alias.
+  /// The hidden-layer activation to assume if the imported model file does not specify one.
+  std::optional<ml::Activation> activation;
 };
 
 struct PromoteModelRequest : CommonRequest {
   std::string model;
   std::string alias;
   bool force = false;
-  std::string validation;  ///< The evaluation table; empty uses the job's validation set.
+  /// The path of the data on which model versions are compared before promotion. If empty, the
+  /// training job's validation set is used.
+  std::string validation;
 };
 
 struct RollBackModelRequest : CommonRequest {
@@ -138,7 +147,7 @@ struct RollBackModelRequest : CommonRequest {
 
 struct DeleteModelRequest : CommonRequest {
   std::string model;          ///< The model name, without a version or alias.
-  std::uint32_t version = 0;  ///< The version to delete; 0 deletes all versions.
+  std::uint32_t version = 0;  ///< The model version to delete; 0 deletes all versions.
 };
 
 struct JoinNodeRequest : CommonRequest {
@@ -160,7 +169,9 @@ struct ClearFaultsRequest : CommonRequest {
 
 /// A decision threshold: the class `label` is predicted when its probability reaches the threshold.
 struct Threshold {
-  std::string label;  ///< The class label; empty selects the second class of a binary model.
+  /// The class to which the decision threshold applies; empty selects a binary model's second
+  /// class.
+  std::string label;
   double least = 0;
 };
 
@@ -168,8 +179,9 @@ struct Threshold {
 struct PredictRequest : CommonRequest {
   std::string model;  ///< A reference to a registered model, or the path of a model file.
   std::optional<std::string> row;
-  std::vector<std::string> tables = {"-"};  ///< The input paths; ignored if `row` is set.
-  bool labelled = false;                    ///< Whether to score predictions against the labels.
+  /// The paths of the files to predict; ignored if a single row is given on the command line.
+  std::vector<std::string> tables = {"-"};
+  bool labelled = false;  ///< Whether to score predictions against the labels.
   std::optional<Threshold> threshold;
   std::string output;  ///< The path of the CSV output; if empty, predictions go to stdout.
 };
@@ -192,7 +204,8 @@ struct UpRequest : CommonRequest {
 /// A function that calls the coordinator and prints the response in the given format.
 using Query = std::function<void(CoordinatorClient& link, const Console& console, Format format)>;
 
-/// A simple command, such as `gradmill job list`, that carries the function that executes it.
+/// A parsed command, such as `gradmill job list`, represented as a callback that calls the
+/// coordinator and prints the response.
 struct QueryRequest : CommonRequest {
   Query execute;
 };

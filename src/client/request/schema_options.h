@@ -10,9 +10,11 @@ inline constexpr const char* kTablesHelp =
     "one or more tables (CSV, TSV, .gz, NumPy, IDX) or a directory; - reads stdin";
 inline constexpr const char* kRowWeightHelp = "column containing sample weights";
 
-/// Adds --label, --ignore, --as and --task.
+/// Adds the command-line options that override schema inference: --label, --ignore, --as and
+/// --task.
 void add_schema_options(program::CommandLine& line);
-/// Reads --label, --ignore, --as and --task. Throws Error(kInvalidInput) for a malformed value.
+/// Reads the schema inference overrides --label, --ignore, --as and --task. Throws
+/// Error(kInvalidInput) for a malformed value.
 [[nodiscard]] table::SchemaOptions read_schema_options(const program::Arguments& arguments);
 
 }  // namespace gradmill::client

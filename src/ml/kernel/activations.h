@@ -41,8 +41,9 @@ struct Sigmoid {
   }
 };
 
-/// The identity in the forward pass, with ReLU's derivative in the backward pass, as in the
-/// original Python implementation. Output layers also use its forward pass.
+/// An activation function that is the identity in the forward pass but uses ReLU's derivative in
+/// the backward pass, as the original Python implementation did. Output layers also use it, as a
+/// plain identity.
 struct MlPy {
   template <class T>
   [[gnu::always_inline]] static Lanes<T> forward(Lanes<T> sum) {

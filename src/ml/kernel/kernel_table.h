@@ -26,17 +26,20 @@ struct AdamStep {
   T keep;   ///< The weight decay multiplier, 1 - learning_rate * weight_decay.
   T beta1;
   T beta2;
-  T rate;   ///< The learning rate, including both bias corrections.
-  T floor;  ///< Bias-corrected epsilon squared, added to the second moment under the square root.
+  T rate;  ///< The learning rate, multiplied by Adam's bias correction for both moments.
+  /// The term that prevents division by zero in Adam's update, rate * m / sqrt(v + floor), where m
+  /// and v are the moments. At step t, floor = (1 - beta2^t) * epsilon^2.
+  T floor;
 };
 
-/// The width of a panel: a group of adjacent matrix columns (units) that is stored contiguously.
+/// The number of columns in a panel: a group of adjacent matrix columns stored contiguously.
 template <class T>
 inline constexpr std::size_t kPanelUnits = 256 / sizeof(T);
 
-/// A view of a [samples][units] matrix stored in column panels. `row` and `panel` are strides: unit
-/// u of row r is at[u / kPanelUnits * panel + r * row + u % kPanelUnits]. A row-major matrix is the
-/// special case panel = kPanelUnits.
+/// A view of a [samples][units] matrix stored in panels, which are groups of kPanelUnits adjacent
+/// columns. The fields `row` and `panel` are strides, in elements. Unit u of row r is
+///   at[u / kPanelUnits * panel + r * row + u % kPanelUnits].
+/// A row-major matrix is the special case panel = kPanelUnits.
 template <class T>
 struct UnitPanels {
   T* at;
@@ -54,7 +57,8 @@ struct LayerSize {
   std::size_t vectors = 0;
   std::size_t in = 0;
   std::size_t rows = 0;
-  /// Masks of the non-zero inputs, [rows][input panels]. Null selects the dense product.
+  /// Bit masks that mark a layer's non-zero inputs, one per row and group of adjacent columns, so
+  /// that matrix multiplication can skip zeros. Null selects dense multiplication.
   const Mask* nonzeros = nullptr;
 };
 
@@ -192,8 +196,9 @@ struct KernelTable {
                     const AdamStep<T>& step);
 };
 
-/// The scratch elements per class that unit_softmax(), unit_largest_classes() and
-/// unit_most_probable() need. The class count must first be padded to the SIMD width.
+/// The number of samples that the softmax kernel processes at a time. The scratch buffer for
+/// softmax and argmax needs kSoftmaxColumns * C elements, where C is the class count rounded up to
+/// a multiple of the SIMD width.
 template <class T>
 inline constexpr std::size_t kSoftmaxColumns = 256 / sizeof(T);
 

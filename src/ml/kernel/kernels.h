@@ -18,7 +18,8 @@ namespace gradmill::ml {
 /// Returns every kernel set in this build that the CPU supports, from narrowest to widest SIMD.
 [[nodiscard]] std::span<const Kernels* const> runnable_kernels();
 
-/// The implementation used for training, validation and prediction: hand-tuned or Eigen.
+/// The implementation of the neural network arithmetic used for training, validation and
+/// prediction: hand-tuned or Eigen.
 enum class KernelChoice { kGradmill, kEigen };
 
 /// The name of each kernel implementation, indexed by KernelChoice.
@@ -27,16 +28,18 @@ inline constexpr std::array<std::string_view, 2> kKernelNames = {"gradmill", "ei
 [[nodiscard]] constexpr std::string_view name_of(KernelChoice choice) {
   return kKernelNames[static_cast<std::size_t>(choice)];
 }
-/// Returns the implementation with the given name, which must be in kKernelNames.
+/// Returns the kernel implementation (hand-tuned or Eigen) with the given name, which must be in
+/// kKernelNames.
 [[nodiscard]] KernelChoice kernel_from_name(std::string_view name);
 
-/// Selects the implementation for the whole process. Call it at start-up, before preparing samples
-/// or networks, because their memory layout depends on the choice. Not thread-safe.
+/// Selects the hand-tuned or the Eigen kernels for the whole process. Call it at start-up, before
+/// preparing samples or networks, because their memory layout depends on the choice. Not
+/// thread-safe.
 void choose_kernel(KernelChoice choice);
 [[nodiscard]] KernelChoice chosen_kernel();
 
-/// Returns an identifier of the selected implementation. Processes with equal identifiers compute
-/// bit-identical results.
+/// Returns an identifier of the numerical kernels in use (hand-tuned or Eigen). Processes with
+/// equal identifiers compute bit-identical results.
 [[nodiscard]] const char* kernel_id();
 
 }  // namespace gradmill::ml

@@ -7,15 +7,17 @@
 namespace gradmill::ml {
 inline namespace GRADMILL_ISA {
 
-/// Range-reduction constants for each precision. kExp2 holds the polynomial coefficients of 2^r on
-/// [-1/2, 1/2], starting at r^1, from interpolating (2^r - 1) / r at Chebyshev nodes. The relative
-/// error is 2e-7 for float and 1e-17 for double.
+/// Constants for the SIMD approximations of exp, log and 1 / sqrt, per floating-point type. kExp2
+/// holds the polynomial coefficients of 2^r on [-1/2, 1/2], starting at r^1, from interpolating
+/// (2^r - 1) / r at Chebyshev nodes. The relative error is 2e-7 for float and 1e-17 for double.
 template <class T>
 struct LaneMathConstants;
 template <>
 struct LaneMathConstants<float> {
-  static constexpr float kRounding = 12582912.0F;  ///< 1.5 * 2^23: adding it rounds to an integer.
-  static constexpr float kExpMin = -86.0F;         ///< Inputs are clamped here to keep exp normal.
+  /// Adding this constant, 1.5 * 2^23, rounds a small float to an integer.
+  static constexpr float kRounding = 12582912.0F;
+  /// The lower bound to which arguments of exp are clamped, so that results are never subnormal.
+  static constexpr float kExpMin = -86.0F;
   static constexpr float kLn2High = 0.693359375F;
   static constexpr float kLn2Low = -2.12194440e-4F;
   static constexpr float kExp2[] = {
@@ -24,12 +26,13 @@ struct LaneMathConstants<float> {
   static constexpr std::int32_t kMantissaMask = 0x007FFFFF;
   static constexpr std::int32_t kSqrtHalfBits = 0x3F3504F3;
   static constexpr std::int32_t kRootMagic =
-      0x5F375A86;  ///< First guess of 1 / sqrt (Lomont 2003).
+      0x5F375A86;  ///< The magic constant of the fast inverse square root algorithm (Lomont 2003).
   static constexpr int kRootSteps = 3;
 };
 template <>
 struct LaneMathConstants<double> {
-  static constexpr double kRounding = 6755399441055744.0;  ///< 1.5 * 2^52.
+  /// Adding this constant, 1.5 * 2^52, rounds a small double to an integer.
+  static constexpr double kRounding = 6755399441055744.0;
   static constexpr double kExpMin = -707.0;
   static constexpr double kLn2High = 6.93147180369123816490e-01;
   static constexpr double kLn2Low = 1.90821492927058770002e-10;

@@ -186,8 +186,9 @@ struct Lanes {
   }
 };
 
-/// Performs one level of pairwise reduction on two vectors at once. Splits the lanes of `a`, then
-/// `b`, into groups of 2 * Half and adds the two halves of each group.
+/// Performs one level of pairwise summation on the SIMD vectors `a` and `b` at once. Splits their
+/// lanes into groups of 2 * Half and adds the two halves of each group. For example, Half = 1 gives
+/// (a0 + a1, a2 + a3, ..., b0 + b1, b2 + b3, ...).
 template <std::size_t Half, class T>
 [[gnu::always_inline]] inline Lanes<T> add_halves(const Lanes<T>& a, const Lanes<T>& b) {
   constexpr std::size_t kParts = Lanes<T>::kParts;

@@ -9,8 +9,8 @@
 namespace gradmill::ml {
 inline namespace GRADMILL_ISA {
 
-/// Applies an SGD update with weight decay to the parameters: p = keep * p + step *
-/// negative_gradient.
+/// Applies an SGD update to the parameters `p`: p = keep * p + step * negative_gradient, where
+/// `keep` is the weight decay multiplier and `step` is the learning rate for the summed gradient.
 template <class T>
 void sgd_step(T* p, const T* negative_gradient, std::size_t size, T step, T keep) {
   using V = Lanes<T>;
@@ -20,8 +20,9 @@ void sgd_step(T* p, const T* negative_gradient, std::size_t size, T step, T keep
   }
 }
 
-/// Applies a Nesterov momentum update. With d the negative mean gradient and v the velocity,
-/// v = momentum * v + d and p = keep * p + learning_rate * (d + momentum * v).
+/// Applies a Nesterov momentum update to the parameters `p`; `keep` is the weight decay multiplier.
+/// With d the negative mean gradient and v the velocity, v = momentum * v + d and p = keep * p +
+/// learning_rate * (d + momentum * v).
 template <class T>
 void momentum_step(T* p,
                    T* velocity,
@@ -42,8 +43,9 @@ void momentum_step(T* p,
   }
 }
 
-/// Applies an AdamW update, p = keep * p + rate * m / sqrt(v + floor). The moments m (`first`) and
-/// v (`second`) are moving averages of the negative mean gradient and of its square.
+/// Applies an AdamW update to the parameters `p`: p = keep * p + rate * m / sqrt(v + floor). The
+/// coefficients keep, rate and floor come from `step`. The moments m (`first`) and v (`second`) are
+/// moving averages of the negative mean gradient and of its square.
 template <class T>
 void adam_step(T* p,
                T* first,

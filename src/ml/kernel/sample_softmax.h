@@ -14,8 +14,8 @@ inline constexpr double kLossFloor = 1e-6;
 /// dependent instructions.
 inline constexpr std::size_t kSoftmaxVectors = 4;
 
-/// Computes softmax_loss() for a strip of `Vectors` SIMD vectors of samples and returns the loss
-/// per lane. Samples after the first `valid` are padding.
+/// Computes the softmax cross-entropy and its negative gradient for `Vectors` SIMD vectors of
+/// samples. Returns the loss per SIMD lane. Samples after the first `valid` are padding.
 template <std::size_t Vectors, class T>
 [[gnu::always_inline]] inline Lanes<T> softmax_strip(T* logits,
                                                      const std::int32_t* labels,
@@ -149,7 +149,7 @@ template <std::size_t Vectors, class T>
   }
 }
 
-/// Computes largest_classes() for a strip of `Vectors` SIMD vectors of samples.
+/// Writes the class with the largest logit to `best` for each sample in `Vectors` SIMD vectors.
 template <std::size_t Vectors, class T>
 [[gnu::always_inline]] inline void largest_of_strip(std::int32_t* best,
                                                     const T* logits,
@@ -178,7 +178,8 @@ template <std::size_t Vectors, class T>
   store_indices(best, chosen);
 }
 
-/// Computes most_probable() for a strip of `Vectors` SIMD vectors of samples.
+/// Writes the most probable class and its softmax probability for each sample in `Vectors` SIMD
+/// vectors.
 template <std::size_t Vectors, class T>
 [[gnu::always_inline]] inline void most_probable_of_strip(
     std::int32_t* best, T* probability, const T* logits, std::size_t classes, std::size_t ld) {

@@ -17,8 +17,9 @@
 namespace gradmill::ml {
 inline namespace GRADMILL_ISA {
 
-/// Tile sizes, chosen so that the accumulators, inputs and one weight fill the registers. They do
-/// not affect results. With AVX-512, the 26 classes of the letters dataset take exactly two tiles.
+/// The sizes of the submatrices (tiles) that matrix multiplication computes at once, chosen so that
+/// the accumulators, inputs and one weight fill the registers. They do not affect results. With
+/// AVX-512, the 26 classes of the letters dataset take exactly two tiles.
 inline constexpr std::size_t kDenseOuts = kRegisterBytes == 64 ? 13 : kRegisterBytes == 32 ? 6 : 3;
 inline constexpr std::size_t kDenseVectors = kRegisterBytes == 64 ? 2 : 1;
 inline constexpr std::size_t kOuterOuts = kRegisterBytes == 64 ? 6 : kRegisterBytes == 32 ? 3 : 2;
@@ -132,8 +133,9 @@ void dense_backward(T* outputs,
   dense_tiles(outputs, source, packed, no_bias, out, in, samples, ld, finish);
 }
 
-/// Computes the packing order of an [out][in] matrix for dense_forward() and dense_backward(). If
-/// the k-th packed element is (o, i), then order[k] = o * out_stride + i * in_stride.
+/// Computes the order in which to pack an [out][in] weight matrix so that a dense layer's forward
+/// and backward passes read it sequentially. If the k-th packed element is (o, i), then order[k] =
+/// o * out_stride + i * in_stride.
 inline void dense_order(std::uint32_t* order,
                         std::size_t out,
                         std::size_t in,
@@ -218,8 +220,8 @@ void outer_product(T* sums,
   });
 }
 
-/// Computes the output order of outer_product(): if its k-th vector belongs to element (o, i) of
-/// the [out][in] result, then order[k] = o * in + i.
+/// Computes the permutation that maps the output of outer_product(), a weight gradient, to a
+/// row-major [out][in] matrix: if output k belongs to element (o, i), then order[k] = o * in + i.
 inline void outer_order(std::uint32_t* order, std::size_t out, std::size_t in) {
   for_each_tile(out, kOuterOuts, [&](std::size_t first_out, std::size_t outs) {
     for_each_tile(in, kOuterIns, [&](std::size_t first_in, std::size_t ins) {

@@ -37,8 +37,8 @@ template <class R>
 #endif
 }
 
-/// Writes bit masks, [rows][panels], of the non-zero elements of a [rows][units] matrix. Returns
-/// the number of non-zero elements.
+/// Writes bit masks that mark the non-zero elements of a [rows][units] matrix, one mask per row and
+/// group of adjacent columns. Returns the number of non-zero elements.
 template <class T>
 std::size_t find_nonzeros(Mask* masks,
                           const UnitPanels<const T>& matrix,
@@ -66,8 +66,11 @@ std::size_t find_nonzeros(Mask* masks,
   return count;
 }
 
-/// The sparse left operand of a product, with up to kMaskBits columns. Element (r, k) is
-/// at[r * row + k * column] if bit k of masks[r * mask_stride] is set, and zero otherwise.
+/// A view of a sparse matrix with up to kMaskBits columns, used as the left operand of a product.
+/// The values are stored densely. One bit mask per row marks the non-zero columns.
+///
+/// The fields `row`, `column` and `mask_stride` are strides, in elements. For example, a row-major
+/// matrix has column = 1.
 template <class T>
 struct SparseBlock {
   const T* at;
@@ -113,11 +116,13 @@ template <std::size_t Vectors, class T>
   }
 }
 
-/// The width of a matrix panel in SIMD vectors.
+/// The width, in SIMD vectors, of a panel: a group of adjacent matrix columns stored contiguously.
 inline constexpr std::size_t kPanelVectors = 4;
 
-/// Computes panel = bias + source * weights for one output panel of `width` SIMD vectors, reading
-/// only the elements of `source` that `size.nonzeros` marks.
+/// Computes a group of adjacent output columns of a layer with sparse inputs:
+///   panel = bias + source * weights.
+/// The group is `width` SIMD vectors wide. Only the elements of `source` that the bit masks
+/// `size.nonzeros` mark as non-zero are read.
 template <class T>
 [[gnu::noinline]] void sparse_panel_product(T* panel,
                                             std::size_t ld,

@@ -7,7 +7,9 @@
 namespace gradmill::ml {
 inline namespace GRADMILL_ISA {
 
-/// One level of transpose_tile(): exchanges the off-diagonal blocks of `Half` elements.
+/// Performs one stage of an in-register matrix transpose by swapping groups of `Half` elements
+/// between the rows `a` and `b`. For example, with four elements and Half = 1, `a` becomes (a0, b0,
+/// a2, b2) and `b` becomes (a1, b1, a3, b3).
 template <std::size_t Half, class R, int... I>
 [[gnu::always_inline]] inline void exchange_blocks(R& a, R& b, std::integer_sequence<int, I...>) {
   constexpr int kHalf = static_cast<int>(Half);
@@ -18,7 +20,7 @@ template <std::size_t Half, class R, int... I>
   b = high;
 }
 
-/// Transposes a square tile whose rows are each one machine register wide.
+/// Transposes a small square matrix whose rows are each one machine register wide.
 template <class T>
 [[gnu::always_inline]] inline void transpose_tile(T* to,
                                                   std::size_t ldt,
@@ -64,7 +66,7 @@ void transpose(
   }
 }
 
-/// The side length of the square tile that transpose_bytes() handles.
+/// The number of rows and columns of the byte matrix that transpose_bytes() transposes per call.
 inline constexpr std::size_t kByteSide = 16;
 
 /// Transposes a 16 x 16 tile of bytes by interleaving the upper and lower halves of its rows four

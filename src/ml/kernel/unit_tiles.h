@@ -19,34 +19,39 @@
 namespace gradmill::ml {
 inline namespace GRADMILL_ISA {
 
-/// The tile width in SIMD vectors, chosen so that the accumulators, one row of weights and one
-/// input fill the registers.
+/// The width, in SIMD vectors, of the submatrix that matrix multiplication computes at once, chosen
+/// so that the accumulators, one row of weights and one input fill the registers.
 inline constexpr std::size_t kTileVectors = kRegisterBytes == 64 ? 4 : 1;
 inline constexpr std::size_t kTileAccumulators = kRegisterBytes == 64   ? 24
                                                  : kRegisterBytes == 32 ? 6
                                                                         : 3;
-/// Cache-blocking sizes for the inner dimension: inputs for layer products, and samples for
-/// gradients. They keep the active block of the right operand in the L2 cache.
+/// How many steps of its inner dimension a matrix multiplication processes at a time: inputs for
+/// layer outputs, and samples for gradients. The limits keep the right operand in the L2 cache.
 inline constexpr std::size_t kProductDepth = 1024;
 inline constexpr std::size_t kGradientDepth = 256;
-/// The software prefetch distance in rows. The hardware prefetcher restarts at every tile.
+/// How many rows ahead matrix multiplication prefetches. Software prefetching is needed because the
+/// hardware prefetcher restarts at every submatrix.
 inline constexpr std::size_t kPrefetchRows = 8;
 
-/// Selects whether a tile reads its left operand as stored or transposed.
+/// Selects whether a matrix multiplication reads its left operand as stored or transposed.
 enum class Walk {
-  kRows,     ///< As stored: row r of the tile comes from row r of the matrix.
-  kColumns,  ///< Transposed: row r comes from column r. All columns must be in one panel.
+  kRows,  ///< Reads the left operand of a matrix product as stored, row by row.
+  /// Reads the left operand of a matrix product transposed. The columns that are read must belong
+  /// to one contiguously stored column group (panel).
+  kColumns,
 };
 
-/// The right operand of a matrix product: row-major data at `at` with the leading dimension `ld`.
+/// A view of the right operand of a matrix product. The data at `at` is row-major, with rows `ld`
+/// elements apart.
 template <class T>
 struct RightOperand {
   const T* at;
   std::size_t ld;
 };
 
-/// Adds the product a * w, with inner dimension `depth`, to the register tile `acc`. Element (r, k)
-/// of `a` is a[r * lda + k], or a[k * lda + r] if `a` is read by columns.
+/// Adds the matrix product a * w, with inner dimension `depth`, to the accumulators `acc`, which
+/// are held in CPU registers. Element (r, k) of `a` is a[r * lda + k], or a[k * lda + r] if `a` is
+/// read by columns.
 template <Walk walk, std::size_t Rows, std::size_t Vectors, class T>
 [[gnu::always_inline]] inline void accumulate_panel(Lanes<T> (&acc)[Rows][Vectors],
                                                     const T* a,
@@ -75,8 +80,8 @@ template <Walk walk, std::size_t Rows, std::size_t Vectors, class T>
   }
 }
 
-/// Computes one register tile of c = bias + a * w, or of c += a * w if `accumulate` is set. `depth`
-/// is the inner dimension. A null `bias` means zero.
+/// Computes one register-sized submatrix of the matrix product c = bias + a * w, or of c += a * w
+/// if `accumulate` is set. `depth` is the inner dimension. A null `bias` means zero.
 template <std::size_t Rows, std::size_t Vectors, Walk walk, class T>
 [[gnu::always_inline]] inline void panel_tile(T* c,
                                               std::size_t ldc,
@@ -118,8 +123,9 @@ template <std::size_t Rows, std::size_t Vectors, Walk walk, class T>
   }
 }
 
-/// Computes c = bias + a * w, or c += a * w if `accumulate` is set, tile by tile. `c` has `rows`
-/// rows of `vectors` SIMD vectors, at most kPanelVectors.
+/// Computes the matrix product c = bias + a * w, or c += a * w if `accumulate` is set, one
+/// register-sized submatrix at a time. `c` has `rows` rows of `vectors` SIMD vectors, at most
+/// kPanelVectors.
 template <Walk walk, class T>
 void panel_product(T* c,
                    std::size_t ldc,
@@ -153,8 +159,8 @@ void panel_product(T* c,
   });
 }
 
-/// Splits a layer that is `vectors` SIMD vectors wide into column panels. Calls f(first_unit,
-/// width_in_vectors) for each panel.
+/// Splits a layer that is `vectors` SIMD vectors wide into panels (groups of adjacent units). Calls
+/// f(first_unit, width_in_vectors) for each panel.
 template <class T, class F>
 [[gnu::always_inline]] inline void for_each_panel(std::size_t vectors, const F& f) {
   for (std::size_t first = 0; first < vectors; first += kPanelVectors) {
@@ -163,8 +169,10 @@ template <class T, class F>
   }
 }
 
-/// Computes panel = bias + source * weights for one output panel of `width` SIMD vectors. `source`
-/// is [rows][in] and `weights` is [in][width]. A null `bias` means zero.
+/// Computes n adjacent output columns of a dense layer: panel = bias + source * weights.
+/// `width` counts SIMD vectors, so n = width * (elements per vector). The input `source` is
+/// [rows][in], `weights` is [in][n], and the output `panel` is [rows][n]. Output rows are `ld`
+/// elements apart. A null `bias` means zero.
 template <class T>
 [[gnu::noinline]] void one_panel_product(T* panel,
                                          std::size_t ld,
@@ -192,8 +200,8 @@ template <class T>
   }
 }
 
-/// Computes target = bias + source * weights one column panel at a time. Calls finish(panel, width)
-/// on each completed panel while it is still in the cache.
+/// Computes target = bias + source * weights one panel (group of adjacent columns) at a time. Calls
+/// finish(panel, width) on each completed panel while it is still in the cache.
 template <class T, class Finish>
 [[gnu::always_inline]] inline void panels_product(const UnitPanels<T>& target,
                                                   const UnitPanels<const T>& source,
@@ -238,8 +246,8 @@ void unit_forward(const UnitPanels<T>& target,
 }
 
 /// Backpropagates the deltas `source`, [rows][in], through a layer. Overwrites the activations
-/// `outputs` with (source * weights) times the derivative of the activation. `scratch` must be
-/// as large as one panel of `outputs`.
+/// `outputs` with (source * weights) times the derivative of the activation. `scratch` must be as
+/// large as one panel (contiguously stored column group) of `outputs`.
 template <class Unit, class T>
 void unit_backward(const UnitPanels<T>& outputs,
                    T* scratch,
@@ -262,11 +270,12 @@ void unit_backward(const UnitPanels<T>& outputs,
   panels_product(same_panel, source, weights, no_bias, size, apply);
 }
 
-/// Computes an [inputs][units] block of a weight gradient, transpose(source) * delta, over `rows`
-/// samples. Adds to `gradient` if `accumulate` is set, and overwrites it otherwise.
+/// Computes an [inputs][units] submatrix of a weight gradient, transpose(source) * delta, over
+/// `rows` samples. Adds to `gradient` if `accumulate` is set, and overwrites it otherwise.
 ///
-/// `source` and `delta` each lie within one panel and have the row strides `lds` and `ldd`. The
-/// optional masks `nonzeros`, [rows / kMaskBits][kMaskBits], mark each input's non-zero rows.
+/// `source` and `delta` each lie within one contiguously stored column group and have the row
+/// strides `lds` and `ldd`. The optional masks `nonzeros`, [rows / kMaskBits][kMaskBits], mark each
+/// input's non-zero rows.
 template <class T>
 void unit_gradient(T* gradient,
                    std::size_t units,
@@ -332,7 +341,8 @@ void unit_bias_gradient(T* gradient,
 }
 
 /// Transposes a layer's weights for backpropagation, from [output panel][in][width] to
-/// [input panel][out][width]. `to` needs up to one SIMD width of spare rows after its last panel.
+/// [input panel][out][width], where a panel is a group of `width` adjacent units. `to` needs up to
+/// one SIMD width of spare rows after its last panel.
 template <class T>
 void transpose_panels(T* to, const T* from, std::size_t out, std::size_t in) {
   constexpr std::size_t kCount = Lanes<T>::kCount;
@@ -359,9 +369,10 @@ void transpose_panels(T* to, const T* from, std::size_t out, std::size_t in) {
 static_assert(kPanelUnits<float> == kPanelVectors * Lanes<float>::kCount);
 static_assert(kSoftmaxColumns<float> == kSoftmaxVectors * Lanes<float>::kCount);
 
-/// Returns the summed cross-entropy of `logits`, [rows][classes] in panel layout, and overwrites
-/// them with the negative gradient. Rows and classes must be padded to the SIMD width. `scratch`
-/// needs kSoftmaxColumns elements per padded class.
+/// Returns the softmax cross-entropy summed over all rows, and overwrites `logits` with its
+/// negative gradient. `logits` is [rows][classes], stored in groups of adjacent columns. Both
+/// dimensions must be padded to a multiple of the SIMD width. `scratch` must hold kSoftmaxColumns *
+/// (padded class count) elements.
 template <class T>
 double unit_softmax(const UnitPanels<T>& logits,
                     T* scratch,
@@ -392,8 +403,8 @@ double unit_softmax(const UnitPanels<T>& logits,
   return loss;
 }
 
-/// Transposes `logits` into `scratch`, [classes][SIMD width], one strip of rows at a time. Calls
-/// f(scratch, first_row) for each strip.
+/// Splits the rows of `logits` into groups of the SIMD width. Transposes each group into `scratch`,
+/// [classes][SIMD width], and calls f(scratch, first_row).
 template <class T, class F>
 [[gnu::always_inline]] inline void for_each_strip_of_rows(const UnitPanels<const T>& logits,
                                                           T* scratch,
