@@ -51,6 +51,4 @@ target_link_libraries(gradmill_wire_types PUBLIC PkgConfig::Thrift Threads::Thre
 target_compile_options(gradmill_wire_types PRIVATE -w)
 if(GRADMILL_SANITIZE)  # With sanitizers, optimising the generated code takes minutes.
   target_compile_options(gradmill_wire_types PRIVATE -O0)
-else()  # The generated code mostly makes virtual calls, which gain little from optimisation.
-  target_compile_options(gradmill_wire_types PRIVATE -Og)
 endif()
