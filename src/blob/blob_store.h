@@ -1,0 +1,63 @@
+// Durable storage for immutable objects, in a directory or an S3-compatible service.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "base/blob.h"
+#include "base/error.h"
+
+namespace gradmill::blob {
+
+/// A blob and the key to store it under.
+struct Object {
+  std::string key;
+  Blob blob;
+};
+
+/// One entry of BlobStore::list().
+struct ObjectInfo {
+  std::string key;
+  std::uint64_t bytes = 0;
+};
+
+/// Stores immutable objects by key. Thread-safe.
+///
+/// A key has the form `NAMESPACE/NAME`; both parts consist of lower-case letters, digits and `-`.
+/// Methods throw Error(kUnavailable) if the service is unreachable after retries, and
+/// Error(kFailed) for other failures, such as a full disk. Messages contain no credentials.
+class BlobStore {
+ public:
+  virtual ~BlobStore() = default;
+
+  /// Stores the objects durably. After a failure or crash, each object is complete or absent.
+  virtual void put(std::span<const Object> objects) = 0;
+  /// Reads an object, or returns nullopt if there is none. Throws CorruptBlob if its size or
+  /// SHA-256 digest differs from `expected`.
+  [[nodiscard]] virtual std::optional<Blob> open(const std::string& key,
+                                                 const BlobRef& expected) = 0;
+  /// Returns whether an object exists, without verifying its content.
+  [[nodiscard]] virtual bool has(const std::string& key) = 0;
+  /// Deletes an object. Does nothing if there is none.
+  virtual void remove(const std::string& key) = 0;
+  /// Lists the objects whose keys start with `key_namespace` and a slash, in no particular order.
+  [[nodiscard]] virtual std::vector<ObjectInfo> list(const std::string& key_namespace) = 0;
+};
+
+/// Reports that a stored object does not match its SHA-256 digest.
+class CorruptBlob final : public Error {
+ public:
+  explicit CorruptBlob(const std::string& message) : Error(ErrorCode::kFailed, message) {}
+};
+
+/// Opens the store at `location`: a directory, which is created if necessary, or
+/// `s3://BUCKET[/PREFIX]`, which is configured by the standard `AWS_*` environment variables.
+/// Throws Error(kInvalidInput) if the location is unusable, the bucket is missing or access is
+/// denied.
+[[nodiscard]] std::unique_ptr<BlobStore> open_blob_store(const std::string& location);
+
+}  // namespace gradmill::blob

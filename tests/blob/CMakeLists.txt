@@ -1,0 +1,27 @@
+# contract_test.cc runs against the back end of the program that includes it.
+gradmill_test(blob_test unit
+  SOURCES contract_test.cc directory_store_test.cc s3_config_test.cc
+  LINK gradmill_blob gradmill_test_mounts)
+
+# By hand: scripts/with-servers --s3 BUILD/tests/blob/blob_s3_test
+add_executable(blob_s3_test EXCLUDE_FROM_ALL contract_test.cc s3_store_test.cc)
+gradmill_compile_together(blob_s3_test)
+target_precompile_headers(blob_s3_test REUSE_FROM gradmill_test_headers)
+target_include_directories(blob_s3_test PRIVATE "${PROJECT_SOURCE_DIR}/tests")
+target_link_libraries(blob_s3_test PRIVATE gradmill_blob GTest::gmock GTest::gtest_main gradmill_warnings)
+
+if(GRADMILL_TESTS STREQUAL "all")
+  set_target_properties(blob_s3_test PROPERTIES EXCLUDE_FROM_ALL OFF)
+  add_test(NAME ${configuration}.blob.s3 COMMAND ${with_servers} --s3 $<TARGET_FILE:blob_s3_test>)
+  set_tests_properties(${configuration}.blob.s3 PROPERTIES LABELS system COST 10 TIMEOUT 600)
+endif()
+
+if(GRADMILL_TESTS STREQUAL "all" AND NOT GRADMILL_SANITIZE)
+  foreach(class IN ITEMS Replication Outages Command)
+    add_test(NAME ${configuration}.ha_cluster.${class} COMMAND ${python} -B -m unittest replication_test.${class}
+             WORKING_DIRECTORY "${CMAKE_CURRENT_SOURCE_DIR}")
+    set_tests_properties(${configuration}.ha_cluster.${class} PROPERTIES
+                         LABELS system COST 50 TIMEOUT 900 PROCESSORS 2
+                         ENVIRONMENT "GRADMILL_BIN=${PROJECT_BINARY_DIR}/bin;PYTHONPATH=${PROJECT_SOURCE_DIR}/scripts")
+  endforeach()
+endif()
