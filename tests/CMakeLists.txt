@@ -15,6 +15,8 @@ endif()
 
 # The interpreter of the virtual environment that scripts/install-python-packages creates.
 set(python "${PROJECT_SOURCE_DIR}/build/venv/bin/python")
+# A command prefix that runs a test with temporary servers; follow it with --postgresql or --s3.
+set(with_servers "${python}" -B "${PROJECT_SOURCE_DIR}/scripts/with-servers")
 
 # Precompile the headers that most tests include.
 file(CONFIGURE OUTPUT headers.cc CONTENT "")
@@ -79,6 +81,7 @@ add_subdirectory(mounts)
 if(NOT GRADMILL_TESTS STREQUAL "threads")  # Listed early: it has the longest unit test.
   add_subdirectory(engine)
 endif()
+add_subdirectory(blob)
 add_subdirectory(rpc)
 add_subdirectory(coordinator/adapter)
 add_subdirectory(coordinator/service)
@@ -86,6 +89,7 @@ add_subdirectory(coordinator/store)
 add_subdirectory(compute_node)
 add_subdirectory(ml)
 add_subdirectory(web)
+add_subdirectory(ha)
 if(NOT GRADMILL_TESTS STREQUAL "threads")
   add_subdirectory(base)
   add_subdirectory(client)

@@ -6,6 +6,7 @@ cd "$1/src"
 # box: the boxes that it may include, besides itself.
 declare -A may=(
   [base]=""
+  [blob]="base"
   [ml]="base"
   [formats]="base ml"
   [table]="base formats"
@@ -21,12 +22,13 @@ declare -A may=(
   [coordinator/core]="base ml protocol"
   [coordinator/ports]="base protocol coordinator/core"
   [coordinator/service]="base ml evaluation faults formats protocol wire coordinator/core coordinator/ports"
-  [coordinator/store]="base ml formats protocol coordinator/core coordinator/ports"
+  [coordinator/store]="base blob ml formats protocol coordinator/core coordinator/ports"
   [coordinator/access]="base rpc wire coordinator/ports"
   [coordinator/web]="base engine evaluation exchange formats http ml protocol rpc table wire coordinator/access coordinator/adapter coordinator/ports coordinator/service"
   [coordinator/adapter]="base ml protocol rpc wire coordinator/access coordinator/core coordinator/ports coordinator/service"
-  [coordinator/command_line]="base ml program coordinator/core coordinator/service coordinator/web"
-  [coordinator]="base faults formats ml program protocol rpc coordinator/core coordinator/service coordinator/store coordinator/access coordinator/adapter coordinator/web coordinator/command_line"
+  [coordinator/command_line]="base ml program coordinator/core coordinator/service coordinator/store coordinator/web"
+  [coordinator/election]="base http program coordinator/store coordinator/web"
+  [coordinator]="base faults formats ml program protocol rpc coordinator/core coordinator/service coordinator/store coordinator/access coordinator/adapter coordinator/web coordinator/command_line coordinator/election"
   [compute_node/worker]="base ml formats protocol compute_node/prediction"
   [compute_node/membership]="base protocol"
   [compute_node/prediction]="base ml formats protocol"
@@ -74,12 +76,15 @@ while IFS=: read -r file include; do
         *) echo "src/$file includes $include: Thrift stays in the adapters"; failures=1 ;;
       esac
       ;;
-    "<soci/"* | "<sqlite3"*)
+    "<sqlite3"* | "<libpq"*)
       [ "$from" = coordinator/store ] ||
         { echo "src/$file includes $include: SQL stays in coordinator/store"; failures=1; }
       ;;
     "<onnx/"* | "<google/protobuf/"*)
       [ "$from" = exchange ] || { echo "src/$file includes $include: ONNX stays in exchange"; failures=1; }
+      ;;
+    "<curl/"* | "<pugixml"*)
+      [ "$from" = blob ] || { echo "src/$file includes $include: S3 stays in blob"; failures=1; }
       ;;
     "<zip.h>")
       [ "$from" = formats ] || { echo "src/$file includes $include: files stay in formats"; failures=1; }

@@ -15,7 +15,7 @@ gradmill_sources(gradmill_client
           request/job_request.cc request/model_request.cc request/node_request.cc request/predict_request.cc
           request/preset.cc request/program_name.cc request/schema_options.cc request/submit_request.cc
           request/train_request.cc request/training_options.cc request/training_reader.cc request/command.cc
-          adapter/thrift_channel.cc composition.cc)
+          commands/backup_commands.cc link/failover_channel.cc adapter/thrift_channel.cc composition.cc)
 gradmill_program(client LINK gradmill_client)
 # `gradmill` is the user-facing name of the client.
 add_custom_command(TARGET client POST_BUILD VERBATIM

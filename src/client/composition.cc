@@ -22,6 +22,7 @@
 #include "client/adapter/thrift_channel.h"
 #include "client/commands/commands.h"
 #include "client/commands/completion.h"
+#include "client/link/failover_channel.h"
 #include "client/link/retry_timer.h"
 #include "client/request/common_options.h"
 #include "client/request/program_name.h"
@@ -52,6 +53,14 @@ void print_notice(const std::string& line) {
   std::cerr << program_name() << ": " << line << '\n' << std::flush;
 }
 
+std::unique_ptr<CallChannel> make_cluster_channel(const std::vector<Address>& coordinators,
+                                                  const std::optional<TlsFiles>& tls,
+                                                  const std::vector<std::string>& names) {
+  return make_failover_channel(coordinators, [tls, names](const Address& address) {
+    return make_thrift_channel(address, tls, names);
+  });
+}
+
 /// Prints shell completions. The user is waiting at the prompt, so the coordinator gets only a
 /// short timeout and connection errors are ignored.
 int complete(const program::Completion& request) {
@@ -63,9 +72,9 @@ int complete(const program::Completion& request) {
   program::exit_after(kLongest, program::kSucceeded);
   try {
     const std::unique_ptr<CallChannel> channel =
-        make_thrift_channel(read_coordinator(request.arguments),
-                            program::read_tls_options(request.arguments),
-                            request.arguments.names(kCoordinatorsOption));
+        make_cluster_channel(read_coordinators(request.arguments),
+                             program::read_tls_options(request.arguments),
+                             request.arguments.names(kCoordinatorsOption));
     const std::unique_ptr<RetryTimer> timer = make_retry_timer();
     CoordinatorClient link(*channel, *timer, {std::chrono::milliseconds(0), [](const auto&) {}});
     std::cout << program::candidates(request, fetch_completions(request, link)) << std::flush;
@@ -79,9 +88,13 @@ int run_request(const Request& request) {
   const CommonRequest& common =
       std::visit([](const CommonRequest& one) -> const CommonRequest& { return one; }, request);
   const std::unique_ptr<CallChannel> channel =
-      make_thrift_channel(common.coordinator, common.tls, common.coordinators);
+      make_cluster_channel(common.coordinators, common.tls, common.tls_coordinators);
   const std::unique_ptr<RetryTimer> timer = make_retry_timer();
-  CoordinatorClient link(*channel, *timer, {common.reconnect_timeout, print_notice});
+  CoordinatorClient link(*channel,
+                         *timer,
+                         {.timeout = common.reconnect_timeout,
+                          .notify = print_notice,
+                          .has_standby = common.coordinators.size() > 1});
   // The first signal detaches from the job; a second signal exits immediately (see process.h).
   static std::atomic<bool> interrupted = false;
   const std::stop_source stop;

@@ -19,7 +19,7 @@ gradmill_sources(gradmill_coordinator
           service/coordinator_events.cc service/durable_calls.cc service/event_quota.cc
           service/explanation_report.cc service/fault_relay.cc service/job_data.cc
           service/job_intake.cc service/job_predictions.cc service/job_removal.cc
-          service/job_results.cc
+          service/job_results.cc service/garbage_collector.cc
           service/downloads.cc service/job_service.cc service/journal.cc service/membership.cc
           service/model_building.cc service/model_keeper.cc service/model_report.cc
           service/model_service.cc service/node_report.cc service/node_session.cc
@@ -33,30 +33,15 @@ gradmill_sources(gradmill_coordinator
           service/statistics/rate_window.cc service/statistics_report.cc service/status_report.cc
           service/submissions.cc service/task_run.cc
   LINK spdlog::spdlog)
-gradmill_sources(gradmill_coordinator
-  SOURCES store/commit/cleanup.cc store/commit/commit_plan.cc store/commit/model_plan.cc
-          store/files/ahead_files.cc store/files/file_batch.cc store/files/file_identity.cc
-          store/files/file_system.cc store/files/folder_lock.cc store/files/folder_size.cc
-          store/files/job_folder.cc store/files/own_file.cc store/files/room_reserve.cc
-          store/files/scratch_files.cc store/files/sealed_file.cc store/identity.cc
-          store/job_files.cc store/json/model_texts.cc store/json/prediction_texts.cc
-          store/json/statistics_texts.cc store/json/stored_texts.cc store/large_files.cc
-          store/ahead_shards.cc store/load/damaged_files.cc store/load/state_rebuild.cc
-          store/load/disk_check.cc
-          store/load/alias_recovery.cc store/load/model_loader.cc store/load/predicted_loader.cc
-          store/load/state_cleanup.cc store/load/state_loader.cc store/load/state_recovery.cc
-          store/members_file.cc store/model_files.cc store/own_folder.cc store/predicted_files.cc
-          store/sqlite/database.cc store/sqlite/database_content.cc store/sqlite/database_reader.cc
-          store/sqlite/sqlite_session.cc store/state_folder_store.cc store/state_garbage.cc
-          store/store_errors.cc store/stray_jobs.cc
-          store/store_entry.cc store/account_files.cc store/fit_files.cc store/table_files.cc
-          store/history_readers.cc
-  LINK gradmill_soci)
+add_subdirectory(store)
 gradmill_sources(gradmill_coordinator
   SOURCES access/access_list.cc access/accounts.cc access/audit_log.cc access/login_limit.cc access/password.cc
           access/signing_key.cc adapter/checking_processor.cc adapter/coordinator_handler.cc
           adapter/thrift_node_link.cc
   LINK PkgConfig::Jwt PkgConfig::Sodium)
 add_subdirectory(web)
-gradmill_sources(gradmill_coordinator SOURCES command_line/command_line.cc composition.cc)
+gradmill_sources(gradmill_coordinator
+  SOURCES election/leader_election.cc election/restart.cc election/standby_handler.cc
+          command_line/backup_command.cc command_line/command_line.cc command_line/store_location.cc
+          composition.cc protection.cc)
 gradmill_program(coordinator LINK gradmill_coordinator)

@@ -1,7 +1,7 @@
 #include "coordinator/composition.h"
 
 #include <algorithm>
-#include <cstdlib>
+#include <atomic>
 #include <filesystem>
 #include <functional>
 #include <memory>
@@ -11,26 +11,29 @@
 #include "base/durable_file.h"
 #include "base/error.h"
 #include "base/event_log.h"
-#include "coordinator/access/access_list.h"
 #include "coordinator/adapter/coordinator_handler.h"
 #include "coordinator/adapter/thrift_node_link.h"
+#include "coordinator/command_line/backup_command.h"
 #include "coordinator/command_line/command_line.h"
+#include "coordinator/command_line/store_location.h"
+#include "coordinator/election/leader_election.h"
+#include "coordinator/election/restart.h"
+#include "coordinator/election/standby_handler.h"
+#include "coordinator/protection.h"
 #include "coordinator/service/coordinator.h"
 #include "coordinator/service/fault_relay.h"
 #include "coordinator/service/prediction/registered_models.h"
 #include "coordinator/service/prediction/remote_predictor.h"
-#include "coordinator/store/account_files.h"
-#include "coordinator/store/state_folder_store.h"
-#include "coordinator/store/table_files.h"
+#include "coordinator/store/store.h"
 #include "coordinator/web/site.h"
 #include "faults/fault_injector.h"
 #include "formats/node_list.h"
 #include "ml/kernel/kernels.h"
 #include "program/exit_code.h"
 #include "program/process.h"
+#include "protocol/not_leader.h"
 #include "rpc/listener.h"
 #include "rpc/server.h"
-#include "rpc/tls.h"
 
 namespace gradmill::coordinator {
 namespace {
@@ -38,8 +41,10 @@ namespace {
 constexpr std::size_t kNodeListBytesMax = std::size_t{64} << 20U;
 
 constexpr std::chrono::milliseconds kLeave{4500};
+constexpr std::chrono::milliseconds kElectionCheckInterval{50};
+constexpr std::chrono::milliseconds kStoreReopenInterval{2000};
 
-/// The nodes of the list; a default list need not be there, since nodes may join.
+/// Reads the node list. The default file is optional, because nodes can also join by themselves.
 std::vector<Address> read_nodes(const ServeRequest& request) {
   const std::string& path = request.node_list;
   if (!request.node_list_given && !std::filesystem::exists(path)) {
@@ -59,83 +64,11 @@ std::vector<Address> read_nodes(const ServeRequest& request) {
   return list.nodes;
 }
 
-/// Where the user's programs keep their state.
-std::string state_home() {
-  // Read once, before any thread is started.
-  const char* const state = std::getenv("XDG_STATE_HOME");  // NOLINT(concurrency-mt-unsafe)
-  if (state != nullptr && *state != '\0') {
-    return state;
-  }
-  const char* const home = std::getenv("HOME");  // NOLINT(concurrency-mt-unsafe)
-  if (home == nullptr || *home == '\0') {
-    throw invalid_input("HOME is not set; specify the state directory with --state-dir DIR");
-  }
-  return std::string(home) + "/.local/state";
-}
-
-std::string state_directory(const ServeRequest& request) {
-  if (request.state_directory) {
-    return *request.state_directory;
-  }
-  const std::string home = state_home();
-  std::error_code failure;  // Opening the folder says what is wrong.
-  std::filesystem::create_directories(home, failure);
-  return home + "/gradmill";
-}
-
-/// A heartbeat that is missed is to be known before its node is suspect for it.
+/// A heartbeat must time out before its node would become suspect.
 std::chrono::milliseconds heartbeat_deadline(const FailureDetection& detection) {
   const auto suspect_after =
       std::chrono::duration_cast<std::chrono::milliseconds>(detection.suspect_after);
   return std::min(kHeartbeatDeadlineMax, suspect_after);
-}
-
-/// What the injector, made by the time of the first call, does to calls of clients. All calls
-/// that the server executes have a rule.
-rpc::CallFaults call_faults(std::optional<faults::FaultInjector>& injector) {
-  const auto admit = [&injector](std::string_view method) {
-    if (!rule_of(method)->is_client_work) {
-      return true;
-    }
-    injector->begin_task();
-    return injector->admit_call();
-  };
-  const auto answer = [&injector](std::string_view method) {
-    return !rule_of(method)->is_client_work || injector->answer_call();
-  };
-  return {.admit = admit, .respond = answer};
-}
-
-/// How connections are protected; nothing is set without TLS.
-struct Protection {
-  std::shared_ptr<rpc::TlsContext> context;
-  std::shared_ptr<rpc::TlsContext> of_page;
-  std::shared_ptr<const AccessList> access;
-  rpc::ClientTls to_nodes;
-  std::function<void()> on_hangup = program::ignore_hangup;
-};
-
-Protection protection_of(const ServeRequest& request) {
-  if (!request.tls) {
-    return {};
-  }
-  const std::vector<std::string>& nodes = request.tls_nodes;
-  Protection protection;
-  protection.access = std::make_shared<AccessList>(nodes, request.tls_users);
-  protection.context = std::make_shared<rpc::TlsContext>(*request.tls, rpc::TlsRole::kServer);
-  protection.to_nodes = {.context = protection.context,
-                         .names = std::make_shared<rpc::AllowedNames>(
-                             rpc::AllowedNames{{nodes.begin(), nodes.end()}, kNodesOption})};
-  if (request.http) {
-    protection.of_page = std::make_shared<rpc::TlsContext>(*request.tls, rpc::TlsRole::kWebServer);
-  }
-  protection.on_hangup = [context = protection.context, of_page = protection.of_page] {
-    context->reload();
-    if (of_page != nullptr) {
-      of_page->reload();
-    }
-  };
-  return protection;
 }
 
 void prepare_process(const ServeRequest& request) {
@@ -146,15 +79,7 @@ void prepare_process(const ServeRequest& request) {
   program::block_sighup();
 }
 
-StoredState load_state(JobStore& store) {
-  StoredState state = store.load();
-  for (const std::string& note : state.notes) {
-    log_event({.level = LogLevel::kWarning, .event = "state_repaired", .message = note});
-  }
-  return state;
-}
-
-/// A start that does not say how many jobs stay removes none that an earlier one was told to keep.
+/// Without --keep-jobs, the largest earlier value applies, so that a restart deletes no jobs.
 CoordinatorOptions options_for(const ServeRequest& request, const StoredState& state) {
   CoordinatorOptions options = request.options;
   std::uint32_t& kept = options.scheduler.retention.jobs;
@@ -162,17 +87,18 @@ CoordinatorOptions options_for(const ServeRequest& request, const StoredState& s
   return options;
 }
 
-/// All that stands behind the ports, in the order in which it needs each other.
+/// The components that only the leader runs, in dependency order.
 struct Services {
-  /// Takes the policy out of the request. `address` is who holds the state folder.
+  /// Loads the state, which requires the lease. Moves the policy out of `request`.
   Services(ServeRequest& request,
            const std::vector<Address>& nodes,
-           const Address& address,
+           Store& store,
            const Protection& protection,
            faults::FaultInjector* injector)
-      : folder(state_directory(request)),
-        store(open_state_folder(folder, address.text(), real_file_system(), request.keep_jobs)),
-        state(load_state(*store)),
+      : job_store(store.jobs(request.keep_jobs)),
+        state(job_store->load()),
+        account_store(store.accounts()),
+        audit_store(store.audit()),
         accounts(*account_store, request.http && !request.http->is_open_without_users),
         links(make_thrift_node_links({.coordinator = state.coordinator, .epoch = state.epoch},
                                      heartbeat_deadline(request.options.scheduler.detection),
@@ -181,23 +107,25 @@ struct Services {
                     std::move(request.policy),
                     nodes,
                     links.for_tasks,
-                    *store,
+                    *job_store,
                     std::move(state)),
         relay([this] { return coordinator.membership().members(); }, links.for_tasks, injector),
         predictor(request.predictions, links.for_predictions, models) {
     predictor.record_in(coordinator.models().recorders());
     coordinator.tell_of_nodes(predictor);
+    if (request.http) {
+      site = web::make_site(*request.http, protection.of_page, parts(), store.tables());
+    }
   }
   // NOLINTNEXTLINE(bugprone-exception-escape): as that of the coordinator
-  ~Services() { coordinator.stop(); }  // Before those end whom it tells of its work.
+  ~Services() { coordinator.stop(); }  // Before its listeners are destroyed.
 
   CoordinatorParts parts() { return {coordinator, relay, predictor, accounts, audit}; }
 
-  const std::string folder;
-  const std::unique_ptr<JobStore> store;
+  const std::unique_ptr<JobStore> job_store;
   StoredState state;
-  const std::unique_ptr<AccountStore> account_store = open_account_file(folder);
-  const std::unique_ptr<AuditStore> audit_store = open_audit_files(folder);
+  const std::unique_ptr<AccountStore> account_store;
+  const std::unique_ptr<AuditStore> audit_store;
   Accounts accounts;
   AuditLog audit{*audit_store};
   const NodeLinkFactories links;
@@ -208,10 +136,10 @@ struct Services {
   std::unique_ptr<http::Handler> site;  ///< Null without --http.
 };
 
-/// Listens, and puts into `http` what came of its wishes.
+/// Binds the HTTP port, and updates `http` with the actual port and connection limit.
 std::unique_ptr<rpc::Server> make_page_server(web::SiteOptions& http,
                                               const Protection& protection,
-                                              const std::optional<Services>& services) {
+                                              http::Handler& handler) {
   // Browsers must leave descriptors for nodes and other clients. Each may have a temporary file,
   // too.
   http.clients_max = static_cast<int>(
@@ -222,16 +150,16 @@ std::unique_ptr<rpc::Server> make_page_server(web::SiteOptions& http,
                          .tls = protection.of_page,
                          .clients_max = http.clients_max,
                          .message_bytes_max = http::kRequestsBytesMax},
-      http::make_protocol([&]() -> http::Handler& { return *services->site; }));
+      http::make_protocol([&]() -> http::Handler& { return handler; }));
   http.address.port = server->port();
   return server;
 }
 
-void announce_page(const ServeRequest& request, const Accounts& accounts) {
+void announce_page(const ServeRequest& request, bool lacks_users) {
   const std::string url = (request.tls ? "https://" : "http://") + request.http->address.text();
   log_event(
       {.event = "page", .fields = {{"url", url}}, .message = "web UI at " + url, .plain = true});
-  if (!accounts.has_users()) {
+  if (lacks_users) {
     log_event({.event = "no_users",
                .message = request.http->is_open_without_users
                               ? "no users are defined: anyone who can reach the web UI has full "
@@ -242,64 +170,214 @@ void announce_page(const ServeRequest& request, const Accounts& accounts) {
   }
 }
 
+/// The life cycle of a coordinator: standby, leader, and then shutdown or restart.
+class Application {
+ public:
+  /// Binds the ports. `words` is the command line from which `request` was parsed.
+  Application(ServeRequest request, std::vector<std::string> words)
+      : words_(std::move(words)),
+        request_(std::move(request)),
+        nodes_(read_nodes(request_)),
+        protection_(protection_of(request_)),
+        http_handler_(with_http_referral([this] { return referral(); },
+                                         [this]() -> http::Handler& { return *services_->site; })),
+        server_({.name = "coordinator",
+                 .address = request_.listen,
+                 .tls = protection_.context,
+                 .clients_max = request_.clients_max,
+                 .faults = call_hooks()},
+                with_rpc_referral([this] { return referral(); },
+                                  make_coordinator_handlers([this] { return services_->parts(); },
+                                                            request_.clients_max,
+                                                            protection_.access))),
+        page_(request_.http ? make_page_server(*request_.http, protection_, *http_handler_)
+                            : nullptr) {
+    request_.listen.port = server_.port();
+    if (request_.fault_injection) {
+      injector_.emplace(request_.options.scheduler.seed, request_.listen.text());
+    }
+  }
+
+  /// Serves until SIGINT or SIGTERM. `is_restart` is true for a former leader.
+  void run(bool is_restart) {
+    if (!has_election()) {
+      store_ = open_store(request_.store);
+      static_cast<void>(store_->try_acquire_lease(request_.listen.text()));  // Wins or throws.
+      lead();
+      listen();
+      program::wait_for_stop_signal(protection_.on_hangup);
+    } else if (is_restart) {
+      listen();
+      if (rejoin_election()) {
+        follow_election();
+      }
+    } else {
+      join_election();
+      act_on_election();
+      listen();
+      follow_election();
+    }
+    shut_down();
+  }
+
+ private:
+  [[nodiscard]] bool has_election() const { return !request_.store.database.empty(); }
+
+  [[nodiscard]] std::optional<std::string> referral() const {
+    if (has_services_ && (!has_election() || election_.holds_lease())) {
+      return std::nullopt;
+    }
+    return not_leader_message(election_.other_leader());
+  }
+
+  /// Injects faults, and closes established connections once the lease has expired. Their clients
+  /// reconnect and receive the referral.
+  rpc::CallFaults call_hooks() {
+    const auto is_exempt = [this](std::string_view method) {
+      return !injector_ || !rule_of(method)->is_client_work;
+    };
+    const auto admit = [this, is_exempt](std::string_view method) {
+      if (referral()) {
+        return false;
+      }
+      if (is_exempt(method)) {
+        return true;
+      }
+      injector_->begin_task();
+      return injector_->admit_call();
+    };
+    const auto respond = [this, is_exempt](std::string_view method) {
+      return is_exempt(method) || injector_->answer_call();
+    };
+    return {.admit = admit, .respond = respond};
+  }
+
+  void listen() {
+    server_.start();
+    if (page_ != nullptr) {
+      page_->start();
+      announce_page(request_, services_ && !services_->accounts.has_users());
+    }
+    program::announce_listening(request_.listen);
+  }
+
+  void lead() {
+    services_.emplace(request_, nodes_, *store_, protection_, injector_ ? &*injector_ : nullptr);
+    services_->coordinator.start();
+    has_services_ = true;
+  }
+
+  void join_election() {
+    store_ = open_store(request_.store);
+    election_.start(store_, request_.advertisement());
+  }
+
+  /// Waits out an outage of a store that has worked before. Returns false after a stop signal.
+  bool rejoin_election() {
+    std::string last_failure;
+    do {
+      try {
+        join_election();
+        return true;
+      } catch (const Error& error) {
+        if (std::exchange(last_failure, error.what()) != error.what()) {
+          log_event({.level = LogLevel::kWarning,
+                     .event = "store_unavailable",
+                     .message = last_failure + "; retrying"});
+        }
+      }
+    } while (!program::poll_stop_signal(kStoreReopenInterval, protection_.on_hangup));
+    return false;
+  }
+
+  // One thread both receives signals and restarts the process, so a restart cannot lose a signal.
+  void follow_election() {
+    while (!program::poll_stop_signal(kElectionCheckInterval, protection_.on_hangup)) {
+      act_on_election();
+    }
+  }
+
+  void act_on_election() {
+    const LeaderElection::State state = election_.state();
+    if (state == LeaderElection::State::kDeposed) {
+      step_down("another coordinator has become the leader");
+    }
+    if (state == LeaderElection::State::kElected && !has_services_) {
+      try {
+        lead();
+      } catch (const Error& error) {
+        if (error.code() != ErrorCode::kUnavailable) {
+          throw;
+        }
+        step_down(error.log_message());
+      }
+    }
+  }
+
+  [[noreturn]] void step_down(const std::string& reason) {
+    log_event({.level = LogLevel::kWarning,
+               .event = "leader_deposed",
+               .message = reason + "; restarting as a standby"});
+    restart_as_standby(words_,
+                       {server_.port(), page_ != nullptr ? page_->port() : std::uint16_t{0}});
+  }
+
+  void shut_down() {
+    // The next leader recomputes any work that is not durable by then.
+    program::exit_after(kLeave, program::kSucceeded);
+    if (injector_) {
+      injector_->stop();
+    }
+    if (services_) {
+      services_->coordinator.stop();
+      services_->predictor.stop();
+    }
+    election_.resign();
+    if (!server_.stop() || (page_ != nullptr && !page_->stop())) {
+      program::exit_immediately(program::kSucceeded);
+    }
+  }
+
+  const std::vector<std::string> words_;
+  ServeRequest request_;
+  const std::vector<Address> nodes_;
+  const Protection protection_;
+  std::optional<faults::FaultInjector> injector_;
+  std::shared_ptr<Store> store_;
+  LeaderElection election_;
+  std::optional<Services> services_;
+  std::atomic<bool> has_services_ = false;  // Publishes `services_` to the servers' threads.
+  const std::unique_ptr<http::Handler> http_handler_;
+  rpc::Server server_;
+  const std::unique_ptr<rpc::Server> page_;  // Null without --http.
+};
+
 int serve(const std::vector<std::string>& words) {
   std::optional<ServeRequest> request = parse_command_line(words);
   if (!request) {
     return program::kSucceeded;
   }
   prepare_process(*request);
-  const std::vector<Address> nodes = read_nodes(*request);
-  const Protection protection = protection_of(*request);
-
-  // Ports come first: one says who holds the state folder. Servers ask for nothing before they are
-  // started.
-  std::optional<faults::FaultInjector> injector;
-  std::optional<Services> services;
-  rpc::Server server(
-      {.name = "coordinator",
-       .address = request->listen,
-       .tls = protection.context,
-       .clients_max = request->clients_max,
-       .faults = request->fault_injection ? call_faults(injector) : rpc::CallFaults()},
-      make_coordinator_handlers(
-          [&] { return services->parts(); }, request->clients_max, protection.access));
-  const std::unique_ptr<rpc::Server> page =
-      request->http ? make_page_server(*request->http, protection, services) : nullptr;
-  const Address address{request->listen.host, server.port()};
-  if (request->fault_injection) {
-    injector.emplace(request->options.scheduler.seed, address.text());
+  request->store = with_default_directory(request->store);
+  const std::optional<BoundPorts> ports = ports_before_restart();
+  if (ports) {
+    request->listen.port = ports->rpc;
+    if (request->http) {
+      request->http->address.port = ports->http;
+    }
   }
-  services.emplace(*request, nodes, address, protection, injector ? &*injector : nullptr);
-  if (page != nullptr) {
-    services->site = web::make_site(
-        *request->http, protection.of_page, services->parts(), open_table_files(services->folder));
-  }
-  services->coordinator.start();
-  server.start();
-  if (page != nullptr) {
-    page->start();
-    announce_page(*request, services->accounts);
-  }
-  program::announce_listening(address);
-
-  program::wait_for_stop_signal(protection.on_hangup);
-  // Whatever is not durable by then is computed again after the next start.
-  program::exit_after(kLeave, program::kSucceeded);
-  if (injector) {
-    injector->stop();
-  }
-  services->coordinator.stop();
-  services->predictor.stop();
-  if (!server.stop() || (page != nullptr && !page->stop())) {
-    program::exit_immediately(program::kSucceeded);
-  }
+  Application(std::move(*request), words).run(ports.has_value());
   return program::kSucceeded;
 }
 
 }  // namespace
 
 int run_coordinator(int argc, char** argv) {
-  return program::run_program("coordinator", [&] { return serve({argv + 1, argv + argc}); });
+  const std::vector<std::string> words(argv + 1, argv + argc);
+  if (is_backup_command(words)) {
+    return program::run_program("gradmill", [&] { return run_backup_command(words); });
+  }
+  return program::run_program("coordinator", [&] { return serve(words); });
 }
 
 }  // namespace gradmill::coordinator

@@ -234,6 +234,14 @@ std::vector<Address> Arguments::addresses(const std::string& name) const {
   return list;
 }
 
+std::string address_list(const std::vector<Address>& addresses) {
+  std::string text;
+  for (const Address& address : addresses) {
+    text += (text.empty() ? "" : ",") + address.text();
+  }
+  return text;
+}
+
 CommandLine::CommandLine(std::string program, std::string purpose)
     : program_(std::move(program)), purpose_(std::move(purpose)) {
   flag("--help", "show this help and exit");

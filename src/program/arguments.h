@@ -19,6 +19,9 @@ namespace gradmill::program {
 /// Quotes user input for an error message, escaping control characters and truncating long values.
 [[nodiscard]] std::string in_quotes(const std::string& value);
 
+/// Formats addresses as the comma-separated list that Arguments::addresses() parses.
+[[nodiscard]] std::string address_list(const std::vector<Address>& addresses);
+
 /// A parsed command line.
 ///
 /// Each getter takes the name of a positional argument (`<port>`) or an option (`--seed`). If the

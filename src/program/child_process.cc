@@ -1,9 +1,12 @@
 #include "program/child_process.h"
 
 #include <spawn.h>
+#include <unistd.h>
 
 #include <csignal>
 #include <cstdlib>
+#include <filesystem>
+#include <string_view>
 #include <system_error>
 
 #include <sys/prctl.h>
@@ -55,6 +58,30 @@ int ChildProcess::wait() {
   int status = 0;
   ::waitpid(std::exchange(id_, 0), &status, 0);
   return WIFEXITED(status) ? WEXITSTATUS(status) : 1;
+}
+
+std::string own_executable() {
+  constexpr std::string_view kDeleted = " (deleted)";
+  std::string path = std::filesystem::read_symlink("/proc/self/exe");
+  if (path.ends_with(kDeleted)) {
+    path.resize(path.size() - kDeleted.size());
+  }
+  return path;
+}
+
+std::string sibling_executable(const std::string& name) {
+  return std::filesystem::path(own_executable()).replace_filename(name);
+}
+
+void replace_process(std::vector<std::string> words, std::vector<std::string> variables) {
+  for (char** variable = environ; *variable != nullptr; ++variable) {
+    variables.emplace_back(*variable);
+  }
+  // Some libraries open their sockets without close-on-exec.
+  ::close_range(STDERR_FILENO + 1, ~0U, CLOSE_RANGE_CLOEXEC);
+  ::execve(words.front().c_str(), pointers_to(words).data(), pointers_to(variables).data());
+  throw Error(ErrorCode::kFailed,
+              words.front() + " cannot be started: " + std::generic_category().message(errno));
 }
 
 void open_in_browser(const std::string& url) {

@@ -1,4 +1,4 @@
-// Child processes whose lifetime is tied to their parent.
+// Running other programs.
 #pragma once
 
 #include <optional>
@@ -33,6 +33,16 @@ class ChildProcess {
  private:
   pid_t id_ = 0;
 };
+
+/// Returns the path from which this program was loaded, even if the file has since been replaced.
+[[nodiscard]] std::string own_executable();
+/// Returns the path of the program `name` in the directory of own_executable().
+[[nodiscard]] std::string sibling_executable(const std::string& name);
+
+/// Replaces this process with the executable words[0], adding the NAME=VALUE entries of `variables`
+/// to the environment. Only the standard streams stay open. Throws Error(kFailed) on failure.
+[[noreturn]] void replace_process(std::vector<std::string> words,
+                                  std::vector<std::string> variables = {});
 
 /// Opens a URL in the default browser. Does nothing if there is no graphical desktop.
 void open_in_browser(const std::string& url);

@@ -151,13 +151,22 @@ void raise_descriptor_limit() {
 }
 
 void wait_for_stop_signal(const std::function<void()>& on_hangup) {
+  while (!poll_stop_signal(std::chrono::hours(24), on_hangup)) {
+  }
+}
+
+bool poll_stop_signal(std::chrono::milliseconds timeout, const std::function<void()>& on_hangup) {
   sigset_t awaited = stop_signals();
   if (on_hangup) {
     sigaddset(&awaited, SIGHUP);
   }
-  int first = wait_for_signal(awaited);
-  for (; first == SIGHUP; first = wait_for_signal(awaited)) {
+  const timespec limit = {timeout.count() / 1000, timeout.count() % 1000 * 1'000'000};
+  const int first = ::sigtimedwait(&awaited, nullptr, &limit);
+  if (first == SIGHUP) {
     on_hangup();
+  }
+  if (first != SIGINT && first != SIGTERM) {
+    return false;
   }
   log_stopping(first == SIGINT ? "SIGINT" : "SIGTERM");
   try {
@@ -166,9 +175,14 @@ void wait_for_stop_signal(const std::function<void()>& on_hangup) {
       exit_immediately(128 + second);
     }).detach();
   } catch (const std::system_error&) {  // At the thread limit, use the default signal action.
-    const sigset_t second = stop_signals();
-    pthread_sigmask(SIG_UNBLOCK, &second, nullptr);
+    unblock_stop_signals();
   }
+  return true;
+}
+
+void unblock_stop_signals() {
+  const sigset_t signals = stop_signals();
+  pthread_sigmask(SIG_UNBLOCK, &signals, nullptr);
 }
 
 void announce_listening(const Address& address) {

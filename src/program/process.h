@@ -41,6 +41,13 @@ void ignore_hangup();
 /// immediately. While waiting, calls `on_hangup` for each SIGHUP, which requires block_sighup().
 void wait_for_stop_signal(const std::function<void()>& on_hangup = {});
 
+/// Like wait_for_stop_signal(), but returns false after `timeout` or after handling a SIGHUP.
+[[nodiscard]] bool poll_stop_signal(std::chrono::milliseconds timeout,
+                                    const std::function<void()>& on_hangup);
+
+/// Lets SIGINT and SIGTERM terminate the process, for commands that need no graceful shutdown.
+void unblock_stop_signals();
+
 /// Logs `NAME: listening on HOST:PORT` (in JSON, the event `listening`). Scripts wait for this
 /// line, so call it only when the server is ready for requests.
 void announce_listening(const Address& address);

@@ -12,6 +12,7 @@
 #include "client/commands/query_commands.h"
 #include "client/parse_error.h"
 #include "client/request/job_request.h"
+#include "program/arguments.h"
 
 namespace gradmill::client {
 namespace {
@@ -79,7 +80,7 @@ TEST(Command, CommonOptionsMayAppearAnywhere) {
     const auto request = read<JobLogsRequest>(words);
     EXPECT_EQ(request.job, "j");
     EXPECT_EQ(request.format, Format::kJson);
-    EXPECT_EQ(request.coordinator.text(), "h:1");
+    EXPECT_EQ(program::address_list(request.coordinators), "h:1");
     EXPECT_EQ(request.reconnect_timeout.count(), 60'000);
   }
   const Words values = {"--reconnect-timeout", "0s", "job", "--data", "list", "submit", "train"};
@@ -105,7 +106,8 @@ TEST(Command, ErrorsNameTheInvalidArgument) {
        "node: unknown subcommand 'kill'; choose from list, stats, join, leave; see gradmill node "
        "--help"},
       {{"serve"},
-       "unknown command 'serve'; choose from train, predict, up, describe, gc, help, job, model, "
+       "unknown command 'serve'; choose from train, predict, up, describe, gc, backup, restore, "
+       "help, job, model, "
        "node, fault, coordinator, user; see gradmill --help"},
       {{"jobs", "list"}, "unknown command 'jobs'; did you mean 'job'?"},
       {{"models"}, "unknown command 'models'; did you mean 'model'?"},
@@ -151,11 +153,13 @@ TEST(Command, ErrorsNameTheInvalidArgument) {
 
 TEST(Command, TheCoordinatorOptionOverridesTheEnvironment) {
   ::setenv("GRADMILL_COORDINATOR", "h:1", 1);  // NOLINT(concurrency-mt-unsafe): before any thread
-  EXPECT_EQ(read<QueryRequest>({"job", "show", "j"}).coordinator.text(), "h:1");
-  EXPECT_EQ(read<QueryRequest>(at({"job", "show", "j"})).coordinator.text(), "host:9000");
+  EXPECT_EQ(program::address_list(read<QueryRequest>({"job", "show", "j"}).coordinators), "h:1");
+  EXPECT_EQ(program::address_list(read<QueryRequest>(at({"job", "show", "j"})).coordinators),
+            "host:9000");
   ::setenv("GRADMILL_COORDINATOR", "h", 1);  // NOLINT(concurrency-mt-unsafe)
   EXPECT_EQ(parse_error({"job", "list"}), "GRADMILL_COORDINATOR: 'h' is not HOST:PORT");
-  EXPECT_EQ(read<QueryRequest>(at({"job", "list"})).coordinator.text(), "host:9000");
+  EXPECT_EQ(program::address_list(read<QueryRequest>(at({"job", "list"})).coordinators),
+            "host:9000");
   ::unsetenv("GRADMILL_COORDINATOR");  // NOLINT(concurrency-mt-unsafe)
 }
 
@@ -209,7 +213,7 @@ TEST(Command, AGroupNameFollowedByAPortIsAHost) {
          {Words{host, "9000", "d", "1", "1", "4", "0.1"},
           Words{"--id", "j", host, "--format=json", "9000", "d", "--preset=fast"}}) {
       const auto request = read<TrainRequest>(words);
-      EXPECT_EQ(request.coordinator.text(), host + ":9000");
+      EXPECT_EQ(program::address_list(request.coordinators), host + ":9000");
       EXPECT_EQ(request.tables.at(0), "d");
     }
   }

@@ -8,6 +8,7 @@
 
 #include "base/error.h"
 #include "client/parse_error.h"
+#include "program/arguments.h"
 
 namespace gradmill::client {
 namespace {
@@ -39,7 +40,7 @@ TEST(FaultRequest, ReadsEveryFault) {
                                         "5",
                                         "--crash-after",
                                         "6"});
-  EXPECT_EQ(request.coordinator.text(), "host:9000");
+  EXPECT_EQ(program::address_list(request.coordinators), "host:9000");
   EXPECT_EQ(request.target, (FaultTarget{FaultScope::kNode, {"h", 9001}}));
   EXPECT_EQ(request.faults,
             (FaultSettings{.drop_requests = 0.1,

@@ -10,6 +10,7 @@
 #include "client/parse_error.h"
 #include "client/request/preset.h"
 #include "ml/other_value.h"
+#include "program/arguments.h"
 #include "program/scoped_variable.h"
 #include "protocol/rule_names.h"
 
@@ -58,7 +59,7 @@ void expect_preset(const TrainRequest& request, const Preset& preset) {
 
 TEST(Request, PositionalFormDefaultsToFullBatchGradientDescent) {
   const TrainRequest request = read(positional_args());
-  EXPECT_EQ(request.coordinator.text(), "host:9000");
+  EXPECT_EQ(program::address_list(request.coordinators), "host:9000");
   EXPECT_EQ(request.tables.at(0), "data");
   EXPECT_EQ(request.rounds, 3U);
   EXPECT_EQ(request.hidden, std::vector<std::uint32_t>{24});
@@ -353,7 +354,7 @@ TEST(Request, JobSubmitTrainMatchesThePositionalForm) {
                                                  "--learning-rate=0.0001",
                                                  "--id=follow",
                                                  "--no-wait"}));
-  EXPECT_EQ(request.coordinator.text(), "host:9000");
+  EXPECT_EQ(program::address_list(request.coordinators), "host:9000");
   EXPECT_EQ(request.tables.at(0), "data");
   EXPECT_EQ(request.rounds, 3U);
   EXPECT_EQ(request.rule.epochs, 75U);

@@ -127,7 +127,7 @@ TEST_F(StatisticsCommands, CoordinatorStatusOmitsZeroCounts) {
             "uptime:           2.0 h\n"
             "policy:           random\n"
             "epoch:            3\n"
-            "state directory:  1.5 MB\n"
+            "blob store size:  1.5 MB\n"
             "jobs:             2 running, 5 succeeded\n"
             "nodes:            -\n");
 }

@@ -33,7 +33,7 @@ class TrainingCommandTest : public testing::Test {
     write("train_1.txt", "0,7,0\n2,7,1\n");
     write("train_2.txt", "4,7,1\n");
     write("validate_1.txt", "1000,7,0\n");
-    request_.coordinator = {"host", 1};
+    request_.coordinators = {Address{"host", 1}};
     request_.tables = {directory_.string()};
     request_.job = "j";
     request_.columns.task = table::Task::kClassification;  // Too few rows to infer the task.

@@ -30,7 +30,7 @@ gradmill_fuzz(state_files LINK gradmill_coordinator)
 gradmill_fuzz(table LINK gradmill_engine)
 
 # Run by hand when a format or the protocol changes: make_seeds tests/fuzz/seeds
-add_executable(make_seeds EXCLUDE_FROM_ALL make_seeds.cc jobs.cc)
+add_executable(make_seeds EXCLUDE_FROM_ALL make_seeds.cc jobs.cc ../coordinator/store/records.cc)
 target_include_directories(make_seeds PRIVATE "${PROJECT_SOURCE_DIR}/tests")
 target_link_libraries(make_seeds PRIVATE gradmill_coordinator
                       gradmill_engine gradmill_common gradmill_warnings)

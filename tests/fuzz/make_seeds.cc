@@ -14,13 +14,8 @@
 #include <wire/CoordinatorService.h>
 #include <wire/NodeService.h>
 
-#include "coordinator/store/files/sealed_file.h"
-#include "coordinator/store/identity.h"
-#include "coordinator/store/job_files.h"
-#include "coordinator/store/json/prediction_texts.h"
-#include "coordinator/store/json/stored_texts.h"
-#include "coordinator/store/model_files.h"
-#include "coordinator/store/predicted_files.h"
+#include "coordinator/store/codec.h"
+#include "coordinator/store/records.h"
 #include "formats/model_file.h"
 #include "formats/npz_file.h"
 #include "formats/shard_blob.h"
@@ -36,7 +31,7 @@ namespace {
 using apache::thrift::protocol::TBinaryProtocol;
 using apache::thrift::transport::TMemoryBuffer;
 
-// See connection.h and state_files_fuzz.cc.
+// See connection.h.
 const std::string kMessages("\0", 1);
 
 std::string g_folder;
@@ -317,73 +312,28 @@ void write_node_calls() {
                   call<Client>([](Client& c) { c.send_hello({}); })}));
 }
 
-std::string bytes_of(const coordinator::FileContent& content) {
-  std::string bytes;
-  for (const std::string_view part : content.parts) {
-    bytes += part;
-  }
-  return bytes;
-}
-
 void write_state_files() {
-  using namespace coordinator;
-  const std::string target = "state_files";
-  const Definition definition{.number = 3,
-                              .job = "fuzz",
-                              .specification = specification(),
-                              .shard_rows = {2},
-                              .submitted_ms = 1};
-  StoredProgress progress;
-  progress.round = 2;
-  progress.weights = weights().ref;
-  progress.tallies["node:1"].tasks = 2;
-  JobEvent event;
-  event.sequence = 1;
-  event.event = "task_failed";
-  event.round = 1;
-  event.shard = 0;
-  event.attempt = 1;
-  const std::string numbered = "3\n" + text_of(progress);
-  write(
-      target, "job_file", std::string(1, '\0') + bytes_of(definition_file(7, text_of(definition))));
-  write(target, "state_file", std::string(1, '\0') + bytes_of(state_file(7, 3, progress)));
-  write(target, "definition", "\1" + text_of(definition));
-  write(target, "progress", "\2" + text_of(progress));
-  write(target, "report", "\3" + text_of(report()));
-  write(target, "tasks", "\4" + text_of(report().tasks));
-  write(target, "event", "\5" + text_of(event));
-  write(target, "identity", "\6" + text_of(Identity{.coordinator = "fuzz", .epoch = 1}));
-  NumberedModel model;
-  model.number = 3;
-  model.version.model = "fuzz";
-  model.version.version = 1;
-  model.version.file = weights().ref;
-  model.version.topology.units = {1, 2};
-  model.version.labels = {"0", "1"};
-  model.version.lineage.rule = {{"optimizer", "gd"}};
-  model.version.lineage.errors = {{1, 0.5}};
-  model.version.lineage.validation_error = 0.5;
-  model.version.lineage.confusion = Confusion{2, {{0, 1, 3}}};
-  const ModelAliases aliases{"fuzz", 1, {{1, "champion", 0, 1, AliasChange::kRegistered}}};
-  write(target, "model_file", std::string(1, '\0') + bytes_of(model_content(7, model, weights())));
-  write(target, "aliases_file", std::string(1, '\0') + bytes_of(aliases_content(7, aliases)));
-  write(target, "model", "\x8" + text_of(model));
-  write(target, "aliases", "\x9" + text_of(aliases));
-  PredictedAt predicted;
-  predicted.range = {2, 3, 1, make_blob(std::string(18, 'p'))};
-  predicted.progress.predicted = 5;
-  predicted.progress.batch_rows = 4;
-  write(target,
-        "predictions_file",
-        std::string(1, '\0') + bytes_of(predictions_file(7, 3, predicted)));
-  write(target, "range", "\xA" + text_of(predicted.range));
-  JobSpecification prediction;
-  prediction.shards = {shard().ref};
-  prediction.plan = PredictionPlan{{"fuzz", 1, weights().ref, 2, {"0", "1"}}, 4, true};
-  Definition predicting = definition;
-  predicting.specification = std::make_shared<const JobSpecification>(std::move(prediction));
-  write(target, "prediction_job", "\1" + text_of(predicting));
-  write(target, "weights", "\7" + numbered + "\n\n" + *weights().bytes);
+  namespace storage = coordinator::storage;
+  const auto seed = [](const std::string& name, const auto& value) {
+    write("state_files", name, storage::serialize(value));
+  };
+  const coordinator::RoundFinished round = storage::finished("fuzz", 2);
+  storage::JobProgress progress;
+  progress.checkpoint = round.checkpoint;
+  progress.tallies = round.tallies;
+  progress.statistics = storage::statistics();
+  seed("progress", progress);
+  seed("report", round.report);
+  seed("tasks", round.report.tasks);
+  seed("training_job", storage::added("fuzz"));
+  seed("prediction_job", storage::predicting("fuzz"));
+  seed("range", storage::predicted("fuzz", 2, 3).range);
+  seed("fit", storage::fitted("fuzz", 1).fit);
+  seed("event", storage::logged("fuzz", 1).event);
+  seed("model", storage::registered("fuzz", 1).version);
+  seed("aliases", storage::aliased("fuzz", 1));
+  seed("node", coordinator::StoredNode{{"node", 1}});
+  seed("table", coordinator::StoredTable{"id", "fuzz.csv"});
 }
 
 /// The arrays of `model` as npz_file_fuzz takes them.

@@ -39,9 +39,7 @@ CoordinatorProcess::CoordinatorProcess(Site site, std::uint64_t epoch)
       writer_(site_.around,
               *life_,
               site_.disk,
-              {[this](const std::vector<std::uint64_t>& tickets) { saved(tickets); },
-               [this](const std::string& job) { waits(job); },
-               site_.crash}),
+              {[this](std::uint64_t ticket) { saved(ticket); }, site_.crash}),
       service_{site_.around, site_.network, *life_, *this, epoch} {}
 
 void CoordinatorProcess::boot() {
@@ -338,22 +336,12 @@ void CoordinatorProcess::gone(NodeId node, const std::string& why, Duration took
   tell("node_gone", [&](TimePoint now) { return scheduler_.node_gone(node, why, took, now); });
 }
 
-void CoordinatorProcess::saved(const std::vector<std::uint64_t>& tickets) {
-  for (const std::uint64_t ticket : tickets) {
-    if (const auto submission = submissions_.extract(ticket); !submission.empty()) {
-      site_.jobs.submitted(submission.mapped());
-    }
+void CoordinatorProcess::saved(std::uint64_t ticket) {
+  while (!submissions_.empty() && submissions_.begin()->first <= ticket) {
+    site_.jobs.submitted(submissions_.extract(submissions_.begin()).mapped());
   }
-  tell("saved", [&](TimePoint now) { return scheduler_.saved(tickets, now); });
+  tell("saved", [&](TimePoint now) { return scheduler_.saved(ticket, now); });
   check_durable();
-}
-
-void CoordinatorProcess::waits(const std::string& job) {
-  if (scheduler_.may_drop_unsaved(job)) {
-    tell("unsaved_dropped", [&](TimePoint now) {
-      return scheduler_.unsaved_dropped(job, writer_.withdraw(job), now);
-    });
-  }
 }
 
 void CoordinatorProcess::enact(SendOffer& action) {

@@ -112,9 +112,7 @@ class CoordinatorProcess final : private TaskEvents, private HeartEvents {
   [[nodiscard]] Round taken_out_of(std::deque<Round>& rounds);
   void step_next();
   void validate_next();
-  void saved(const std::vector<std::uint64_t>& tickets);
-  /// There is no room for what the job wants to be durable.
-  void waits(const std::string& job);
+  void saved(std::uint64_t ticket);
   [[nodiscard]] Node& node_at(NodeId id) { return hearts_.at(id)->node(); }
 
   Site site_;

@@ -5,6 +5,8 @@
 #include <chrono>
 #include <utility>
 
+#include "ml/ensemble.h"
+
 namespace gradmill::simulation {
 namespace {
 

@@ -162,7 +162,7 @@ class Load {
   }
   void enact(const Save& action) {
     queue_.after(5ms, [this, ticket = action.ticket] {
-      tell([&](TimePoint now) { return scheduler_.saved({&ticket, 1}, now); });
+      tell([&](TimePoint now) { return scheduler_.saved(ticket, now); });
     });
   }
   void enact(const ReleaseJob& /*action*/) { ended_ = true; }

@@ -13,8 +13,7 @@ namespace {
 using namespace std::chrono_literals;
 
 constexpr Duration kPause = 20ms;
-constexpr Duration kWriteAgain = 500ms;
-constexpr double kLargeFiles = 0.1;
+constexpr double kLargeBlobs = 0.1;  // The probability that a batch has some.
 
 /// Nobody waits for the others, which have the ticket of the record before.
 bool has_ticket(const coordinator::Save& save) {
@@ -27,59 +26,10 @@ void Writer::add(coordinator::Save save) {
   if (has_ticket(save) && save.ticket != ++last_ticket_) {
     throw Violation("record_order", "tickets do not rise by one");
   }
-  const std::string job = job_of(save.record);
-  if (is_held(job, save.record)) {
-    lines_[job].push_back(std::move(save));
-  } else {
-    waiting_.push_back(std::move(save));
-  }
+  waiting_.push_back(std::move(save));
   if (!crashes(CrashPoint::kRecordHandedOver)) {
     arrange();
   }
-}
-
-bool Writer::is_held(const std::string& job, const coordinator::Record& record) {
-  if (lines_.contains(job)) {
-    return true;
-  }
-  const bool may_be_large = std::holds_alternative<coordinator::FitFinished>(record) ||
-                            std::holds_alternative<coordinator::RoundFinished>(record) ||
-                            std::holds_alternative<coordinator::RowsPredicted>(record);
-  if (!may_be_large) {
-    return false;
-  }
-  const bool has_room = !around_.faults.strikes(Fault::kNoRoom);
-  if (has_room && !around_.dice.chance(kLargeFiles)) {
-    return false;
-  }
-  const Duration wait = around_.dice.between(Duration{1ms}, has_room ? Duration{200ms} : 3s);
-  life_.after(has_room ? wait : kWriteAgain,
-              [this, job, room_at = around_.queue.now() + wait] { try_again(job, room_at); });
-  return true;
-}
-
-void Writer::try_again(const std::string& job, TimePoint room_at) {
-  if (around_.queue.now() < room_at) {
-    hooks_.waits(job);
-    life_.after(kWriteAgain, [this, job, room_at] { try_again(job, room_at); });
-    return;
-  }
-  auto line = lines_.extract(job);
-  for (coordinator::Save& save : line.mapped()) {
-    waiting_.push_back(std::move(save));
-  }
-  arrange();
-}
-
-std::vector<std::uint64_t> Writer::withdraw(const std::string& job) {
-  std::vector<std::uint64_t> tickets;
-  std::erase_if(lines_[job], [&](const coordinator::Save& save) {
-    if (has_ticket(save)) {
-      tickets.push_back(save.ticket);
-    }
-    return has_ticket(save);
-  });
-  return tickets;
 }
 
 bool Writer::is_urgent() const {
@@ -124,11 +74,18 @@ void Writer::begin() {
   if (around_.faults.strikes(Fault::kDiskStall)) {
     needs += around_.dice.between(Duration{50ms}, Duration{1500ms});
   }
+  if (around_.dice.chance(kLargeBlobs)) {
+    needs += around_.dice.between(Duration{1ms}, Duration{200ms});
+  }
   life_.after(needs, [this] { write_files(); });
 }
 
 void Writer::write_files() {
   if (crashes(CrashPoint::kAfterFiles)) {
+    return;
+  }
+  if (around_.faults.strikes(Fault::kNoRoom)) {
+    life_.after(around_.dice.between(Duration{250ms}, Duration{3s}), [this] { begin(); });
     return;
   }
   if (around_.faults.strikes(Fault::kDiskError)) {
@@ -164,16 +121,11 @@ void Writer::apply(std::size_t count) {
 }
 
 void Writer::end() {
-  std::vector<std::uint64_t> tickets;
-  for (std::size_t n = 0; n < batch_; ++n) {
-    if (has_ticket(waiting_[n])) {
-      tickets.push_back(waiting_[n].ticket);
-    }
-  }
+  const std::uint64_t ticket = waiting_[batch_ - 1].ticket;
   waiting_.erase(waiting_.begin(), waiting_.begin() + static_cast<std::ptrdiff_t>(batch_));
   batch_ = 0;
   may_begin_at_ = around_.queue.now() + kPause;
-  hooks_.saved(tickets);
+  hooks_.saved(ticket);
   if (crashes(CrashPoint::kAfterSaved)) {
     return;
   }

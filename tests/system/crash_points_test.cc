@@ -1,10 +1,9 @@
 // The coordinator dies at each point of its writing: no round that anybody saw is lost.
 
-#include <array>
+#include <csignal>
 
 #include <gtest/gtest.h>
 
-#include "sweep.h"
 #include "system/cluster.h"
 #include "system/strike_points.h"
 
@@ -14,14 +13,9 @@ namespace {
 using std::chrono::milliseconds;
 using std::chrono::seconds;
 
-constexpr std::size_t kRounds = 12;
+constexpr int kRounds = 4;
 
-std::vector<std::string> struck_job() {
-  return {
-      GRADMILL_LETTERS, std::to_string(kRounds), "20", "24", "0.0001", "--min-loss-change", "0"};
-}
-
-/// The coordinator died of its own hand: at its start, during the job, or not at all.
+/// The coordinator died of its own hand: at its start, during the job, at its exit, or not at all.
 struct Death {
   bool came = false;
   int rounds_seen = 0;
@@ -29,11 +23,10 @@ struct Death {
 
 class CrashPoints : public testing::TestWithParam<const char*> {
  protected:
-  static void SetUpTestSuite() { undisturbed_ = hash_of(Cluster().train(struck_job())); }
   void SetUp() override { ASSERT_EQ(undisturbed_.size(), 64U) << undisturbed_; }
 
   /// A new job on a new state folder, whose coordinator dies at the point.
-  static Death die_and_go_on(Cluster& cluster, const std::string& folder, int occurrence) {
+  Death die_and_go_on(Cluster& cluster, const std::string& folder, int occurrence) {
     cluster.use_state_folder(folder);
     cluster.relaunch_coordinator(
         struck_at(cluster, GetParam() + (":" + std::to_string(occurrence))));
@@ -42,7 +35,7 @@ class CrashPoints : public testing::TestWithParam<const char*> {
     if (death.came) {
       cluster.restart_coordinator();
     }
-    Process client(command("client", cluster.train_words(struck_job())));
+    Process client(command("client", cluster.train_words(job_)));
     const auto has_died = [&] { return cluster.coordinator().wait(milliseconds(0)) >= 0; };
     EXPECT_TRUE(
         eventually([&] { return has_died() || client.wait(milliseconds(0)) >= 0; }, seconds(60)));
@@ -53,6 +46,14 @@ class CrashPoints : public testing::TestWithParam<const char*> {
     EXPECT_EQ(finish(client), undisturbed_) << client.err();
     EXPECT_EQ(nlohmann::json::parse(client.out()).at("rounds").size(), kRounds);
     expect_kept(cluster, death.rounds_seen);
+    if (!death.came) {
+      cluster.coordinator().signal(SIGTERM);
+      death.came = cluster.coordinator().wait(seconds(20)) != 0;
+      cluster.restart_coordinator();
+    }
+    EXPECT_EQ(cluster.ask({"job", "list"}).size(), 1U);
+    EXPECT_EQ(cluster.client({"job", "output", "job", "--output", folder + ".safetensors"}).code,
+              0);
     return death;
   }
 
@@ -61,21 +62,19 @@ class CrashPoints : public testing::TestWithParam<const char*> {
     if (const std::size_t words = err.find(kTakenUp); words != std::string::npos) {
       EXPECT_GE(std::atoi(err.c_str() + words + std::string(kTakenUp).size()), rounds_seen) << err;
     }
-    EXPECT_EQ(err.find("state_repaired"), std::string::npos) << err;
-    EXPECT_EQ(cluster.ask({"job", "list"}).size(), 1U);
+    EXPECT_EQ(err.find("corrupt"), std::string::npos) << err;
   }
 
-  static std::string undisturbed_;
+  const Folder data_;
+  const std::vector<std::string> job_ = struck_job(data_, kRounds);
+  const std::string undisturbed_ = hash_of(Cluster().train(job_));
 };
-std::string CrashPoints::undisturbed_;
 
 TEST_P(CrashPoints, LoseNoRoundThatWasSeen) {
   const Folder folder;
-  Cluster cluster;
+  Cluster cluster(with_paced_rounds());
   int deaths = 0;
-  constexpr std::array kOccurrences = {1, 2, 4, 9, 17};
-  for (std::size_t n = 0; n < kOccurrences.size(); n += sweep_stride()) {
-    const int occurrence = kOccurrences.at(n);
+  for (int occurrence = 1; !HasFailure(); occurrence += strike_step(GetParam())) {
     SCOPED_TRACE(GetParam() + (":" + std::to_string(occurrence)));
     if (!die_and_go_on(cluster, folder.path(std::to_string(occurrence)), occurrence).came) {
       break;  // The point is not reached as often.

@@ -3,9 +3,9 @@
 
 #include <cerrno>
 
+#include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "sweep.h"
 #include "system/cluster.h"
 #include "system/strike_points.h"
 
@@ -14,20 +14,15 @@ namespace {
 
 using std::chrono::seconds;
 
-constexpr int kMostCalls = 400;
+constexpr int kMostCalls = 1000;
 #ifdef __SANITIZE_ADDRESS__
-constexpr int kStep = 40;  // Each failure takes a coordinator, which starts slowly there.
+constexpr int kStepMin = 80;  // Each failure takes a coordinator, which starts slowly there.
 #else
-const int kStep = static_cast<int>(sweep_stride());
+constexpr int kStepMin = 1;
 #endif
-
-std::vector<std::string> small_job() {
-  return {GRADMILL_LETTERS, "3", "2", "24", "0.0001", "--min-loss-change", "0", "--id", "job"};
-}
 
 class DiskFaults : public testing::TestWithParam<const char*> {
  protected:
-  static void SetUpTestSuite() { undisturbed_ = hash_of(Cluster().train(small_job())); }
   void SetUp() override { ASSERT_EQ(undisturbed_.size(), 64U) << undisturbed_; }
 
   /// Starts a coordinator whose call fails; one that does not start for it says so in a line.
@@ -36,22 +31,25 @@ class DiskFaults : public testing::TestWithParam<const char*> {
         struck_at(cluster_, GetParam() + (":" + std::to_string(call) + ":" + std::to_string(EIO))));
     if (announced_port(cluster_.coordinator()) == 0) {
       EXPECT_EQ(cluster_.coordinator().wait(seconds(10)), 2) << cluster_.coordinator().err();
-      EXPECT_NE(cluster_.coordinator().err().find("state directory"), std::string::npos)
-          << cluster_.coordinator().err();
+      expect_names_the_store(cluster_.coordinator().err());
       struck_at_start_ = true;
       cluster_.restart_coordinator();
     }
   }
 
-  /// A deletion that fails says so, has changed nothing, and can be tried again.
-  void remove_job() {
-    const Ended first = cluster_.client({"job", "delete", "job"});
-    if (first.code != 0) {
-      EXPECT_EQ(first.code, 1) << first.err;
-      EXPECT_NE(first.err.find("the state directory"), std::string::npos) << first.err;
-      const Ended second = cluster_.client({"job", "delete", "job"});
-      EXPECT_EQ(second.code, 0) << second.err << cluster_.coordinator().err();
+  static void expect_names_the_store(const std::string& message) {
+    EXPECT_THAT(message, testing::ContainsRegex("state directory|blob (store|directory)"));
+  }
+
+  /// A request that is refused names the cause, and succeeds once the store has recovered.
+  static Ended until_accepted(const std::function<Ended()>& request) {
+    Ended result = request();
+    if (result.code != 0) {
+      EXPECT_EQ(result.code, 1) << result.err;
+      expect_names_the_store(result.err);
+      EXPECT_TRUE(eventually([&] { return (result = request()).code == 0; })) << result.err;
     }
+    return result;
   }
 
   /// Trains and deletes a job while the call fails; whether the call was made at
@@ -60,25 +58,28 @@ class DiskFaults : public testing::TestWithParam<const char*> {
     cluster_.use_state_folder(folder);
     struck_at_start_ = false;
     start(call);
-    const Ended result = cluster_.train(small_job());
+    const Ended result = until_accepted([&] { return cluster_.train(job_); });
     EXPECT_EQ(hash_of(result), undisturbed_) << result.err << cluster_.coordinator().err();
     EXPECT_EQ(cluster_.ask({"job", "show", "job"}).at("state"), "succeeded");
-    remove_job();
+    until_accepted([&] { return cluster_.client({"job", "delete", "job"}); });
+    until_accepted([&] { return cluster_.client({"gc"}); });
     EXPECT_EQ(cluster_.ask({"job", "list"}).size(), 0U);
     return struck_at_start_ ||
            cluster_.coordinator().err().find("struck by the test") != std::string::npos;
   }
 
-  static std::string undisturbed_;
-  Cluster cluster_;
+  const Folder data_;
+  const std::vector<std::string> job_ = struck_job(data_, 3);
+  Cluster cluster_{with_paced_rounds()};
+  const std::string undisturbed_ = hash_of(cluster_.train(job_));
   bool struck_at_start_ = false;
 };
-std::string DiskFaults::undisturbed_;
 
 TEST_P(DiskFaults, OfAnyCallLoseNothing) {
   const Folder folder;
+  const int step = std::max(kStepMin, strike_step(GetParam()));
   int failures = 0;
-  for (int call = 1; call <= kMostCalls; call += kStep) {
+  for (int call = 1; call <= kMostCalls; call += step) {
     SCOPED_TRACE(GetParam() + (":" + std::to_string(call)));
     if (!survives(folder.path(std::to_string(call)), call)) {
       break;
@@ -86,7 +87,7 @@ TEST_P(DiskFaults, OfAnyCallLoseNothing) {
     ++failures;
   }
   EXPECT_GE(failures, 1);
-  EXPECT_LT(failures * kStep, kMostCalls);
+  EXPECT_LT(failures * step, kMostCalls);
   RecordProperty("failures", failures);
 }
 

@@ -9,6 +9,7 @@
 
 #include "sweep.h"
 #include "system/cluster.h"
+#include "system/state_database.h"
 
 namespace gradmill::system_test {
 namespace {
@@ -75,10 +76,9 @@ TEST(Ensemble, KeepsMembersThatFinishedBehindAnUnfinishedOneOverACrash) {
   options.node_options = {"--load-delay", "50s", "--slots", "1"};
   Cluster cluster(options);
   ASSERT_EQ(cluster.client(with(job, {"--no-wait"})).code, 0);
-  const auto has = [&](const char* fit) {
-    return std::filesystem::exists(cluster.state_folder() + "/jobs/1-e/" + fit);
-  };
-  ASSERT_TRUE(eventually([&] { return has("fit-7") || has("fit-8"); }, seconds(45)));
+  ASSERT_TRUE(eventually(
+      [&] { return run_sql(cluster.state_folder(), "SELECT 1 FROM fits WHERE number >= 6") > 0; },
+      seconds(45)));
   cluster.kill_coordinator();
   cluster.node(0).signal(SIGKILL);
   cluster.node(1).signal(SIGKILL);

@@ -11,6 +11,7 @@
 #include <gtest/gtest.h>
 
 #include "system/cluster.h"
+#include "system/state_database.h"
 
 namespace gradmill::system_test {
 namespace {
@@ -107,8 +108,8 @@ TEST(JobVerbs, OutputWritesTheModelThatTrainingWrote) {
 
 TEST(JobVerbs, DeleteAndGcLeaveNothingOfAJobBehind) {
   Cluster cluster;
-  for (const char* const id : {"one", "two", "three"}) {
-    ASSERT_EQ(cluster.train(with(short_job(), {"--id", id})).code, 0);
+  for (const auto& [id, seed] : {std::pair("one", "1"), {"two", "2"}, {"three", "1"}}) {
+    ASSERT_EQ(cluster.train(with(short_job(), {"--id", id, "--seed", seed})).code, 0);
   }
   EXPECT_EQ(cluster.ask({"job", "delete", "one"}).at("deleted"), true);
   EXPECT_EQ(cluster.client({"job", "show", "one"}).code, 6);
@@ -118,17 +119,20 @@ TEST(JobVerbs, DeleteAndGcLeaveNothingOfAJobBehind) {
   const json done = cluster.ask({"gc", "--keep-jobs", "1"});
   EXPECT_EQ(done.at("jobs"), json::array({"two"}));
   const std::vector<std::string> files = done.at("files");
-  EXPECT_THAT(files, testing::Each(testing::StartsWith("jobs/"))) << "the third job needs the data";
+  EXPECT_EQ(files.size(), 1U) << "only its weights: the third job needs the data";
   EXPECT_THAT(
       files, testing::UnorderedElementsAreArray(would.at("files").get<std::vector<std::string>>()));
   EXPECT_EQ(done.at("bytes"), would.at("bytes"));
   EXPECT_EQ(cluster.ask({"job", "list"}).size(), 1U);
   EXPECT_EQ(cluster.ask({"job", "rm", "three"}).at("deleted"), true);
+  EXPECT_EQ(cluster.client({"model", "delete", "letters", "--yes"}).code, 0);
   EXPECT_TRUE(eventually([&] {
-    return std::filesystem::is_empty(cluster.state_folder() + "/shards");
+    return run_sql(cluster.state_folder(), "SELECT 1 FROM blobs") == 0;
   })) << "data of no job goes by itself";
   EXPECT_EQ(cluster.ask({"gc"}).at("files"), json::array());
-  EXPECT_TRUE(std::filesystem::is_empty(cluster.state_folder() + "/jobs"));
+  for (const std::string table : {"jobs", "progress", "rounds", "round_tasks", "events"}) {
+    EXPECT_EQ(run_sql(cluster.state_folder(), "SELECT 1 FROM " + table), 0) << table;
+  }
   cluster.restart_coordinator();
   EXPECT_EQ(cluster.ask({"job", "list"}), json::array());
 }

@@ -126,7 +126,7 @@ TEST_F(Models, AreDeletedForGood) {
   ASSERT_EQ(cluster_.client({"model", "delete", "letters", "--yes"}).code, 0);
   cluster_.restart_coordinator();
   EXPECT_EQ(cluster_.ask({"model", "list"}).size(), 0U);
-  EXPECT_EQ(cluster_.ask({"gc"}).at("files").size(), 0U);
+  EXPECT_TRUE(eventually([&] { return cluster_.ask({"gc", "--dry-run"}).at("files").empty(); }));
 }
 
 TEST_F(Models, RefuseWhatMakesNoSense) {

@@ -14,9 +14,9 @@
 #include <sys/resource.h>
 #include <sys/stat.h>
 
-#include "base/checksum.h"
 #include "mounts/small_file_system.h"
 #include "system/cluster.h"
+#include "system/state_database.h"
 #include "system/unprivileged.h"
 
 namespace gradmill::system_test {
@@ -32,13 +32,6 @@ std::string read(const std::string& path) {
 
 void replace(const std::string& path, const std::string& content) {
   std::ofstream(path, std::ios::binary | std::ios::trunc) << content;
-}
-
-void flip_a_byte(const std::string& path) {
-  std::string content = read(path);
-  ASSERT_FALSE(content.empty()) << path;
-  content[content.size() / 2] = static_cast<char>(content[content.size() / 2] ^ 0x10);
-  replace(path, content);
 }
 
 void cut_in_half(const std::string& path) { fs::resize_file(path, fs::file_size(path) / 2); }
@@ -88,27 +81,13 @@ void use(const std::string& folder) {
   ASSERT_EQ(coordinator.wait(seconds(10)), 0);
 }
 
-/// Writes `number` over the bytes of a sealed file from `at` on.
-void put(std::string& bytes, std::size_t at, std::uint64_t number) {
-  bytes.replace(at, sizeof number, reinterpret_cast<const char*>(&number), sizeof number);
-}
-
 TEST(StateFolder, OfANewerVersionIsRefusedAndLeftAsItIs) {
   const Folder folder;
   const std::string state = folder.path("state");
   use(state);
-  std::string identity = read(state + "/identity");
-  const std::size_t format = identity.find("\"format\":2");
-  ASSERT_NE(format, std::string::npos);
-  identity[format + 9] = '9';
-  // Magic, kind, sections and commit; then size and sum of the section, and the sum of all that.
-  constexpr std::size_t kSum = 8 + 4 + 4 + 8 + 8;
-  put(identity, kSum, checksum(std::string_view(identity).substr(kSum + 16)));
-  put(identity, kSum + 8, checksum(std::string_view(identity).substr(0, kSum + 8)));
-  replace(state + "/identity", identity);
+  run_sql(state, "UPDATE gradmill SET schema_version = 99");
   const std::string database = read(state + "/gradmill.db");
-  expect_refused(start_on(state), "has format version 9");
-  EXPECT_EQ(read(state + "/identity"), identity);
+  expect_refused(start_on(state), "has schema version 99");
   EXPECT_EQ(read(state + "/gradmill.db"), database);
 }
 
@@ -129,87 +108,63 @@ TEST(StateFolder, ThatMayNotBeWrittenToIsRefused) {
   expect_refused(start_on("/proc/version"), "is not a directory");
 }
 
-/// A job that was paused in the middle, with its coordinator stopped.
+/// The state of a stopped coordinator with one finished and one unfinished job.
 class Damaged : public testing::Test {
  protected:
   void SetUp() override {
     whole_ = hash_of(cluster_.train(with(short_job(), {"--id", "whole"})));
     ASSERT_EQ(whole_.size(), 64U) << whole_;
     client_.emplace(command("client", with(cluster_.train_words(many_rounds()), {"--id", "half"})));
-    ASSERT_TRUE(client_->says("round 5/", seconds(60))) << client_->err();
+    ASSERT_TRUE(client_->says("round 2/", seconds(60))) << client_->err();
     cluster_.coordinator().signal(SIGTERM);
     ASSERT_EQ(cluster_.coordinator().wait(seconds(10)), 0);
-    for (const auto& folder : fs::directory_iterator(cluster_.state_folder() + "/jobs")) {
-      if (folder.path().string().ends_with("-half")) {
-        job_ = folder.path();
-      }
-    }
-    ASSERT_FALSE(job_.empty());
+    run_sql(cluster_.state_folder(), "PRAGMA wal_checkpoint(TRUNCATE)");
   }
 
-  [[nodiscard]] std::string newest_weights() const {
-    std::string newest;
-    long round = -1;
-    for (const auto& file : fs::directory_iterator(job_)) {
-      const std::string name = file.path().filename();
-      const long number = name.starts_with("weights-") ? std::atol(name.c_str() + 8) : -1;
-      if (number > round) {
-        round = number;
-        newest = file.path();
-      }
-    }
-    return newest;
-  }
-
-  void expect_told_and_ended(const std::string& note) {
-    cluster_.restart_coordinator();
-    EXPECT_EQ(finish(*client_), kHashOfManyRounds) << client_->err();
-    const std::string err = cluster_.coordinator().err();
-    EXPECT_NE(err.find("state_repaired"), std::string::npos) << err;
-    EXPECT_NE(err.find(note), std::string::npos) << err;
-    EXPECT_EQ(hash_of(cluster_.client({"job", "follow", "whole", "--format", "json"})), whole_);
+  void expect_refused_as_corrupt() {
+    const std::string before = read(database_);
+    expect_refused(start_on(cluster_.state_folder()), "restore a backup");
+    EXPECT_TRUE(read(database_) == before);
   }
 
   Cluster cluster_;
+  const std::string database_ = cluster_.state_folder() + "/gradmill.db";
   std::optional<Process> client_;
-  std::string whole_;  // The hash of the job that has ended.
-  std::string job_;
+  std::string whole_;  // The hash of the finished job.
 };
 
-TEST_F(Damaged, NewestWeightsWithAFlippedByteTheOnesBeforeServe) {
-  flip_a_byte(newest_weights());
-  expect_told_and_ended("job half resumes from");
+TEST_F(Damaged, CheckpointFailsOnlyItsJob) {
+  run_sql(cluster_.state_folder(),
+          "UPDATE blobs SET data = zeroblob(bytes) WHERE digest IN "
+          "(SELECT CAST(content AS TEXT) FROM blob_refs WHERE name = 'checkpoint/half')");
+  cluster_.restart_coordinator();
+  EXPECT_EQ(client_->wait(seconds(60)), 1);
+  EXPECT_NE(client_->err().find("checkpoint is missing or corrupt"), std::string::npos)
+      << client_->err();
+  EXPECT_EQ(hash_of(cluster_.client({"job", "follow", "whole", "--format", "json"})), whole_);
 }
 
-TEST_F(Damaged, NewestWeightsCutShortTheOnesBeforeServe) {
-  cut_in_half(newest_weights());
-  expect_told_and_ended("job half resumes from");
-}
-
-TEST_F(Damaged, DatabaseWithFlippedBytesIsMadeAnew) {
-  std::string content = read(cluster_.state_folder() + "/gradmill.db");
+TEST_F(Damaged, DatabaseWithFlippedBytesIsRefused) {
+  std::string content = read(database_);
   for (std::size_t at = 0; at < content.size(); at += 97) {
     content[at] = static_cast<char>(content[at] ^ 0x55);
   }
-  replace(cluster_.state_folder() + "/gradmill.db", content);
-  expect_told_and_ended("the database was damaged");
+  replace(database_, content);
+  expect_refused_as_corrupt();
 }
 
-TEST_F(Damaged, DatabaseCutShortIsMadeAnew) {
-  cut_in_half(cluster_.state_folder() + "/gradmill.db");
-  expect_told_and_ended("the database was damaged");
+TEST_F(Damaged, DatabaseCutShortIsRefused) {
+  cut_in_half(database_);
+  expect_refused_as_corrupt();
 }
 
-TEST_F(Damaged, MissingDatabaseIsMadeAnew) {
-  for (const char* const end : {"", "-wal", "-shm"}) {
-    fs::remove(cluster_.state_folder() + "/gradmill.db" + end);
+TEST_F(Damaged, MissingDatabaseIsRefused) {
+  for (const char* const suffix : {"", "-wal", "-shm"}) {
+    fs::remove(database_ + suffix);
   }
-  expect_told_and_ended("the database was damaged");
-}
-
-TEST_F(Damaged, IdentityIsMadeAnew) {
-  flip_a_byte(cluster_.state_folder() + "/identity");
-  expect_told_and_ended("identity");
+  const Ended start = start_on(cluster_.state_folder());
+  EXPECT_EQ(start.code, 2);
+  EXPECT_NE(start.err.find("a database that is missing"), std::string::npos) << start.err;
 }
 
 /// What a client says of jobs that wait.
@@ -260,41 +215,47 @@ TEST_F(FullStateFolder, TheJobWaitsWithANoticeAndEndsOnceThereIsRoom) {
   EXPECT_TRUE(cluster_->coordinator().says("store_failed", seconds(5)))
       << cluster_->coordinator().err();
   EXPECT_EQ(client_->wait(std::chrono::milliseconds(0)), -1) << client_->err();
-  EXPECT_NE(message_of(cluster_->ask({"job", "list"}), "job").find("gradmill gc"),
+  EXPECT_NE(message_of(cluster_->ask({"job", "list"}), "job").find("out of disk space"),
             std::string::npos);
   small_.make_room();
   EXPECT_EQ(finish(*client_), undisturbed_) << client_->err();
   EXPECT_TRUE(cluster_->coordinator().says("store_recovered", seconds(5)));
 }
 
-TEST_F(FullStateFolder, JobsCanBeCancelledAndDeletedAlsoAfterARestart) {
-  for (const char* const id : {"old", "older"}) {
-    ASSERT_EQ(hash_of(cluster_->train(with(short_job(), {"--id", id}))).size(), 64U);
-  }
+TEST_F(FullStateFolder, RefusesNewJobsAndLosesNothingInACrash) {
   start_job("job");
-  Process queued(command("client", with(cluster_->train_words(short_job()), {"--id", "queued"})));
-  ASSERT_TRUE(eventually([&] { return cluster_->ask({"job", "list"}).size() == 4; }));
   small_.fill();
   ASSERT_TRUE(client_->says("is out of disk space", seconds(20))) << client_->err();
   const Ended refused = cluster_->train(with(short_job(), {"--id", "new"}));
   EXPECT_EQ(refused.code, 1) << refused.err;
   EXPECT_NE(refused.err.find("is out of disk space"), std::string::npos) << refused.err;
-
-  cluster_->restart_coordinator();
-  small_.fill();
-  const Ended cancelled = cluster_->client({"job", "cancel", "queued"});
-  EXPECT_EQ(cancelled.code, 0) << cancelled.err;
-  EXPECT_EQ(queued.wait(seconds(10)), 3) << queued.err();
-  small_.fill();
-  const Ended deleted = cluster_->client({"job", "delete", "old"});
-  EXPECT_EQ(deleted.code, 0) << deleted.err;
-  small_.fill();
-  const Ended garbage = cluster_->client({"gc", "--keep-jobs", "0", "--format", "json"});
-  EXPECT_EQ(garbage.code, 0) << garbage.err;
-  const auto left = cluster_->ask({"job", "list"});
-  EXPECT_EQ(left.size(), 1U) << left << garbage.out;
+  cluster_->kill_coordinator();
   small_.make_room();
+  EXPECT_GE(run_sql(cluster_->state_folder(), "SELECT 1 FROM rounds"), last_round_shown(*client_));
+  cluster_->restart_coordinator();
   EXPECT_EQ(finish(*client_), undisturbed_) << client_->err();
+  EXPECT_EQ(cluster_->ask({"job", "list"}).size(), 1U);
+}
+
+TEST_F(FullStateFolder, CancellationsAndDeletionsCompleteOnceThereIsSpace) {
+  ASSERT_EQ(hash_of(cluster_->train(with(short_job(), {"--id", "old"}))).size(), 64U);
+  start_job("job");
+  small_.fill();
+  ASSERT_TRUE(client_->says("is out of disk space", seconds(20))) << client_->err();
+  const std::string address = "--coordinator=127.0.0.1:" + std::to_string(cluster_->port());
+  Process cancellation(command("client", {"job", "cancel", "job", address}));
+  Process deletion(command("client", {"job", "delete", "old", address}));
+  // The deletion may fit into the space that the write-ahead log already has.
+  EXPECT_TRUE(eventually([&] {
+    return deletion.wait(seconds(0)) == 0 ||
+           deletion.err().find("is out of disk space") != std::string::npos;
+  })) << deletion.err();
+  small_.make_room();
+  EXPECT_EQ(deletion.wait(seconds(20)), 0) << deletion.err();
+  EXPECT_EQ(cancellation.wait(seconds(20)), 0) << cancellation.err();
+  EXPECT_EQ(client_->wait(seconds(20)), 3) << client_->err();
+  cluster_->restart_coordinator();
+  EXPECT_EQ(cluster_->ask({"job", "list"}).size(), 1U);
 }
 
 TEST(StateFolder, ThatIsDeletedUnderARunningCoordinatorIsNoticed) {

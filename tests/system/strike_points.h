@@ -2,11 +2,13 @@
 #pragma once
 
 #include <algorithm>
+#include <fstream>
 #include <string>
 #include <vector>
 
 #include <gtest/gtest.h>
 
+#include "sweep.h"
 #include "system/cluster.h"
 
 namespace gradmill::system_test {
@@ -30,6 +32,36 @@ inline std::string strike_point_name(const testing::TestParamInfo<const char*>& 
   std::string name = point.param;
   std::replace(name.begin(), name.end(), '-', '_');
   return name;
+}
+
+/// Returns the distance between the calls that a sweep strikes. SQLite writes a transaction with
+/// dozens of similar calls.
+inline int strike_step(const std::string& point) {
+  const bool is_page = point == "write-log" || point == "write-database";
+  return static_cast<int>(sweep_stride()) * (is_page ? 5 : 1);
+}
+
+/// Writes a tiny data set to `data` and returns a job on it. The store keeps its shards in the
+/// database and its checkpoints in files, so the job reaches every point.
+inline std::vector<std::string> struck_job(const Folder& data, int rounds) {
+  std::ifstream letters(kValidation);
+  std::string rows;
+  std::string line;
+  for (int row = 0; row < 100 && std::getline(letters, line); ++row) {
+    rows += line + '\n';
+  }
+  data.write("train_letters1.txt", rows);
+  data.write("validate_letters.txt", rows);
+  return {data.path(), std::to_string(rounds), "1", "2000", "0.0001", "--id", "job"};
+}
+
+/// Delays each task enough for each round to get its own commit.
+inline Cluster::Options with_paced_rounds() {
+  Cluster::Options options;
+  options.policy = "round-robin";
+  options.load = {"1"};
+  options.node_options = {"--load-delay", "40ms"};
+  return options;
 }
 
 /// The environment of a coordinator that is struck at `at`: POINT:N, or POINT:N:ERRNO.

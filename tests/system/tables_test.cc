@@ -131,19 +131,6 @@ TEST_F(Tables, GiveTheSameBitsAndMetricsHereAndThere) {
   }
 }
 
-TEST_F(Tables, ASearchWhoseScoresAreLostCallsNoCandidateRejected) {
-  static_cast<void>(cluster_.ask(train(people("t.csv", 200), {"--hidden", "8", "--search", "3"})));
-  cluster_.kill_coordinator();
-  std::ofstream(cluster_.state_folder() + "/gradmill.db") << "no database";
-  std::filesystem::remove(cluster_.state_folder() + "/gradmill.db-wal");
-  cluster_.restart_coordinator();
-  const json candidates = cluster_.ask({"job", "show", "latest"}).at("candidates");
-  ASSERT_EQ(candidates.size(), 3U);
-  for (const json& candidate : candidates) {
-    EXPECT_EQ(candidate.at("chosen"), nullptr);
-  }
-}
-
 TEST_F(Tables, ArePredictedAlikeByTheFileByNodesAndByAJob) {
   const json job = cluster_.ask({"job",
                                  "submit",

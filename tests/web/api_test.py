@@ -249,16 +249,20 @@ class Lists(Case):
 
     def test_a_table_is_kept_whole_or_not_at_all_and_no_other_file_is_touched(self):
         self.start(nodes=0)
-        data, folder = self.upload(), self.folder / "state/tables"
-        self.assertEqual(self.upload(), data)
-        (folder / ("a" * 64)).write_text("somebody's own")
+        table = fruit(12000)  # Too large to be stored inline.
+        data = self.upload(table)
+        self.assertEqual(self.upload(table), data)
+        [file] = [self.folder / "state/blobs" / key for key in self.sql("SELECT object_key FROM blobs")]
+        foreign = file.with_name("a" * 64)
+        foreign.write_text("somebody's own")
         self.connect(b"POST /api/v1/data HTTP/1.1\r\nHost: localhost\r\nContent-Length: 99999\r\n\r\n" + fruit())
-        eventually(lambda: list(folder.glob("*.new")))
+        eventually(self.temporary_files)
         self.crash_and_start()
         self.client("gc")
-        self.refused(404, "no such uploaded table", "DELETE data/" + "a" * 64)
-        self.assertCountEqual([path.name for path in folder.iterdir()], [data, "a" * 64])
-        self.assertEqual((folder / data).stat().st_mode & 0o77, 0)
-        (folder / data).write_bytes((folder / data).read_bytes().replace(b"red", b"rid"))
-        self.refused(500, "is damaged", "POST jobs", {"data_id": data})
-        self.ok("POST jobs", {"data_id": self.upload()})
+        self.refused(404, "no such uploaded table", "DELETE data/" + foreign.name)
+        self.assertEqual(self.sql("SELECT name FROM uploads"), [data])
+        self.assertCountEqual(file.parent.iterdir(), [file, foreign])
+        self.assertEqual(file.stat().st_mode & 0o77, 0)
+        file.write_bytes(file.read_bytes().replace(b"red", b"rid"))
+        self.refused(500, "corrupt", "POST jobs", {"data_id": data})
+        self.ok("POST jobs", {"data_id": self.upload(table)})

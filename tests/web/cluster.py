@@ -9,6 +9,7 @@ import pathlib
 import random
 import re
 import socket
+import sqlite3
 import subprocess
 import tempfile
 import time
@@ -104,6 +105,27 @@ class Case(unittest.TestCase):
     def crash_and_start(self):
         self.kill(self.coordinator)
         self.start(nodes=0)
+
+    def sql(self, statement):
+        """Runs a statement on the coordinator's database and returns the first column of its result."""
+        with contextlib.closing(sqlite3.connect(self.folder / "state/gradmill.db", timeout=60)) as database, database:
+            return [row[0] for row in database.execute(statement)]
+
+    def corrupt_blobs_of(self, owner):
+        """Overwrites the blobs of `owner`, such as model/NAME, with zeros."""
+        owned = f"digest IN (SELECT content FROM blob_refs WHERE name = '{owner}')"
+        self.sql(f"UPDATE blobs SET data = zeroblob(bytes) WHERE object_key IS NULL AND {owned}")
+        for key in self.sql(f"SELECT object_key FROM blobs WHERE object_key IS NOT NULL AND {owned}"):
+            file = self.folder / "state/blobs" / key
+            file.write_bytes(bytes(file.stat().st_size))
+
+    def temporary_files(self):
+        """Returns the coordinator's unlinked files, in which it stages uploads."""
+        targets = []
+        for descriptor in pathlib.Path(f"/proc/{self.coordinator.pid}/fd").iterdir():
+            with contextlib.suppress(FileNotFoundError):
+                targets.append(os.readlink(descriptor))
+        return [target for target in targets if target.endswith("(deleted)")]
 
     def client(self, *words, code=0, stdin=""):
         """Its JSON; or what it says on stderr, if it is to fail."""

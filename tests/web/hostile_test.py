@@ -85,7 +85,7 @@ class HostileBytes(Case):
                     peer.send(b"x")
             time.sleep(0.4)
         self.assertEqual([statuses(peer) for peer in (silent, half, *slow)], [[], [400], [408], [408]])
-        self.assertEqual(list((self.folder / "state/tables").iterdir()), [])
+        self.assertEqual(self.sql("SELECT digest FROM blobs") + self.temporary_files(), [])
 
     def test_a_request_cut_or_changed_at_any_byte_harms_nobody(self):
         self.start(nodes=0)
@@ -187,7 +187,7 @@ class BadInput(Case):
                             (b"\x93NUMPY\1\0", "save it as CSV")]:
             self.refused(400, words, "POST data", body)
         self.refused(400, "'name'", "POST data?name=a%0Ab", fruit())
-        self.assertEqual(list((self.folder / "state/tables").iterdir()), [])
+        self.assertEqual(self.sql("SELECT digest FROM blobs") + self.temporary_files(), [])
         self.refused(400, "the encoded table needs", "POST jobs", {"data_id": self.upload(fruit(5000))})
 
     def test_an_endless_upload_takes_no_memory(self):
@@ -196,5 +196,5 @@ class BadInput(Case):
             peer = self.connect(CHUNKED)
             while True:
                 peer.sendall(b"100000\r\n" + b"1,2\n" * (1 << 18) + b"\r\n")
-        eventually(lambda: not list((self.folder / "state/tables").iterdir()))
+        eventually(lambda: not self.temporary_files())
         self.assertIn("too large", self.ok("GET audit")["entries"][0]["failure"])

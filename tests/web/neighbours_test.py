@@ -6,7 +6,6 @@ import json
 import random
 import select
 import os
-import sqlite3
 import struct
 import subprocess
 import time
@@ -18,12 +17,17 @@ class Submissions(Case):
     def test_one_without_an_id_has_one_outcome_on_a_slow_disk(self):
         self.start(nodes=0)
         data = self.upload()
-        with concurrent.futures.ThreadPoolExecutor() as pool, sqlite3.connect(self.folder / "state/gradmill.db") as database:
-            database.execute("begin immediate")
+        stall = "CREATE TRIGGER stall BEFORE INSERT ON jobs BEGIN SELECT raise(FAIL, 'stalled'); END"
+        self.sql(stall)
+        with concurrent.futures.ThreadPoolExecutor() as pool:
             nameless = pool.submit(self.ok, "POST jobs", {"data_id": data})
-            for _ in range(2):
-                self.assertEqual(self.ask("POST jobs", {"data_id": data, "job_id": "mine"}).status, 503)
-        database.close()
+            eventually(lambda: self.ok("GET jobs")["jobs"])
+            self.assertFalse(concurrent.futures.wait([nameless], timeout=3).done)
+            self.sql("DROP TRIGGER stall")
+        self.sql(stall)
+        for _ in range(2):
+            self.refused(503, "not durable yet", "POST jobs", {"data_id": data, "job_id": "mine"})
+        self.sql("DROP TRIGGER stall")
         self.ok("POST jobs", {"data_id": data, "job_id": "mine"})
         self.assertCountEqual([job["job_id"] for job in self.ok("GET jobs")["jobs"]], ["mine", nameless.result()["job_id"]])
 
@@ -156,19 +160,6 @@ class Submissions(Case):
         for model in "web", "file.safetensors":
             self.assertEqual([self.client("predict", model, "--row", row)["predictions"][0]["class"] for row in "05"], [0, 1])
 
-    def test_no_alias_moves_to_a_version_whose_file_is_away(self):
-        self.start()
-        self.train()
-        [file] = (self.folder / "state/models").glob("[0-9]*")
-        self.train(data_id=self.upload(("weight,y\n" + "1,a\n2,b\n" * 9).encode()))
-        self.client("model", "promote", "fruit@2", "--force")
-        file.rename(self.folder / "away")
-        for move in ("rollback", "fruit"), ("promote", "fruit@1", "--force"):
-            self.assertIn("import a copy", self.client("model", *move, code=1))
-        self.assertEqual(self.ok("POST predictions?model=fruit", {"rows": [{"weight": 1}]})["version"], 2)
-        (self.folder / "away").rename(file)
-        self.client("model", "rollback", "fruit")
-
     def test_a_version_that_tells_another_column_is_not_better(self):
         self.start()
         rows = "".join(f"{n},{1000 * n + n % 7},{n / 100}\n" for n in range(200))
@@ -197,30 +188,6 @@ class Submissions(Case):
             promoted.result()
         self.assertEqual(self.client("model", "show", "t@champion")["version"], 2)
 
-    def test_the_job_of_a_version_whose_file_is_lost_keeps_the_last_copy(self):
-        self.start()
-        self.train(job_id="old")
-        [file] = (self.folder / "state/models").glob("[0-9]*")
-        self.train(job_id="new")
-        file.write_bytes(file.read_bytes()[:-1])
-        self.crash_and_start()
-        self.refused(503, "missing", "GET /v2/models/fruit/versions/1/ready")
-        self.client("gc", "--keep-jobs", "0")
-        self.train(job_id="deleted", model="other")
-        self.ok("DELETE models/other")
-        file.unlink()
-        (file.parent / "gone").touch()
-        self.crash_and_start()
-        self.client("gc", "--keep-jobs", "0")
-        self.assertEqual([job["job_id"] for job in self.ok("GET jobs")["jobs"]], ["old"])
-        self.crash_and_start()
-        self.client("gc", "--keep-jobs", "0")
-        self.client("job", "output", "old", "--output", "copy.safetensors")
-        self.train(job_id="newer")  # Once this is stored, so is that the result was fetched.
-        self.crash_and_start()
-        self.client("gc", "--keep-jobs", "0")
-        self.assertEqual(self.ok("GET jobs")["jobs"], [])
-
     def test_a_restart_does_not_take_the_job_of_a_deleted_version_for_unfetched(self):
         self.start()
         self.train(job_id="first", model="kept")
@@ -230,47 +197,6 @@ class Submissions(Case):
         self.crash_and_start()
         self.client("gc", "--keep-jobs", "1")
         self.assertEqual([job["job_id"] for job in self.ok("GET jobs")["jobs"]], ["unfetched"])
-
-    def test_jobs_that_a_rebuild_finds_without_versions_push_out_no_result(self):
-        self.start()
-        self.train(job_id="first", model="kept")
-        self.finish(self.ok("POST jobs:predict", {"model": "kept", "data_id": self.upload(), "job_id": "unfetched"})["job_id"])
-        self.train(job_id="last")
-        self.ok("DELETE models/fruit")
-        self.kill(self.coordinator)
-        for file in (self.folder / "state").glob("gradmill.db*"):
-            file.unlink()
-        self.start(nodes=0)
-        said = self.coordinator.log()
-        self.crash_and_start()
-        self.client("gc", "--keep-jobs", "1")
-        self.assertEqual([job["job_id"] for job in self.ok("GET jobs")["jobs"]], ["last", "unfetched"])
-        self.assertIn("job last may hold the last copy", said)
-
-    def test_a_last_copy_is_let_go_once_there_is_another(self):
-        def rebuild():
-            self.kill(self.coordinator)
-            for file in (self.folder / "state").glob("gradmill.db*"):
-                file.unlink()
-            self.start(nodes=0)
-
-        self.start()
-        self.train(job_id="back", model="away")
-        [file] = (self.folder / "state/models").glob("[0-9]*")
-        file.rename(self.folder / "away")
-        rebuild()
-        (self.folder / "away").rename(file)
-        for twin in "one", "two":
-            self.train(job_id=twin)
-        self.ok("DELETE models/fruit")
-        rebuild()
-        self.ok("DELETE models/away")
-        self.crash_and_start()
-        self.client("gc", "--keep-jobs", "0")
-        self.assertEqual([job["job_id"] for job in self.ok("GET jobs")["jobs"]], ["two", "one"])
-        self.client("job", "output", "one", "--output", "copy.safetensors")
-        self.client("gc", "--keep-jobs", "0")
-        self.assertEqual(self.ok("GET jobs")["jobs"], [])
 
     def test_a_signal_at_any_moment_does_not_crash_the_client(self):
         self.start(nodes=0)
@@ -287,8 +213,7 @@ class Submissions(Case):
         self.train()
         self.client("model", "export", "fruit", "--output", "copy.safetensors")
         self.kill(self.coordinator)
-        [file] = (self.folder / "state/models").glob("[0-9]*")
-        file.write_bytes(file.read_bytes()[:-100] + b"?" * 100)
+        self.corrupt_blobs_of("model/fruit")
         self.start(nodes=0)
         self.assertIn("import a copy", self.client("model", "export", "fruit", "--output", "x.safetensors", code=1))
         self.assertEqual(self.client("model", "import", "copy.safetensors", "--model", "fruit")["version"], 1)
@@ -394,16 +319,16 @@ class Submissions(Case):
 
     def test_weights_count_as_fetched_once_they_are_written(self):
         self.start()
-        for seed, job in enumerate(("unread", "lost", "kept")):
-            self.train(job_id=job, seed=seed + 1)
-        for file in (self.folder / "state/models").glob("[0-9]*"):
-            file.write_bytes(b"")
-        self.crash_and_start()  # Until then they count as kept by the registry.
+        (self.folder / "few.csv").write_bytes(fruit())
+        for seed, job in enumerate(("unread", "lost", "kept")):  # Cancelled jobs register no model.
+            self.client(*f"job submit train --data few.csv --hidden 64 --rounds 100000 --epochs 10 --eta 0.00001 --seed {seed} --id {job} --no-wait".split())
+            eventually(lambda: self.ok(f"GET jobs/{job}")["round"] > 0)
+            self.client("job", "cancel", job)
         lost = subprocess.run(["prlimit", "--fsize=1000", BIN / "gradmill", "job", "output", "lost", "--output", "lost.safetensors",
                                "--coordinator", self.address], cwd=self.folder, capture_output=True, text=True, timeout=60)
         self.assertIn("too large", lost.stderr)
         self.client("job", "output", "kept", "--output", "kept.safetensors")
-        self.client("gc", "--keep-jobs", "0")
+        self.client("gc", "--keep-jobs", "2")
         self.assertCountEqual([job["job_id"] for job in self.ok("GET jobs")["jobs"]], ["unread", "lost"])
 
     def test_a_node_by_two_names_counts_once(self):
@@ -540,26 +465,4 @@ class Accounts(Case):
         for _ in range(200):
             self.ask("DELETE jobs/none")
         self.ok("PUT session/password", {"old_password": PASSWORD, "password": PASSWORD + "s"})
-        self.assertIn("changePassword", (self.folder / "state/users/audit.log").read_text())
-
-    def test_a_start_only_takes_permissions_away_and_only_from_its_logs(self):
-        folder = self.folder / "state/users"
-        own = (folder / "audit.log").read_text()
-        files = {"audit.1.log": (own, 0o444, 0o400), "audit.mine.log": ("{\n}\n", 0o644, 0o644), "audit.empty.log": ("", 0o444, 0o444)}
-        for name, (text, before, _) in files.items():
-            (folder / name).write_text(text)
-            (folder / name).chmod(before)
-        (folder / "audit.log").write_text(own[:5])  # As a crash may leave it.
-        self.crash_and_start()
-        self.assertEqual([(folder / name).stat().st_mode & 0o777 for name in files], [after for *_, after in files.values()])
-        for _ in range(2):
-            self.ok("PUT policy", {"policy": "random"})
-        self.assertEqual((folder / "audit.log").read_text().count("setPolicy"), 2)
-
-    def test_no_flood_of_changes_buries_one(self):
-        folder = self.folder / "state/users"
-        for _ in range(3):
-            with open(folder / "audit.log", "a") as log:
-                log.write("\n" * (9 << 20))
-            self.ok("PUT policy", {"policy": "random"})
-        self.assertTrue(any("addUser" in path.read_text() for path in folder.glob("audit*")))
+        self.assertIn("changePassword", str(self.sql("SELECT content FROM audit")))

@@ -29,7 +29,7 @@ class Thousands(Case):
             request = (f"POST models?model=m{n}", file, {"Content-Type": "application/octet-stream"})
             answer = self.ask(*request)
             if answer.status != 200:
-                self.assertEqual((answer.status, answer.body["detail"]), (503, "the state directory is busy; this request changed nothing"))
+                self.assertEqual((answer.status, answer.body["detail"]), (503, "the store is busy; this request changed nothing"))
                 time.sleep(int(answer.headers["Retry-After"]))
                 self.ok(*request)
 

@@ -25,7 +25,9 @@ class Users(Case):
         self.assertEqual(self.ok("GET session"), {"user": None, "role": "admin", "has_users": False})
         self.assertIn(f"coordinator: web UI at {self.url}\n", self.coordinator.log())
         self.admin = self.add_user("admin")
-        self.accounts = self.folder / "state/users/accounts"
+
+    def stored_accounts(self):
+        return self.sql("SELECT CAST(content AS BLOB) FROM accounts")[0]
 
     def token(self, session, **fields):
         return self.ok("POST tokens", {"name": "a script", **fields}, session)
@@ -62,7 +64,7 @@ class Users(Case):
         public = jwt.PyJWKClient(self.url + "/.well-known/jwks.json").get_signing_key_from_jwt(secret)
         claims = jwt.decode(secret, public.key, ["ES256"], audience="gradmill", options={"require": ["exp", "nbf"]})
         self.assertEqual((claims["sub"], claims["role"]), ("admin", "admin"))
-        own_key = json.loads(re.search(rb'"-----BEGIN[^"]+"', self.accounts.read_bytes())[0])
+        own_key = json.loads(re.search(rb'"-----BEGIN[^"]+"', self.stored_accounts())[0])
 
         def signed(key, **changes):
             changed = {name: value for name, value in {**claims, **changes}.items() if value is not None}
@@ -108,21 +110,18 @@ class Users(Case):
 
     def test_secrets_are_in_no_file_and_damage_opens_no_door(self):
         secret = self.token(self.admin)["secret"]
-        for path in self.accounts.parent.iterdir():
-            self.assertEqual(path.stat().st_mode & 0o77, 0)
+        state = self.folder / "state"
+        for path in filter(os.path.isfile, state.rglob("*")):
+            self.assertEqual(path.stat().st_mode & 0o77, 0, path)
             self.assertNotRegex(path.read_bytes(), f"{PASSWORD}|{secret[-40:]}".encode())
-        self.assertIn(b"$argon2id$", self.accounts.read_bytes())
+        self.assertIn(b"$argon2id$", self.stored_accounts())
         self.kill(self.coordinator)
-        for path in (self.accounts, self.accounts.parent):
-            path.chmod(0o755)
+        state.chmod(0o755)
         self.start(nodes=0)
-        self.assertEqual([path.stat().st_mode & 0o77 for path in (self.accounts, self.accounts.parent)], [0, 0])
+        self.assertEqual(state.stat().st_mode & 0o77, 0)
         self.kill(self.coordinator)
-        self.accounts.write_bytes(b"")
-        self.assertIn("accounts is damaged", refusal_of(self, "--http", "0"))
-        self.accounts.parent.rename(self.folder / "elsewhere")
-        self.accounts.parent.symlink_to("../not-mounted")
-        self.assertIn("links are not followed", refusal_of(self, "--http", "0"))
+        self.sql("UPDATE accounts SET content = x''")
+        self.assertIn("is corrupt", refusal_of(self, "--http", "0"))
 
     def test_the_audit_log_has_both_ports(self):
         self.ask("DELETE models/precious", None, self.add_user("viewer"))

@@ -12,6 +12,7 @@
 
 #include "base/error.h"
 #include "base/number.h"
+#include "client/commands/backup_commands.h"
 #include "client/commands/describe_command.h"
 #include "client/commands/fault_commands.h"
 #include "client/commands/garbage_command.h"
@@ -90,12 +91,14 @@ std::optional<Request> parse_help(const Words& words);
 
 /// Returns the commands that have no subcommands.
 std::span<const Command> top_level_commands() {
-  static const std::array<Command, 6> commands = {{
+  static const std::array<Command, 8> commands = {{
       {"train", "", "train FILE", "Train a model on a table", parse_train},
       {"predict", "", "predict MODEL FILE", "Predict classes or values for rows", parse_predict},
       {"up", "", "up", "Start a local cluster and the web UI", parse_up},
       {"describe", "", "describe FILE", "Summarise a table and report problems", parse_describe},
       {"gc", "", "gc", "Delete old jobs (same as job gc)", parse_collect_garbage},
+      {"backup", "", "backup FILE", "Back up a cluster's store", parse_backup},
+      {"restore", "", "restore FILE", "Load a backup into an empty store", parse_restore},
       {"help", "", "help [COMMAND...]", "Show the options of a command", parse_help},
   }};
   return commands;
@@ -179,9 +182,9 @@ std::optional<Request> parse_positional(const Words& words) {
     return std::nullopt;
   }
   TrainRequest request = read_training_options(*arguments);
-  request.coordinator = {
-      arguments->host("<coordinator_ip>"),
-      static_cast<std::uint16_t>(arguments->integer("<coordinator_port>", 1, 65'535))};
+  request.coordinators = {
+      Address{arguments->host("<coordinator_ip>"),
+              static_cast<std::uint16_t>(arguments->integer("<coordinator_port>", 1, 65'535))}};
   request.tables = {arguments->text("<dir>")};
   read_weight_option(*arguments, request);
   return request;

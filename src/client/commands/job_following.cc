@@ -16,6 +16,7 @@
 #include "client/report/json_output.h"
 #include "client/report/metric_output.h"
 #include "client/request/program_name.h"
+#include "program/arguments.h"
 #include "program/exit_code.h"
 #include "protocol/model_name.h"
 #include "wire/description.h"
@@ -67,7 +68,7 @@ std::string job_not_found_message(const SubmittedJob& submitted, CoordinatorClie
     return gone + "; export its model with: " + program_name() + " model export " +
            as_argument(version) + " --output FILE";
   }
-  return gone + ", or the coordinator at " + submitted.coordinator.text() +
+  return gone + ", or the coordinator at " + program::address_list(submitted.coordinators) +
          " restarted without its state";
 }
 
@@ -215,11 +216,11 @@ int show_result(const FollowedJob& job, Format format, Progress& progress, const
 }
 
 int detach(const std::string& job,
-           const Address& coordinator,
+           const std::vector<Address>& coordinators,
            Progress& progress,
            const Console& console) {
   progress.finish();
-  const std::string at = " --coordinator " + coordinator.text();
+  const std::string at = " --coordinator " + program::address_list(coordinators);
   console.err << program_name() << ": detached; job " << job << " is still running\n"
               << program_name() << ": follow it with: " + program_name() + " job follow " << job
               << at << '\n'
@@ -234,7 +235,7 @@ int run(const FollowJobRequest& request, CoordinatorClient& link, const Console&
   Progress progress(console.err, console.columns);
   std::optional<FollowedJob> job = follow_until_done(link, id, false, progress, console);
   if (!job) {
-    return detach(id, request.coordinator, progress, console);
+    return detach(id, request.coordinators, progress, console);
   }
   job->is_cross_validated =
       job->is_ensemble() && find_job(link, id).specification.training.validation.empty();

@@ -28,7 +28,7 @@ namespace gradmill::client {
 struct SubmittedJob {
   const std::string& job;
   const Digest digest;
-  const Address& coordinator;
+  const std::vector<Address>& coordinators;
   bool with_tasks = false;
   std::string model{};  ///< The name under which the job's model is registered, or empty.
 };
@@ -64,7 +64,7 @@ void show_submitted(const std::string& job, Format format, const Console& consol
 
 /// Prints how to follow or cancel a job that keeps running after Ctrl-C. Returns exit code 130.
 [[nodiscard]] int detach(const std::string& job,
-                         const Address& coordinator,
+                         const std::vector<Address>& coordinators,
                          Progress& progress,
                          const Console& console);
 

@@ -96,11 +96,11 @@ int run(const PredictFileRequest& request, CoordinatorClient& link, const Consol
       follow_submitted(link,
                        {.job = request.job,
                         .digest = job_digest(submission.specification),
-                        .coordinator = request.coordinator},
+                        .coordinators = request.coordinators},
                        progress,
                        console);
   if (!job) {
-    return detach(request.job, request.coordinator, progress, console);
+    return detach(request.job, request.coordinators, progress, console);
   }
   progress.finish();
   if (job->status.state == wire::JobState::SUCCEEDED && !request.output.empty()) {

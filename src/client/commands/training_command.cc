@@ -294,13 +294,13 @@ int train_on_cluster(const TrainRequest& request,
       link,
       {.job = request.job,
        .digest = job_digest(submission.specification),
-       .coordinator = request.coordinator,
+       .coordinators = request.coordinators,
        .with_tasks = !request.timing.empty() || prepared.specification.training().rule.search > 0,
        .model = submission.options.model},
       progress,
       console);
   if (!job) {
-    return detach(request.job, request.coordinator, progress, console);
+    return detach(request.job, request.coordinators, progress, console);
   }
   progress.finish();
   add_submission_details(*job, prepared);

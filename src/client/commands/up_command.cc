@@ -21,10 +21,6 @@
 namespace gradmill::client {
 namespace {
 
-std::string sibling_executable(const char* name) {
-  return std::filesystem::read_symlink("/proc/self/exe").replace_filename(name);
-}
-
 /// Returns the requested port, or else the default port, or "0" (any) if the default is in use.
 std::string port_or(const std::optional<std::uint16_t>& requested, std::uint16_t default_port) try {
   return std::to_string(requested ? *requested : rpc::Listener({"127.0.0.1", default_port}).port());
@@ -34,7 +30,7 @@ std::string port_or(const std::optional<std::uint16_t>& requested, std::uint16_t
 
 std::vector<std::string> coordinator_arguments(const UpRequest& request) {
   // Nodes get new ports on each run, so have the coordinator forget the previous ones quickly.
-  std::vector<std::string> words = {sibling_executable("coordinator"),
+  std::vector<std::string> words = {program::sibling_executable("coordinator"),
                                     port_or(request.port, 9000),
                                     "load-balancing",
                                     "--http",
@@ -57,7 +53,7 @@ std::list<program::ChildProcess> start_nodes(int requested, const std::string& c
   std::list<program::ChildProcess> nodes;
   for (int n = 0; n < count; ++n) {
     const std::string slots = std::to_string(std::clamp((total_slots + n) / count, 1, 64));
-    nodes.emplace_back(std::vector<std::string>{sibling_executable("compute_node"),
+    nodes.emplace_back(std::vector<std::string>{program::sibling_executable("compute_node"),
                                                 "0",
                                                 "0",
                                                 "--slots",
@@ -110,14 +106,14 @@ std::optional<Request> parse_up(const std::vector<std::string>& words) {
                ? std::optional(static_cast<std::uint16_t>(given->integer(name, 0, 65'535)))
                : std::nullopt;
   };
-  if (request.tls || (!request.is_local && !is_loopback(request.coordinator.host))) {
+  if (request.tls || (!request.is_local && !is_loopback(request.coordinators.front().host))) {
     throw invalid_input(
         "up listens only on localhost, without TLS; remove --tls-* and --coordinator (or their "
         "environment variables), or run: coordinator --http");
   }
   request.http_port = port("--http");
-  request.port =
-      request.is_local || given->given("--port") ? port("--port") : request.coordinator.port;
+  request.port = request.is_local || given->given("--port") ? port("--port")
+                                                            : request.coordinators.front().port;
   request.nodes = given->given("--nodes") ? static_cast<int>(given->integer("--nodes", 1, 64)) : 0;
   request.state_directory = given->text("--state-dir");
   request.opens_browser = !given->flag("--no-open");

@@ -55,6 +55,10 @@ inline constexpr std::chrono::milliseconds kDeadline<wire::PutBlobRequest>{10'00
 template <>
 inline constexpr std::chrono::milliseconds kDeadline<wire::GetBlobRequest>{10'000};
 
+/// Replaces kDeadline for following a job if there is a standby, so that the client abandons a
+/// frozen leader about when the standby takes over.
+inline constexpr std::chrono::milliseconds kFailoverDeadline{2500};
+
 /// The longest time for which a long poll waits for an update.
 inline constexpr std::chrono::milliseconds kLongPollWait{1000};
 
@@ -71,6 +75,8 @@ struct ReconnectOptions {
   std::chrono::milliseconds timeout{60'000};
   /// A callback that shows the user a status message about RPC retries.
   std::function<void(const std::string&)> notify;
+  /// Whether the user listed several coordinators, so that a standby may take over.
+  bool has_standby = false;
 };
 
 /// Makes RPCs to the coordinator, retrying while it is unreachable or busy.
@@ -221,6 +227,9 @@ class CoordinatorClient {
   template <class Response, class Request>
   Response call_once(Method<Response, Request> method, const Request& request) {
     std::chrono::milliseconds deadline = kDeadline<Request>;
+    if (std::is_same_v<Request, wire::FollowJobRequest> && options_.has_standby) {
+      deadline = kFailoverDeadline;
+    }
     if constexpr (requires { request.wait_ms; }) {
       deadline += std::chrono::milliseconds(request.wait_ms);
     }

@@ -20,9 +20,6 @@ nlohmann::ordered_json candidates_to_json(const ml::TrainingRule& rule,
        ++n) {
     scores.push_back(rounds[n].tasks.front().loss);
   }
-  // A rebuilt database has no task reports, so the scores and the chosen candidates are unknown.
-  const bool are_scores_lost =
-      scores.size() < std::min<std::size_t>(rounds.size(), ml::trial_count(rule));
   auto all = nlohmann::ordered_json::array();
   for (std::uint32_t n = 0; n < rule.search; ++n) {
     const ml::Candidate candidate = ml::candidate_of(rule, n);
@@ -37,7 +34,7 @@ nlohmann::ordered_json candidates_to_json(const ml::TrainingRule& rule,
     one["label_smoothing"] = own.label_smoothing;
     one["smooth_start"] = own.smooth_start;
     one["scores"] = n < scores.size() ? std::vector{scores[n]} : std::vector<double>();
-    one["chosen"] = are_scores_lost ? nlohmann::ordered_json() : nlohmann::ordered_json(false);
+    one["chosen"] = false;
   }
   for (std::size_t n = rule.search; n < scores.size(); ++n) {
     all[ml::second_rung(rule, scores)[n - rule.search]]["scores"].push_back(scores[n]);

@@ -29,7 +29,7 @@ void add_coordinator_option(program::CommandLine& line) {
   line.option("--coordinator",
               "HOST:PORT",
               environment(kVariable),
-              "address of the coordinator (environment: GRADMILL_COORDINATOR)");
+              "coordinator address, or a comma-separated list (environment: GRADMILL_COORDINATOR)");
 }
 
 void add_format_option(program::CommandLine& line) {
@@ -57,22 +57,29 @@ bool is_local(const program::Arguments& arguments) {
   return !arguments.given("--coordinator") && arguments.text("--coordinator").empty();
 }
 
-Address read_coordinator(const program::Arguments& arguments) {
+std::vector<Address> read_coordinators(const program::Arguments& arguments) {
   if (is_local(arguments)) {
     throw invalid_input("--coordinator HOST:PORT is required (or set GRADMILL_COORDINATOR)");
   }
-  if (!arguments.given("--coordinator") && !parse_address(arguments.text("--coordinator"))) {
-    throw invalid_input(std::string(kVariable) + ": " +
-                        program::in_quotes(arguments.text("--coordinator")) + " is not HOST:PORT");
+  try {
+    return arguments.addresses("--coordinator");
+  } catch (const Error&) {
+    if (arguments.given("--coordinator")) {
+      throw;
+    }
+    const std::string& value = arguments.text("--coordinator");
+    throw invalid_input(std::string(kVariable) + ": " + program::in_quotes(value) + " is not " +
+                        (value.find(',') == std::string::npos
+                             ? "HOST:PORT"
+                             : "a list of distinct HOST:PORT addresses"));
   }
-  return arguments.address("--coordinator");
 }
 
 void read_common_options(const program::Arguments& arguments, CommonRequest& request) {
   request.format = read_format(arguments);
   request.reconnect_timeout = arguments.duration("--reconnect-timeout");
   request.tls = program::read_tls_options(arguments);
-  request.coordinators = arguments.names(kCoordinatorsOption);
+  request.tls_coordinators = arguments.names(kCoordinatorsOption);
 }
 
 std::optional<program::Arguments> parse_local_or_common(program::CommandLine& line,
@@ -83,7 +90,8 @@ std::optional<program::Arguments> parse_local_or_common(program::CommandLine& li
   std::optional<program::Arguments> arguments = line.parse(words);
   if (arguments) {
     request.is_local = is_local(*arguments);
-    request.coordinator = request.is_local ? Address() : read_coordinator(*arguments);
+    request.coordinators =
+        request.is_local ? std::vector<Address>() : read_coordinators(*arguments);
     read_common_options(*arguments, request);
   }
   return arguments;
@@ -94,7 +102,7 @@ std::optional<program::Arguments> parse_common(program::CommandLine& line,
                                                CommonRequest& request) {
   std::optional<program::Arguments> arguments = parse_local_or_common(line, words, request);
   if (arguments) {
-    request.coordinator = read_coordinator(*arguments);
+    request.coordinators = read_coordinators(*arguments);
   }
   return arguments;
 }

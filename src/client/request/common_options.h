@@ -26,8 +26,8 @@ void add_format_option(program::CommandLine& line);
 /// Adds --format, --reconnect-timeout and the TLS options.
 void add_common_options(program::CommandLine& line);
 
-/// Returns the address from --coordinator or GRADMILL_COORDINATOR. Throws if neither is set.
-[[nodiscard]] Address read_coordinator(const program::Arguments& arguments);
+/// Returns the addresses from --coordinator or GRADMILL_COORDINATOR. Throws if neither is set.
+[[nodiscard]] std::vector<Address> read_coordinators(const program::Arguments& arguments);
 /// Stores the values of --format, --reconnect-timeout and the TLS options in `request`.
 void read_common_options(const program::Arguments& arguments, CommonRequest& request);
 

@@ -169,8 +169,7 @@ std::optional<Request> parse_collect_garbage(const Words& words) {
       .option("--keep-for", "TIME", std::nullopt, "keep jobs that finished within this time")
       .epilogue(
           "--keep-jobs and --keep-for replace the coordinator's retention policy for this run.\n"
-          "If all N kept jobs have unfetched results, N / 10 other jobs are kept as well.\n"
-          "A job that may hold the last copy of a lost model is always kept.\n");
+          "If all N kept jobs have unfetched results, N / 10 other jobs are kept as well.\n");
   const auto arguments = parse_common(line, words, request);
   if (!arguments) {
     return std::nullopt;

@@ -29,10 +29,10 @@ enum class Format { kText, kJson };
 
 /// The connection and output options shared by all commands.
 struct CommonRequest {
-  Address coordinator;
-  bool is_local = false;                  ///< True if the command runs without a coordinator.
-  std::optional<TlsFiles> tls;            ///< The TLS credentials; unset disables TLS.
-  std::vector<std::string> coordinators;  ///< Certificate names accepted as coordinators.
+  std::vector<Address> coordinators;          ///< The leader and any standbys, in any order.
+  bool is_local = false;                      ///< True if the command runs without a coordinator.
+  std::optional<TlsFiles> tls;                ///< The TLS credentials; unset disables TLS.
+  std::vector<std::string> tls_coordinators;  ///< Certificate names accepted as coordinators.
   Format format = Format::kText;
   /// How long to retry after losing an established connection to the coordinator; 0 disables
   /// retries.

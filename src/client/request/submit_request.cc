@@ -48,7 +48,7 @@ std::optional<Request> parse_train_job(const Words& words) {
     throw invalid_input("--data is required; see " + program_name() + " job submit train --help");
   }
   TrainRequest request = read_training_options(*arguments);
-  request.coordinator = read_coordinator(*arguments);
+  request.coordinators = read_coordinators(*arguments);
   request.tables = {arguments->text("--data")};
   read_weight_option(*arguments, request);
   request.wait = !arguments->flag("--no-wait");

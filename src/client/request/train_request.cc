@@ -52,7 +52,7 @@ std::optional<Request> parse_train(const std::vector<std::string>& words) {
   }
   TrainRequest request = read_training_options(*arguments);
   request.is_local = is_local(*arguments);
-  request.coordinator = request.is_local ? Address() : read_coordinator(*arguments);
+  request.coordinators = request.is_local ? std::vector<Address>() : read_coordinators(*arguments);
   for (const char* const option : {"--timing", "--quorum", "--id", "--priority"}) {
     if (request.is_local && arguments->given(option)) {
       throw invalid_input(std::string(option) + " requires --coordinator");

@@ -112,9 +112,18 @@ void Accounts::publish(wire::StoredAccounts accounts) {
   state_ = std::make_shared<const wire::StoredAccounts>(std::move(accounts));
 }
 
+void Accounts::save(const wire::StoredAccounts& accounts) {
+  is_store_in_doubt_ = true;
+  store_.save(wire::to_json(accounts).dump());
+  is_store_in_doubt_ = false;
+}
+
 void Accounts::commit(const Principal& by, const std::function<void(wire::StoredAccounts&)>& edit) {
   const std::lock_guard lock(commit_mutex_);
   wire::StoredAccounts accounts = *state();
+  if (is_store_in_doubt_) {
+    save(accounts);  // Rolls back the change that was reported as failed.
+  }
   if (!by.user.empty() && !still_holds(by, accounts)) {
     throw Error(ErrorCode::kNotAllowed, "your account has been changed or deleted; sign in again");
   }
@@ -136,7 +145,7 @@ void Accounts::commit(const Principal& by, const std::function<void(wire::Stored
     accounts.signing_key = SigningKey::generate();
   }
   if (accounts != *state()) {
-    store_.save(wire::to_json(accounts).dump());
+    save(accounts);
     publish(std::move(accounts));
   }
 }

@@ -87,6 +87,7 @@ class Accounts {
   wire::User commit_once(const Asked& asked,
                          const Principal& by,
                          const std::function<wire::User(wire::StoredAccounts&)>& edit);
+  void save(const wire::StoredAccounts& accounts);
   void publish(wire::StoredAccounts accounts);
   [[nodiscard]] std::optional<Claims> claims_in(std::string_view secret);
   [[nodiscard]] wire::NewToken with_secret(const wire::Token& token) const;
@@ -94,6 +95,8 @@ class Accounts {
   AccountStore& store_;
   const bool always_authenticate_;
   std::mutex commit_mutex_;
+  // The last save failed, but may have taken effect. Guarded by commit_mutex_.
+  bool is_store_in_doubt_ = false;
   mutable std::mutex mutex_;  // a leaf; guards all below
   std::shared_ptr<const wire::StoredAccounts> state_;
   std::shared_ptr<const SigningKey> key_;

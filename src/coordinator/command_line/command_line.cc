@@ -1,5 +1,7 @@
 #include "coordinator/command_line/command_line.h"
 
+#include <unistd.h>
+
 #include <algorithm>
 #include <array>
 #include <chrono>
@@ -8,8 +10,10 @@
 
 #include "base/error.h"
 #include "base/number.h"
+#include "coordinator/command_line/store_location.h"
 #include "program/arguments.h"
 #include "program/log_options.h"
+#include "program/store_options.h"
 #include "program/tls_options.h"
 
 namespace gradmill::coordinator {
@@ -46,11 +50,12 @@ program::CommandLine command_line() {
       .values(policy_names())
       .option("--host", "HOST", "127.0.0.1", "address to listen on")
       .option(
-          "--nodes", "FILE", "compute_nodes.txt", "list of compute nodes, one host,port per line")
-      .option("--state-dir",
-              "DIR",
+          "--nodes", "FILE", "compute_nodes.txt", "list of compute nodes, one host,port per line");
+  program::add_store_options(line);
+  line.option("--advertise",
+              "HOST[:PORT]",
               std::nullopt,
-              "directory for persistent jobs and models (default: ~/.local/state/gradmill)")
+              "address to which standbys refer clients (default: --host, or this machine's name)")
       .option(
           "--kernel", "NAME", "gradmill", "gradient kernel that nodes must use: gradmill or eigen")
       .values(ml::kKernelNames)
@@ -67,7 +72,7 @@ program::CommandLine command_line() {
               "N",
               std::nullopt,
               "finished jobs to keep, plus N / 10 if all have unfetched results (default: 200, "
-              "or the largest value ever used with this state directory)")
+              "or the largest value ever used with this store)")
       .option("--max-jobs", "N", "1000", "maximum running, queued and paused jobs")
       .option(
           "--max-running-jobs", "N", "16", "maximum running jobs per priority; others are queued")
@@ -176,7 +181,36 @@ std::optional<web::SiteOptions> read_http_options(const program::Arguments& argu
   return http;
 }
 
+bool is_wildcard_host(const std::string& host) { return host == "0.0.0.0" || host == "::"; }
+
+Address read_advertised_address(const program::Arguments& arguments) {
+  if (arguments.given("--advertise")) {
+    if (!arguments.given("--database")) {
+      throw invalid_input("--advertise requires --database");
+    }
+    return arguments.address("--advertise", 0);
+  }
+  const std::string host = arguments.host("--host");
+  if (!is_wildcard_host(host)) {
+    return {host, 0};
+  }
+  std::array<char, 256> name{};
+  ::gethostname(name.data(), name.size() - 1);
+  return {name.data(), 0};
+}
+
 }  // namespace
+
+std::string ServeRequest::advertisement() const {
+  std::string text =
+      Address{advertised.host, advertised.port == 0 ? listen.port : advertised.port}.text();
+  if (http) {
+    const Address web{is_wildcard_host(http->address.host) ? advertised.host : http->address.host,
+                      http->address.port};
+    text += std::string(" (HTTP: ") + (tls ? "https://" : "http://") + web.text() + ")";
+  }
+  return text;
+}
 
 std::optional<ServeRequest> parse_command_line(const std::vector<std::string>& words) {
   const std::optional<program::Arguments> arguments = command_line().parse(words);
@@ -204,9 +238,8 @@ std::optional<ServeRequest> parse_command_line(const std::vector<std::string>& w
   if (arguments->given("--keep-jobs")) {
     request.keep_jobs = static_cast<std::uint32_t>(arguments->integer("--keep-jobs", 1, 1'000'000));
   }
-  if (arguments->given("--state-dir")) {
-    request.state_directory = arguments->text("--state-dir");
-  }
+  request.store = read_store_location(*arguments);
+  request.advertised = read_advertised_address(*arguments);
   return request;
 }
 

@@ -12,6 +12,7 @@
 #include "coordinator/core/policy/policy.h"
 #include "coordinator/service/coordinator.h"
 #include "coordinator/service/prediction/remote_predictor.h"
+#include "coordinator/store/store.h"
 #include "coordinator/web/site_options.h"
 #include "ml/kernel/kernels.h"
 
@@ -21,21 +22,25 @@ inline constexpr const char* kNodesOption = "--tls-nodes";
 
 /// The validated command line of the coordinator.
 struct ServeRequest {
-  Address listen;                        ///< The listening address; port 0 picks a free port.
-  int clients_max = 0;                   ///< The maximum number of concurrent connections.
+  Address listen;       ///< The listening address; port 0 picks a free port.
+  Address advertised;   ///< Where standbys refer callers; port 0 is the listening port.
+  int clients_max = 0;  ///< The maximum number of concurrent connections.
   std::optional<web::SiteOptions> http;  ///< If unset, the web UI and HTTP API are disabled.
   CoordinatorOptions options;
   PredictorOptions predictions;
   std::unique_ptr<Policy> policy;
   ml::KernelChoice kernel = ml::KernelChoice::kGradmill;
-  std::string node_list;                       ///< The path of the node list file.
-  bool node_list_given = false;                ///< If false, the node list file is optional.
-  bool fault_injection = false;                ///< Whether clients may inject faults.
-  std::optional<TlsFiles> tls;                 ///< The TLS credentials; unset disables TLS.
-  std::vector<std::string> tls_nodes;          ///< Certificate names accepted as compute nodes.
-  std::vector<std::string> tls_users;          ///< Accepted client certificates, as NAME=ROLE.
-  std::optional<std::string> state_directory;  ///< The state directory; unset selects the default.
-  std::uint32_t keep_jobs = 0;                 ///< The value of --keep-jobs; 0 if not specified.
+  std::string node_list;               ///< The path of the node list file.
+  bool node_list_given = false;        ///< If false, the node list file is optional.
+  bool fault_injection = false;        ///< Whether clients may inject faults.
+  std::optional<TlsFiles> tls;         ///< The TLS credentials; unset disables TLS.
+  std::vector<std::string> tls_nodes;  ///< Certificate names accepted as compute nodes.
+  std::vector<std::string> tls_users;  ///< Accepted client certificates, as NAME=ROLE.
+  StoreLocation store;                 ///< Options that were not specified are empty.
+  std::uint32_t keep_jobs = 0;         ///< The value of --keep-jobs; 0 if not specified.
+
+  /// Returns the addresses that standbys report while this coordinator leads.
+  [[nodiscard]] std::string advertisement() const;
 };
 
 /// Parses the command line, without the program name, and applies --log-format. Returns

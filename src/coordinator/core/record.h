@@ -59,15 +59,6 @@ struct EndReason {
   std::string message;  ///< A sentence for people.
 };
 
-/// Of the validation errors of a job's rounds. A model is judged by these, so they are kept with
-/// the weights: the figures of rounds go with a damaged database.
-struct ErrorCourse {
-  double least = 0;
-  double last = 0;
-
-  friend bool operator==(const ErrorCourse&, const ErrorCourse&) = default;
-};
-
 /// A job's training after a round: all that the next round needs.
 struct Checkpoint {
   std::uint32_t round = 0;  ///< The last finished one; 0: none yet.
@@ -81,7 +72,6 @@ struct Checkpoint {
   /// Validation rows whose amounts are too large for the model, and which the error leaves out:
   /// that of best_round, or if there is none, of the last validated round.
   std::uint64_t rows_left_out = 0;
-  std::optional<ErrorCourse> errors{};  ///< None before the first validation.
 
   /// The weights that the job would have if it ended now.
   [[nodiscard]] const Blob& result() const { return best_round > 0 ? best_weights : weights; }
@@ -102,7 +92,7 @@ struct JobAdded {
   /// may be empty.
   std::string model{};
   std::uint64_t place = 0;  ///< In line, among jobs of its priority: the lowest is the next.
-  std::shared_ptr<void> written_ahead{};  ///< Keeps the files of `blobs` until it is durable.
+  std::shared_ptr<void> blob_pin{};  ///< Protects `blobs` from garbage collection until the commit.
 };
 
 /// A job runs, and after a restart it goes on before those that wait. May be lost as JobLogged:
@@ -297,7 +287,6 @@ struct StoredJob {
   std::uint32_t batch_rows = 0;                 ///< As it was changed last; 0: as it was submitted.
   std::optional<QueryStatistics> statistics{};  ///< As in StateChanged.
   bool result_taken = false;                    ///< As ResultTaken says.
-  bool has_last_copy = false;                   ///< As Job has it.
   bool has_data = true;             ///< As Job::has_data: for whoever restores it to say.
   std::vector<FinishedFit> fits{};  ///< Of an ensemble that goes on: those beyond its checkpoint.
 };

@@ -1,4 +1,4 @@
-// Where users and the audit log outlive the process.
+// Durable storage for user accounts and the audit log.
 #pragma once
 
 #include <string>
@@ -6,23 +6,24 @@
 
 namespace gradmill::coordinator {
 
-/// For one thread at a time. Changes are durable on return, or throw Error(kFailed).
+/// Stores all accounts as one text. Not thread-safe. Failures are reported as by JobStore.
 class AccountStore {
  public:
   virtual ~AccountStore() = default;
-  /// What was saved last; empty if nothing ever was. Throws Error(kInvalidInput) if it is damaged,
-  /// since to go on without users would let everybody in.
+  /// Returns the text that was saved last, or an empty string. Throws Error(kInvalidInput) if it is
+  /// corrupt, because starting without users would disable authentication.
   [[nodiscard]] virtual std::string load() = 0;
+  /// Replaces the text durably.
   virtual void save(std::string_view text) = 0;
 };
 
-/// Thread-safe. Throws Error(kFailed).
+/// An append-only log. Thread-safe. Failures are reported as by JobStore.
 class AuditStore {
  public:
   virtual ~AuditStore() = default;
-  /// Durable on return. No line is ever removed.
+  /// Appends a line durably.
   virtual void append(std::string_view line) = 0;
-  /// The last megabytes of lines, oldest first. A crash may have cut any of them short.
+  /// Returns the last few megabytes of lines, oldest first, each preceded by a newline.
   [[nodiscard]] virtual std::string lines() = 0;
 };
 

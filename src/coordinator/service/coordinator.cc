@@ -35,7 +35,7 @@ Coordinator::Coordinator(const CoordinatorOptions& options,
       store_(store),
       stored_(std::move(state)),
       blobs_(options.blob_bytes_max),
-      result_room_(options.blob_bytes_max / kPartForResults, store),
+      result_room_(options.blob_bytes_max / kPartForResults),
       model_keeper_(store),
       models_(model_keeper_,
               blobs_,
@@ -43,11 +43,8 @@ Coordinator::Coordinator(const CoordinatorOptions& options,
               [this](const CallMade& call, const auto& edit, const auto& again) {
                 change_models(call, edit, again);
               }),
-      journal_(
-          store,
-          {.saved = [this](const std::vector<std::uint64_t>& tickets) { saved(tickets); },
-           .complete = [this](std::vector<Record>& records) { model_keeper_.complete(records); },
-           .waits = [this](const std::string& job) { drop_unsaved(job); }}),
+      collector_(store),
+      journal_(store, hooks_of_journal()),
       scheduler_(scheduler_options(options, stored_),
                  std::move(policy),
                  [this](Actions actions) { enact(std::move(actions)); }),
@@ -56,10 +53,10 @@ Coordinator::Coordinator(const CoordinatorOptions& options,
       sessions_(scheduler_, *this, std::move(make_link), options.heartbeat_interval),
       work_(options.blob_bytes_max / kPartForRows, blobs_, model_keeper_, hooks_of_work()),
       data_(scheduler_, calls_, blobs_, store, work_),
-      submissions_(scheduler_, calls_, data_, store, model_keeper_, options.jobs_max),
+      submissions_(scheduler_, calls_, data_, collector_, model_keeper_, options.jobs_max),
       jobs_(scheduler_, calls_, data_, store, models_, job_recorders_),
       results_(scheduler_, journal_, blobs_, store, model_keeper_),
-      removal_(scheduler_, calls_, store, job_recorders_, options.scheduler.retention),
+      removal_(scheduler_, calls_, store, collector_, job_recorders_, options.scheduler.retention),
       membership_(scheduler_, calls_, sessions_, stored_.coordinator) {
   std::vector<StoredNode> members;
   members.reserve(nodes.size() + stored_.nodes.size());
@@ -80,6 +77,7 @@ void Coordinator::start() {
   clock_ = std::thread([this] { keep_time(); });
   work_.start();
   data_.start();
+  collector_.start();
 }
 
 ServerWork::Hooks Coordinator::hooks_of_work() {
@@ -110,12 +108,16 @@ ServerWork::Hooks Coordinator::hooks_of_work() {
           }};
 }
 
-void Coordinator::weigh_result(StoredJob& job) const {
-  const std::string version = model_keeper_.registered(job.model, job.job, job.ended_ms);
-  if (!version.empty()) {
-    job.has_last_copy = !models_.has_file(version);
-    job.result_taken = !job.has_last_copy;
-  }
+Journal::Hooks Coordinator::hooks_of_journal() {
+  return {.complete = [this](std::vector<Record>& batch) { model_keeper_.complete(batch); },
+          .saved = [this](std::uint64_t ticket) { saved(ticket); },
+          .committed =
+              [this](std::span<const Record> records) {
+                models_.on_commit(records);
+                collector_.on_commit(records);
+              },
+          // Garbage may be what fills the disk.
+          .failed = [this] { collector_.request(); }};
 }
 
 void Coordinator::restore() {
@@ -124,7 +126,6 @@ void Coordinator::restore() {
       if (job.statistics) {
         job_recorders_.restore(job.job, *job.statistics);
       }
-      weigh_result(job);
       continue;
     }
     if (job.state == JobState::kPaused) {
@@ -133,7 +134,7 @@ void Coordinator::restore() {
     try {
       data_.check_size(job.specification->blobs());
     } catch (const Error& error) {
-      throw invalid_input("job '" + job.job + "' in the state directory does not fit in memory: " +
+      throw invalid_input("job '" + job.job + "' in the store does not fit in memory: " +
                           error.what() + "; restart with a larger --cache-bytes");
     }
     job.has_data = false;  // It is read beside all else, once the job runs.
@@ -160,6 +161,7 @@ void Coordinator::stop() {
     calls_.close();
   }
   sessions_.stop();
+  collector_.stop();
 }
 
 void Coordinator::keep_time() {
@@ -176,54 +178,28 @@ void Coordinator::keep_time() {
   }
 }
 
-void Coordinator::saved(const std::vector<std::uint64_t>& tickets) {
+void Coordinator::saved(std::uint64_t ticket) {
   model_keeper_.publish();
   const std::unique_lock lock = scheduler_.lock();
   if (scheduler_.is_stopping()) {
     // Nothing is begun any more, but those who wait learn what is durable.
-    static_cast<void>(scheduler_->saved(tickets, scheduler_.time_now()));
+    static_cast<void>(scheduler_->saved(ticket, scheduler_.time_now()));
     scheduler_.tell_of_change();
   } else {
-    scheduler_.handle_locked([&](TimePoint now) { return scheduler_->saved(tickets, now); });
+    scheduler_.handle_locked([&](TimePoint now) { return scheduler_->saved(ticket, now); });
   }
-}
-
-void Coordinator::drop_unsaved(const std::string& job) {
-  scheduler_.handle([&](TimePoint now) {
-    const std::vector<std::uint64_t> tickets =
-        scheduler_->may_drop_unsaved(job) ? journal_.withdraw(job) : std::vector<std::uint64_t>{};
-    return tickets.empty() ? Actions{} : scheduler_->unsaved_dropped(job, tickets, now);
-  });
 }
 
 void Coordinator::change_models(const CallMade& call,
                                 const ModelService::Edit& edit,
                                 const ModelService::Again& again) {
-  calls_.run_in_journal(call.call, [&] {
-    std::unique_lock lock = scheduler_.lock();
-    const std::optional<std::int64_t> made_ms = calls_.made(call.call);
-    lock.unlock();
-    bool has_changed = false;
-    model_keeper_.change([&](ModelRegistry& registry) -> std::vector<Record> {
-      if (made_ms) {
-        if (again) {
-          again(registry, *made_ms);
-        }
-        return {};
-      }
-      std::vector<Record> records = edit(registry);
-      has_changed = !records.empty();
-      if (!call.call.empty() && has_changed) {
-        records.emplace_back(call);
-      }
-      return records;
-    });
-    lock.lock();
-    if (has_changed) {
-      calls_.add(call);
-    }
-    calls_.count_as_made(call.call);
-  });
+  const std::optional<std::int64_t> made_ms =
+      calls_.transact(call, Journal::IfBlocked::kRefuse, [&] {
+        return Journal::Transaction{model_keeper_.stage(edit), [this] { model_keeper_.publish(); }};
+      });
+  if (made_ms && again) {
+    again(*model_keeper_.registry(), *made_ms);
+  }
 }
 
 void Coordinator::set_scheduling(SchedulingMode mode, const std::string& call) {
@@ -250,10 +226,19 @@ void Coordinator::set_policy(std::string_view name) {
   scheduler_.wake_clock();  // The clock lets it place the tasks that wait.
 }
 
+std::uint64_t Coordinator::store_bytes() {
+  try {
+    calls_.check_store();  // Avoids waiting for a timeout.
+    return store_bytes_ = store_.bytes();
+  } catch (const Error&) {
+    return store_bytes_;
+  }
+}
+
 wire::CoordinatorStatus Coordinator::status() {
   wire::CoordinatorStatus status;
   status.version = GRADMILL_VERSION;
-  status.folder_bytes = static_cast<std::int64_t>(store_.bytes());
+  status.folder_bytes = static_cast<std::int64_t>(store_bytes());
   for (const auto& [value, word] : wire::words_of("JobState")) {
     status.jobs[word] = 0;
   }

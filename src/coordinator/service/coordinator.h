@@ -1,6 +1,7 @@
 // The coordinator: the scheduler with threads, time and nodes around it.
 #pragma once
 
+#include <atomic>
 #include <chrono>
 #include <memory>
 #include <optional>
@@ -13,6 +14,7 @@
 #include "base/blob_cache.h"
 #include "coordinator/ports/job_store.h"
 #include "coordinator/service/durable_calls.h"
+#include "coordinator/service/garbage_collector.h"
 #include "coordinator/service/job_data.h"
 #include "coordinator/service/job_removal.h"
 #include "coordinator/service/job_results.h"
@@ -80,7 +82,7 @@ class Coordinator final : private NodeEvents {
   [[nodiscard]] wire::CoordinatorStatus status();
   /// Throws Error(kUnavailable) if the coordinator is stopping.
   void check_serving() const { static_cast<void>(scheduler_.lock_running()); }
-  /// Throws Error(kFailed) if nothing becomes durable.
+  /// Throws the store's error while commits are failing.
   void check_store() { calls_.check_store(); }
   /// Durable on return, and a `call` is as in DurableCalls. Throws Error(kFailed) if the store
   /// cannot take it.
@@ -92,15 +94,13 @@ class Coordinator final : private NodeEvents {
  private:
   /// Takes up what was stored.
   void restore();
-  /// Notes in a job that has ended whether the registry has its result, or may have lost it.
-  void weigh_result(StoredJob& job) const;
   void keep_time();
   [[nodiscard]] ServerWork::Hooks hooks_of_work();
+  [[nodiscard]] Journal::Hooks hooks_of_journal();
   /// In the journal's thread.
-  void saved(const std::vector<std::uint64_t>& tickets);
-  /// Lets a job that was cancelled end without what there is no room for. In a thread of the
-  /// journal's.
-  void drop_unsaved(const std::string& job);
+  void saved(std::uint64_t ticket);
+  /// Returns the size of the store, or its last known size during an outage.
+  [[nodiscard]] std::uint64_t store_bytes();
   /// See ModelService::Change.
   void change_models(const CallMade& call,
                      const ModelService::Edit& edit,
@@ -155,12 +155,14 @@ class Coordinator final : private NodeEvents {
   const TimePoint started_at_ = std::chrono::steady_clock::now();
   const CoordinatorOptions options_;
   JobStore& store_;
+  std::atomic<std::uint64_t> store_bytes_ = 0;
   StoredState stored_;  // until it is restored
   std::vector<WorkListener*> work_listeners_;
   BlobCache blobs_;
   ResultRoom result_room_;
   ModelKeeper model_keeper_;
   ModelService models_;
+  GarbageCollector collector_;
   Journal journal_;
 
   SharedScheduler scheduler_;

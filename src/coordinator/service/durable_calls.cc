@@ -3,7 +3,6 @@
 #include <utility>
 
 #include "base/error.h"
-#include "protocol/not_durable.h"
 
 namespace gradmill::coordinator {
 namespace {
@@ -11,17 +10,11 @@ namespace {
 // Whoever asked makes the call again.
 constexpr std::chrono::seconds kDurableWait{2};
 
-/// `trouble` is as the journal tells it.
-NotDurableYet not_durable_yet(const std::string& trouble) {
-  return NotDurableYet("accepted, but not durable yet: " +
-                       (trouble.empty() ? "the state directory is slow" : trouble));
-}
-
 }  // namespace
 
 void DurableCalls::check_store() {
-  if (const std::string trouble = journal_.trouble(); !trouble.empty()) {
-    throw Error(ErrorCode::kFailed, trouble);
+  if (const std::optional<Error> error = journal_.failure()) {
+    throw Error(*error);
   }
 }
 
@@ -34,34 +27,51 @@ void DurableCalls::count_as_made(const std::string& call) {
   }
 }
 
-void DurableCalls::run_in_journal(const std::string& call, const std::function<void()>& work) {
-  bool has_begun = false;
+std::optional<std::int64_t> DurableCalls::transact(
+    const CallMade& call,
+    Journal::IfBlocked if_blocked,
+    const std::function<Journal::Transaction()>& prepare) {
+  std::optional<std::int64_t> made_ms;
+  const auto is_repeated = [&] {
+    const std::unique_lock lock = scheduler_.lock();
+    check_not_pending(call.call);
+    made_ms = made(call.call);
+    return made_ms.has_value();
+  };
   try {
-    journal_.run([&] {
-      has_begun = true;
-      set_in_journal(call);
-      try {
-        work();
-      } catch (...) {
-        set_in_journal({});
-        throw;
-      }
-      set_in_journal({});
+    journal_.transact(if_blocked, [&] {
+      return is_repeated() ? Journal::Transaction{} : with_key(prepare(), call);
     });
   } catch (const Error&) {
-    const std::unique_lock lock = scheduler_.lock();
-    const bool is_of_earlier_try = !call.empty() && (in_journal_ == call || made(call));
-    if (has_begun || !is_of_earlier_try) {
+    // A refusal means that nothing has changed, which is untrue after an earlier attempt.
+    if (!is_repeated()) {
       throw;
     }
-    scheduler_.check_running();
-    throw not_durable_yet({});
   }
+  return made_ms;
 }
 
-void DurableCalls::set_in_journal(const std::string& call) {
+Journal::Transaction DurableCalls::with_key(Journal::Transaction transaction,
+                                            const CallMade& call) {
+  if (call.call.empty()) {
+    return transaction;
+  }
+  transaction.records.emplace_back(call);
+  transaction.on_commit = [this, call, apply = std::move(transaction.on_commit)] {
+    apply();
+    const std::unique_lock lock = scheduler_.lock();
+    recent_calls_.add(call);
+    pending_call_.clear();
+  };
   const std::unique_lock lock = scheduler_.lock();
-  in_journal_ = call;
+  pending_call_ = call.call;
+  return transaction;
+}
+
+void DurableCalls::check_not_pending(const std::string& call) const {
+  if (!call.empty() && call == pending_call_) {
+    throw journal_.not_durable_yet();
+  }
 }
 
 std::uint64_t DurableCalls::ticket_of(const std::string& job) const {
@@ -86,7 +96,7 @@ void DurableCalls::await_durable(std::unique_lock<std::mutex>& lock, const std::
     return;
   }
   scheduler_.check_running();
-  throw not_durable_yet(journal_.trouble_of(job));
+  throw journal_.not_durable_yet();
 }
 
 void DurableCalls::save(Save action) {

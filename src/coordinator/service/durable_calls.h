@@ -21,7 +21,7 @@ namespace gradmill::coordinator {
 /// gives none makes a change of his own. One that throws NotDurableYet is made, and will be durable
 /// once the store can take it; the same call again waits on for that.
 ///
-/// All but journal(), check_store() and run_in_journal() needs the scheduler's lock.
+/// All but journal(), check_store() and transact() needs the scheduler's lock.
 class DurableCalls {
  public:
   /// `earlier` are those that the store had. The first two must outlive it.
@@ -31,22 +31,23 @@ class DurableCalls {
   }
 
   [[nodiscard]] Journal& journal() const { return journal_; }
-  /// Throws Error(kFailed) if nothing becomes durable.
+  /// Throws the store's error while commits are failing.
   void check_store();
 
   /// When the call was made, if it was.
   [[nodiscard]] std::optional<std::int64_t> made(const std::string& call) const {
     return recent_calls_.find(call);
   }
-  /// A call was made and committed without the scheduler.
-  void add(const CallMade& call) { recent_calls_.add(call); }
   /// What the call asks for is durable, though perhaps by another one. From now on it is made,
   /// also after a restart and if it has changed nothing.
   void count_as_made(const std::string& call);
-  /// As Journal::run(), for `work` that commits what `call` asks for, unless that is made. If its
-  /// turn does not come, and an earlier try is being committed or has been, throws NotDurableYet:
-  /// the same call again learns the outcome.
-  void run_in_journal(const std::string& call, const std::function<void()>& work);
+  /// An idempotent Journal::transact(). If an earlier attempt has already committed `call`, returns
+  /// the time of that attempt and does not run `prepare`.
+  std::optional<std::int64_t> transact(const CallMade& call,
+                                       Journal::IfBlocked if_blocked,
+                                       const std::function<Journal::Transaction()>& prepare);
+  /// Throws NotDurableYet if the transaction of an earlier attempt is still being committed.
+  void check_not_pending(const std::string& call) const;
   /// Decides on what a client asks for by `call`, which was not made yet, of `job` if it is about
   /// one that is here. The call is durable with the change that it makes, and not before.
   template <class Event>
@@ -84,7 +85,9 @@ class DurableCalls {
 
  private:
   [[nodiscard]] std::uint64_t ticket_of(const std::string& job) const;
-  void set_in_journal(const std::string& call);
+  /// Adds the idempotency key to a transaction that is about to be committed.
+  [[nodiscard]] Journal::Transaction with_key(Journal::Transaction transaction,
+                                              const CallMade& call);
   /// No record has taken the call along; empty: one has.
   void note_unsaved(const CallMade& call);
 
@@ -95,7 +98,7 @@ class DurableCalls {
   CallMade asked_by_;                           // of make(), until its change has it
   std::string asked_about_;                     // the job, if any
   std::map<std::string, CallMade> put_off_;     // by job: its command waits for a change under way
-  std::string in_journal_;                      // the call whose work runs there
+  std::string pending_call_;                    // the key whose transaction is being committed
   RecentCalls recent_calls_;
   bool is_journal_closed_ = false;
 };

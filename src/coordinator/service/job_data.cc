@@ -10,9 +10,14 @@ namespace gradmill::coordinator {
 namespace {
 
 constexpr const char* kDataLost = "data_lost";
-EndReason data_lost() { return {kDataLost, "its data is no longer in the state directory"}; }
+EndReason data_lost() { return {kDataLost, "its data is missing or corrupt in the store"}; }
 
 }  // namespace
+
+bool JobData::is_cache_full(const Error& error) {
+  return error.code() == ErrorCode::kUnavailable &&
+         dynamic_cast<const StoreReadError*>(&error) == nullptr;
+}
 
 void JobData::check_size(const std::vector<BlobRef>& blobs) const {
   std::uint64_t bytes = 0;
@@ -186,7 +191,7 @@ bool JobData::bring_next_data(Pass& pass) {
       lock.unlock();
     }
     const auto* const known = dynamic_cast<const Error*>(&error);
-    if (known != nullptr && known->code() == ErrorCode::kUnavailable) {
+    if (known != nullptr && is_cache_full(*known)) {
       scheduler_.handle([&](TimePoint now) { return scheduler_->data_found_no_room(id, now); });
     }
   }

@@ -7,6 +7,7 @@
 #include <mutex>
 #include <optional>
 #include <set>
+#include <span>
 #include <string>
 #include <type_traits>
 #include <vector>
@@ -54,6 +55,8 @@ class JobData final : public ByteRoom {
   void put_blob(const Blob& blob) {
     with_room([&] { blobs_.put(blob); });
   }
+  /// Writes the blobs of a job that is about to be submitted to the store.
+  [[nodiscard]] BlobPin store_blobs(std::span<const Blob> blobs) { return store_.put_blobs(blobs); }
   /// For blobs that a client puts before it submits what they are for.
   [[nodiscard]] HeldBlobs held_blobs() { return HeldBlobs(blobs_); }
   void take_room(std::uint64_t bytes) override {
@@ -82,6 +85,8 @@ class JobData final : public ByteRoom {
   void check_data(const std::string& job) const;
 
  private:
+  /// Distinguishes a full cache, which preempts other jobs, from an outage of the store.
+  [[nodiscard]] static bool is_cache_full(const Error& error);
   /// Runs `take`, which takes room for blobs; if there is none, once more without the data of jobs
   /// that wait in line. Not under the lock.
   template <class Take>
@@ -89,7 +94,7 @@ class JobData final : public ByteRoom {
     try {
       return take();
     } catch (const Error& error) {
-      if (error.code() != ErrorCode::kUnavailable || !unpin_waiting()) {
+      if (!is_cache_full(error) || !unpin_waiting()) {
         throw;
       }
     }

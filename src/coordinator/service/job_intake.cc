@@ -206,7 +206,12 @@ bool pin_stored_blobs(const JobSpecification& specification,
   for (const BlobRef& ref : missing) {
     while (!held.hold({&ref, 1})) {
       check_running();
-      const std::optional<Blob> blob = store.blob(ref);
+      std::optional<Blob> blob;
+      try {
+        blob = store.blob(ref);
+      } catch (const Error& error) {
+        throw StoreReadError(error);
+      }
       if (!blob) {
         return false;
       }

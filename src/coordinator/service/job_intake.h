@@ -5,6 +5,7 @@
 #include <memory>
 
 #include "base/blob_cache.h"
+#include "base/error.h"
 #include "coordinator/core/job/job.h"
 #include "coordinator/ports/job_store.h"
 #include "ml/shard.h"
@@ -25,9 +26,15 @@ namespace gradmill::coordinator {
                                              const Blob& model_file,
                                              BlobCache& blobs);
 
+/// Wraps an error of the store, whose code may equal that of a full cache.
+class StoreReadError final : public Error {
+ public:
+  explicit StoreReadError(const Error& error) : Error(error) {}
+};
+
 /// Pins the blobs of a stored job, which it takes from the store where need be; false if some are
-/// gone. Throws Error(kUnavailable) if there is no room for them, and, between two blobs, what
-/// `check_running` throws.
+/// gone. Throws StoreReadError, Error(kUnavailable) if there is no room for them, and, between two
+/// blobs, what `check_running` throws.
 [[nodiscard]] bool pin_stored_blobs(const JobSpecification& specification,
                                     BlobCache& blobs,
                                     JobStore& store,

@@ -1,4 +1,4 @@
-// How old jobs and files that nothing needs leave the state folder.
+// Deletes finished jobs on request: `job delete` and `gc`.
 #pragma once
 
 #include <optional>
@@ -10,54 +10,61 @@
 
 #include "coordinator/ports/job_store.h"
 #include "coordinator/service/durable_calls.h"
+#include "coordinator/service/garbage_collector.h"
 #include "coordinator/service/shared_scheduler.h"
 #include "coordinator/service/statistics/job_recorders.h"
 #include "protocol/retention.h"
 
 namespace gradmill::coordinator {
 
-/// Thread-safe. A `call` is as in DurableCalls.
+/// Deletes jobs from the store, and then from the scheduler. Thread-safe. `call` is an idempotency
+/// key, and the methods throw like DurableCalls::transact().
 class JobRemoval {
  public:
   /// All but `retention` must outlive it. `recorders` are changed under the scheduler's lock.
   JobRemoval(SharedScheduler& scheduler,
              DurableCalls& calls,
              JobStore& store,
+             GarbageCollector& collector,
              JobRecorders& recorders,
              const Retention& retention)
       : scheduler_(scheduler),
         calls_(calls),
         store_(store),
+        collector_(collector),
         job_recorders_(recorders),
         retention_(retention) {}
 
-  /// Forgets an ended job once that is durable. Throws Error(kNotFound), Error(kInvalidInput) if it
-  /// has not ended, Error(kFailed) if the store cannot: then it is still there.
+  /// Deletes a job; its blobs are collected in the background. Throws Error(kNotFound), or
+  /// Error(kInvalidInput) if the job has not finished.
   void remove(const std::string& job, const std::string& call = {});
-  /// Applies a retention rule, the coordinator's own unless another is given, for some 20 s at
-  /// most. Returns what is gone, also if the rest could not be removed; throws only if nothing was.
-  /// Once `call` has removed jobs it removes no more of them: others may have ended since.
+  /// Deletes the jobs that `rule` (by default the coordinator's own) does not retain, and then all
+  /// unreferenced blobs. If only part of that succeeds, the response is marked as unfinished. A
+  /// retried `call` deletes no further jobs, because they may have finished since the first
+  /// attempt.
   [[nodiscard]] wire::CollectGarbageResponse collect_garbage(bool dry_run,
                                                              const std::optional<Retention>& rule,
                                                              const std::string& call = {});
 
  private:
-  /// By the time that it goes, its id may be that of another job.
-  struct Chosen {
+  /// A job to delete. The number distinguishes it from a later job with the same id.
+  struct Candidate {
     std::string id;
     JobNumber number = 0;
   };
 
-  /// The ids of those that may go. In the journal's thread, without the lock, as the next one.
-  [[nodiscard]] std::vector<std::string> forgettable(std::span<const Chosen> jobs);
-  /// Makes the removal of such jobs durable and then forgets them.
-  void remove_stored(std::span<const std::string> removed, const CallMade& call);
-  /// Removes jobs and files by turns, for some time, and adds them to `garbage` as they go.
-  void collect(std::span<const Chosen> old, CallMade call, wire::CollectGarbageResponse& garbage);
+  /// Deletes the candidates that still exist in one transaction, and returns their ids.
+  std::vector<std::string> remove_jobs(std::span<const Candidate> jobs, const std::string& call);
+  /// Deletes the jobs in short transactions, and appends their ids to `removed`.
+  void remove_in_batches(std::span<const Candidate> jobs,
+                         std::string call,
+                         std::vector<std::string>& removed);
+  void remove_from_scheduler(const std::vector<std::string>& jobs);
 
   SharedScheduler& scheduler_;
   DurableCalls& calls_;
   JobStore& store_;
+  GarbageCollector& collector_;
   JobRecorders& job_recorders_;
   const Retention retention_;
 };

@@ -15,11 +15,7 @@ Blob JobResults::get_blob(const BlobRef& ref) {
   if (std::optional<Blob> file = model_keeper_.file(ref)) {
     return *std::move(file);
   }
-  const std::string owner = job_with_result(ref);
-  const std::optional<Blob> weights = read_.find(ref, [&] {
-    std::optional<Blob> found = owner.empty() ? store_.blob(ref) : store_.weights(owner);
-    return found && found->ref == ref ? found : std::nullopt;
-  });
+  const std::optional<Blob> weights = read_.find(ref, [&] { return store_.blob(ref); });
   if (!weights) {
     throw Error(ErrorCode::kNotFound, "the blob " + ref.digest.hex() + " was not found");
   }
@@ -36,7 +32,14 @@ Blob JobResults::lend_blob(const BlobRef& ref, const std::string& caller) {
 }
 
 bool JobResults::is_result(const BlobRef& ref) {
-  return model_keeper_.has_file(ref) || !job_with_result(ref).empty();
+  if (model_keeper_.has_file(ref)) {
+    return true;
+  }
+  const std::unique_lock lock = scheduler_.lock();
+  return std::ranges::any_of(scheduler_->jobs().all(), [&](const std::string& id) {
+    const TrainingWork* const training = training_of(scheduler_.job_at(id));
+    return training != nullptr && training->durable().result().ref == ref;
+  });
 }
 
 void JobResults::note_taken(const BlobRef& ref) {
@@ -49,11 +52,8 @@ void JobResults::note_taken(const BlobRef& ref) {
       owners.push_back(id);
     }
   }
-  for (const std::string& id : owners) {
-    // Of several, who knows whose it was? But none of them has the last copy any more.
-    if (owners.size() == 1 || scheduler_.job_at(id).has_last_copy) {
-      spend(id);
-    }
+  if (owners.size() == 1) {  // Otherwise it is unknown whose result was fetched.
+    spend(owners.front());
   }
 }
 
@@ -66,16 +66,6 @@ void JobResults::spend(const std::string& job) {
   if (scheduler_->result_taken(job)) {
     journal_.add(0, ResultTaken{job});
   }
-}
-
-std::string JobResults::job_with_result(const BlobRef& ref) {
-  const std::unique_lock lock = scheduler_.lock();
-  const std::vector<std::string>& all = scheduler_->jobs().all();
-  const auto found = std::find_if(all.rbegin(), all.rend(), [&](const std::string& id) {
-    const TrainingWork* const training = training_of(scheduler_.job_at(id));
-    return training != nullptr && training->durable().result().ref == ref;
-  });
-  return found == all.rend() ? "" : *found;
 }
 
 }  // namespace gradmill::coordinator

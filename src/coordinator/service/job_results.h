@@ -46,8 +46,6 @@ class JobResults {
  private:
   /// The job is among the first to be forgotten, also after a restart, if it has ended.
   void spend(const std::string& job);
-  /// The last job whose result is this blob; empty: there is none.
-  [[nodiscard]] std::string job_with_result(const BlobRef& ref);
 
   SharedScheduler& scheduler_;
   Journal& journal_;

@@ -55,8 +55,7 @@ wire::JobStatus JobService::follow(const JobQuery& query, std::chrono::milliseco
     }
   }
   if (stored > 0) {
-    rounds = query.with_tasks ? store_.rounds(query.job, query.rounds_known, stored)
-                              : store_.round_figures(query.job, query.rounds_known, stored);
+    rounds = store_.rounds(query.job, query.rounds_known, stored, query.with_tasks);
   }
   for (RoundReport& round : rounds) {
     round.tasks.resize(query.with_tasks ? round.tasks.size() : 0);
@@ -85,8 +84,9 @@ wire::JobStatus JobService::status_of(const Job& job, wire::AnswerRoom& room) {
 }
 
 std::string JobService::notice_of(const Job& job) {
-  const std::string trouble = has_ended(job.state) ? "" : calls_.journal().trouble_of(job.id);
-  return trouble.empty() ? scheduler_->why_waiting(job, Clock::now()) : trouble;
+  const std::optional<Error> failure = calls_.journal().failure();
+  return failure && !has_ended(job.state) ? failure->what()
+                                          : scheduler_->why_waiting(job, Clock::now());
 }
 
 wire::ControlJobResponse JobService::control(const std::string& id,
@@ -237,13 +237,7 @@ wire::JobLogsResponse JobService::logs(const std::string& id,
       log.ended = has_ended(scheduler_.job_at(id).state);
       log.submitted = scheduler_.job_at(id).submitted_ms;
     }
-    if (log.ended) {
-      try {
-        calls_.journal().flush(id);
-      } catch (const Error&) {
-        log.ended = false;  // Its last events may still come.
-      }
-    }
+    log.ended = log.ended && calls_.journal().flush();  // Its last events may be queued.
     const std::vector<JobEvent> events = store_.events(id, after, kEventsMax);
     if (!events.empty() || log.ended || Clock::now() >= end) {
       log.ended = log.ended && events.size() < kEventsMax;

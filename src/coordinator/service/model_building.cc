@@ -135,7 +135,7 @@ void VersionBuilder::begin_file() {
 }
 
 std::optional<double> VersionBuilder::validation_error() const {
-  std::optional<double> found = job_.best_error;
+  std::optional<double> found;
   for (const RoundError& error : job_.errors) {
     if (error.round == job_.round) {
       found = error.error;
@@ -194,9 +194,6 @@ ModelAdded VersionBuilder::take() {
   std::vector<double> errors;
   for (const RoundError& round : job_.errors) {
     errors.push_back(round.error);
-  }
-  if (job_.course) {
-    errors.insert(errors.end(), {job_.course->least, job_.course->last});
   }
   lineage.doubt = evaluation::quality_warning(plan, measurement_.scores(), metrics_, errors);
   return added;

@@ -23,9 +23,7 @@ struct TrainedJob {
   std::shared_ptr<const JobSpecification> specification;
   std::uint32_t round = 0;  ///< Whose weights the result is.
   Blob weights;
-  std::vector<RoundError> errors;       ///< Some may be lost with the figures of their rounds.
-  std::optional<double> best_error{};   ///< Of `round`, if that was chosen for it.
-  std::optional<ErrorCourse> course{};  ///< Of all `errors`, also the lost ones.
+  std::vector<RoundError> errors;  ///< Of the validated rounds, in order.
   std::int64_t ended_ms = 0;
 };
 

@@ -1,7 +1,6 @@
 #include "coordinator/service/model_keeper.h"
 
 #include <exception>
-#include <iterator>
 #include <utility>
 
 #include "base/error.h"
@@ -11,13 +10,13 @@
 namespace gradmill::coordinator {
 
 void ModelKeeper::restore(std::vector<ModelVersion> versions, std::vector<ModelAliases> aliases) {
+  staged_ = std::make_shared<ModelRegistry>();
   for (ModelVersion& version : versions) {
-    next_.restore(std::move(version));
+    staged_->restore(std::move(version));
   }
   for (ModelAliases& one : aliases) {
-    next_.restore(std::move(one));
+    staged_->restore(std::move(one));
   }
-  is_ahead_ = true;
   publish();
 }
 
@@ -46,25 +45,20 @@ std::string ModelKeeper::registered(const std::string& model,
 bool ModelKeeper::has_file(const BlobRef& ref) const { return !registry()->with_file(ref).empty(); }
 
 std::optional<Blob> ModelKeeper::file(const BlobRef& ref) {
-  const std::shared_ptr<const ModelRegistry> all = registry();
-  const std::vector<const ModelVersion*> versions = all->with_file(ref);
-  for (const ModelVersion* const version : versions) {
-    if (std::optional<Blob> file = lent_.find(ref, [&] { return store_.model(*version); })) {
-      return file;
-    }
+  if (!has_file(ref)) {
+    return std::nullopt;
   }
-  std::unique_lock lock(mutex_);
-  const std::shared_ptr<const ModelRegistry> newest = coming_ != nullptr ? coming_ : durable_;
-  lock.unlock();
-  const std::vector<const ModelVersion*> staying = newest->with_file(ref);
-  if (const auto damaged = std::ranges::find_first_of(versions, staying);
-      damaged != versions.end()) {
-    throw Error(ErrorCode::kFailed,
-                "the file of version " + std::to_string((*damaged)->version) + " of the model " +
-                    (*damaged)->model +
-                    " is damaged or missing in the state directory; import a copy to repair it");
+  if (std::optional<Blob> file = lent_.find(ref, [&] { return store_.blob(ref); })) {
+    return file;
   }
-  return std::nullopt;  // They were deleted meanwhile.
+  const std::shared_ptr<const ModelRegistry> current = registry();
+  const std::vector<const ModelVersion*> versions = current->with_file(ref);
+  if (versions.empty()) {
+    return std::nullopt;  // Deleted during the read.
+  }
+  throw Error(ErrorCode::kFailed,
+              "the file of " + version_reference(versions[0]->model, versions[0]->version) +
+                  " is missing or corrupt in the store; import a copy or restore a backup");
 }
 
 void ModelKeeper::bring(ModelAdded made) {
@@ -81,7 +75,6 @@ void ModelKeeper::attach(StateChanged& moved) {
 }
 
 void ModelKeeper::complete(std::vector<Record>& records) {
-  take_back();
   for (std::size_t n = 0, count = records.size(); n < count; ++n) {
     const auto* const moved = std::get_if<StateChanged>(&records[n]);
     const std::shared_ptr<const ModelAdded> made = moved == nullptr ? nullptr : moved->version;
@@ -101,61 +94,38 @@ void ModelKeeper::complete(std::vector<Record>& records) {
 
 void ModelKeeper::add(ModelAdded added, std::vector<Record>& records) {
   const std::string model = added.version.model;
-  next_.check_room(model);
-  next_.add(added.version);
-  is_ahead_ = true;
+  if (staged_ == nullptr) {
+    staged_ = std::make_shared<ModelRegistry>(*registry());
+  }
+  staged_->add(added.version);
   news_.push_back({.event = "model_registered",
                    .fields = {{"job", added.version.lineage.job}},
                    .message = version_reference(model, added.version.version)});
   // Stored, since a start cannot tell it from the registry once the version is deleted.
   ResultTaken taken{added.version.lineage.job};
   records.emplace_back(std::move(added));
-  records.emplace_back(next_.aliases(model));
+  records.emplace_back(staged_->aliases(model));
   records.emplace_back(std::move(taken));
 }
 
-void ModelKeeper::take_back() {
-  if (std::exchange(is_ahead_, false)) {
-    next_ = *registry();
-  }
-  news_.clear();
-}
-
 void ModelKeeper::publish() {
-  if (std::exchange(is_ahead_, false)) {
-    auto other = std::make_shared<const ModelRegistry>(next_);  // Freed after the lock.
+  if (std::shared_ptr<const ModelRegistry> other = std::exchange(staged_, nullptr)) {
     const std::lock_guard lock(mutex_);
-    durable_.swap(other);
+    durable_.swap(other);  // The old registry is freed outside the lock.
   }
   for (const LogEvent& event : std::exchange(news_, {})) {
     log_event(event);
   }
 }
 
-void ModelKeeper::change(
-    const std::function<std::vector<Record>(ModelRegistry& registry)>& change) {
-  take_back();
-  ModelRegistry changed = next_;
-  const std::vector<Record> records = change(changed);
-  if (records.empty()) {
-    return;
+std::vector<Record> ModelKeeper::stage(
+    const std::function<std::vector<Record>(ModelRegistry& registry)>& edit) {
+  auto changed = std::make_shared<ModelRegistry>(*registry());
+  std::vector<Record> records = edit(*changed);
+  if (!records.empty()) {
+    staged_ = std::move(changed);
   }
-  announce(std::make_shared<const ModelRegistry>(changed));
-  try {
-    store_.commit(records);
-  } catch (...) {
-    announce(nullptr);
-    throw;
-  }
-  next_ = std::move(changed);
-  is_ahead_ = true;
-  publish();
-  announce(nullptr);
-}
-
-void ModelKeeper::announce(std::shared_ptr<const ModelRegistry> coming) {
-  const std::lock_guard lock(mutex_);
-  coming_.swap(coming);
+  return records;
 }
 
 }  // namespace gradmill::coordinator

@@ -41,8 +41,8 @@ class ModelKeeper {
                                        std::int64_t ended_ms) const;
   /// Whether some version has this model file.
   [[nodiscard]] bool has_file(const BlobRef& ref) const;
-  /// The model file of some version, if there is one of that name. Throws Error(kFailed) if that of
-  /// none can be read any more.
+  /// Reads a model file, or returns nullopt if no version has it. Throws Error(kFailed) if it is
+  /// missing or corrupt.
   [[nodiscard]] std::optional<Blob> file(const BlobRef& ref);
 
   /// The version, without a number, that is to be registered with the success of its job.
@@ -55,28 +55,23 @@ class ModelKeeper {
   /// Adds, behind all records, what registers the versions that are attached to them. A job whose
   /// model cannot be registered ends all the same.
   void complete(std::vector<Record>& records);
-  /// What complete() added is durable.
+  /// Applies `edit` to a copy of the registry and returns the records to commit.
+  [[nodiscard]] std::vector<Record> stage(
+      const std::function<std::vector<Record>(ModelRegistry& registry)>& edit);
+  /// Shows the changes of complete() or stage() to readers, once their records are durable.
   void publish();
-  /// Makes what `change` returns durable, and then shows it.
-  void change(const std::function<std::vector<Record>(ModelRegistry& registry)>& change);
 
  private:
   void add(ModelAdded added, std::vector<Record>& records);
-  /// What complete() added last could not be committed, and comes again.
-  void take_back();
-  void announce(std::shared_ptr<const ModelRegistry> coming);
 
   JobStore& store_;
   // Of the journal's thread.
-  ModelRegistry next_;          // durable once the batch of complete() is
-  bool is_ahead_ = false;       // next_ of durable_
-  std::vector<LogEvent> news_;  // to be logged once next_ is durable
+  std::shared_ptr<ModelRegistry> staged_;  // the registry that is being committed, or null
+  std::vector<LogEvent> news_;             // to be logged once staged_ is durable
 
   mutable std::mutex mutex_;
   // guarded by mutex_, as the next ones
   std::shared_ptr<const ModelRegistry> durable_ = std::make_shared<ModelRegistry>();
-  // What change() is committing, if anything: the files of versions that it lacks may be gone.
-  std::shared_ptr<const ModelRegistry> coming_;
   std::map<std::string, std::shared_ptr<const ModelAdded>> made_;  // by job
 
   LentBlobs lent_;  // Many jobs of one model share one copy of its file.

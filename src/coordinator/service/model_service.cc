@@ -29,32 +29,6 @@ AliasMove move_at(const ModelRegistry& registry,
   return {.alias = alias, .from = present, .to = present};
 }
 
-bool can_be_read(JobStore& store, const ModelVersion& version) try {
-  return store.model(version).has_value();
-} catch (const Error&) {
-  return false;
-}
-
-bool is_stored_in(JobStore& store, const ModelRegistry& registry, std::string_view reference) {
-  const ModelVersion& version = registry.resolve(reference);
-  return store.has_model(version) ||
-         std::ranges::any_of(registry.with_file(version.file),
-                             [&](const ModelVersion* one) { return store.has_model(*one); });
-}
-
-/// An alias that answers is not given up for a version that cannot.
-void require_file(JobStore& store,
-                  const ModelRegistry& registry,
-                  const std::string& model,
-                  const AliasMove& move) {
-  if (const std::string to = version_reference(model, move.to);
-      !is_stored_in(store, registry, to)) {
-    throw Error(ErrorCode::kFailed,
-                "the file of " + quoted_name(to) +
-                    " is missing or truncated in the state directory; import a copy to repair it");
-  }
-}
-
 }  // namespace
 
 std::vector<wire::ModelSummary> ModelService::champions(const std::string& after,
@@ -86,14 +60,7 @@ ModelVersion ModelService::import_version(const std::string& model,
   }
   const std::int64_t now = wall_now_ms();
   ModelAdded added = imported_version(model, *blob, now);
-  const ModelVersion fresh = added.version;
-  const std::shared_ptr<const ModelRegistry> before = models_.registry();
-  const ModelVersion* const twin = before->with_file(model, added.file.ref);
-  const bool is_sound = twin != nullptr && can_be_read(store_, *twin);
-  if (!is_sound) {
-    added.version = twin == nullptr ? added.version : *twin;
-    store_.write_ahead(std::vector<Record>{added});
-  }
+  const BlobPin pin = store_.put_blobs({&added.file, 1});
   const auto find = [&](const ModelRegistry& registry) {
     const ModelVersion* const there = registry.with_file(model, added.version.file);
     added.version = there == nullptr ? added.version : *there;
@@ -103,9 +70,8 @@ ModelVersion ModelService::import_version(const std::string& model,
       {call, now},
       [&](ModelRegistry& registry) -> std::vector<Record> {
         if (find(registry)) {
-          return is_sound ? std::vector<Record>{} : std::vector<Record>{added};
+          return {};
         }
-        added.version = fresh;
         registry.add(added.version);
         return {added, registry.aliases(model)};
       },
@@ -121,10 +87,6 @@ std::shared_ptr<const ModelVersion> ModelService::find(std::string_view referenc
   return resolve(reference);
 } catch (const Error&) {
   return nullptr;
-}
-
-bool ModelService::has_file(std::string_view reference) const {
-  return is_stored_in(store_, *models_.registry(), reference);
 }
 
 std::string ModelService::registered(const Job& job) const {
@@ -158,7 +120,6 @@ wire::AliasMove ModelService::promote(const std::string& reference,
         if (move.from == move.to) {
           return {};
         }
-        require_file(store_, registry, model, move);
         return {registry.aliases(model)};
       },
       [&](const ModelRegistry& registry, std::int64_t made_ms) {
@@ -177,7 +138,6 @@ wire::AliasMove ModelService::roll_back(const std::string& model,
       {call, now},
       [&](ModelRegistry& registry) -> std::vector<Record> {
         move = registry.roll_back(model, alias, from, now);
-        require_file(store_, registry, model, move);
         return {registry.aliases(model)};
       },
       [&](const ModelRegistry& registry, std::int64_t made_ms) {
@@ -190,30 +150,31 @@ void ModelService::delete_version(const std::string& model,
                                   std::uint32_t version,
                                   const std::string& call) {
   const std::int64_t now = wall_now_ms();
-  bool is_removed = false;
   change_({call, now},
           [&](ModelRegistry& registry) -> std::vector<Record> {
             registry.remove_version(model, version, now);
-            is_removed = true;
             return {ModelRemoved{model, version}, registry.aliases(model)};
           },
           {});
-  if (is_removed) {
-    recorders_.forget(model, version);
-  }
 }
 
 void ModelService::delete_model(const std::string& model, const std::string& call) {
-  bool is_removed = false;
   change_({call, wall_now_ms()},
           [&](ModelRegistry& registry) -> std::vector<Record> {
             registry.remove_model(model);
-            is_removed = true;
             return {ModelRemoved{model}};
           },
           {});
-  if (is_removed) {
-    recorders_.forget(model);
+}
+
+void ModelService::on_commit(std::span<const Record> records) {
+  for (const Record& record : records) {
+    const auto* const removed = std::get_if<ModelRemoved>(&record);
+    if (removed != nullptr && removed->version == 0) {
+      recorders_.forget(removed->model);
+    } else if (removed != nullptr) {
+      recorders_.forget(removed->model, removed->version);
+    }
   }
 }
 

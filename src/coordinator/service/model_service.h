@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -49,23 +50,22 @@ class ModelService {
   /// Counts a batch of a prediction job, unless its model was deleted: another file may have that
   /// name and number by now.
   void count_batch(const ServedModel& model, const QueryTiming& timing, TimePoint now);
+  /// Drops the statistics of the versions that the committed records deleted.
+  void on_commit(std::span<const Record> records);
 
-  // Changes are durable on return; Error(kFailed) says that the store cannot take them.
+  // Changes are durable on return, or throw like DurableCalls::transact().
 
-  /// A new version from a model file that was put; the one there is if the model has it already,
-  /// whose file is mended if it is damaged.
+  /// Registers an uploaded model file, or returns the model's version that already has this file.
   ModelVersion import_version(const std::string& model,
                               const BlobRef& file,
                               const std::string& call = {});
   /// As resolve(); null if there is no such version.
   [[nodiscard]] std::shared_ptr<const ModelVersion> find(std::string_view reference) const;
-  /// Whether the store has a file for the version, or for another one with the same content.
-  [[nodiscard]] bool has_file(std::string_view reference) const;
   /// What the registry has the job's result as, NAME@VERSION; empty if it has not.
   [[nodiscard]] std::string registered(const Job& job) const;
   /// Its version; 0 if the model has none.
   [[nodiscard]] std::uint32_t champion_of(const std::string& model) const;
-  /// See ModelRegistry. No alias moves to a version without a file, as has_file() tells it.
+  /// See ModelRegistry.
   wire::AliasMove promote(const std::string& reference,
                           const std::string& alias,
                           bool force,

@@ -137,10 +137,6 @@ TrainedJob trained(const Job& job) {
   trained.specification = job.specification;
   trained.round = last.best_round > 0 ? last.best_round : last.round;
   trained.weights = last.result();
-  if (last.best_round > 0 && job.specification->training().metric.empty()) {
-    trained.best_error = last.best_error;
-  }
-  trained.course = last.errors;
   trained.ended_ms = job.move->ended_ms;
   const auto note = [&](const RoundReport& report) {
     if (report.validation_error) {

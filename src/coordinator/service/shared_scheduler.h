@@ -16,8 +16,8 @@ namespace gradmill::coordinator {
 
 /// What all threads of the coordinator share. No call to a node or to the store is made under its
 /// lock, which is never held while another one is taken but those of the short, leaf-level critical
-/// sections of NodeSession, BlobCache, Journal and SlicedWork. An `event` takes the time, and
-/// returns the actions of one of the scheduler's events.
+/// sections of NodeSession, BlobCache, Journal, GarbageCollector and SlicedWork. An `event` takes
+/// the time, and returns the actions of one of the scheduler's events.
 class SharedScheduler {
  public:
   using Lock = std::unique_lock<std::mutex>;
@@ -53,7 +53,7 @@ class SharedScheduler {
   void check_running() const;
 
   /// Runs `event` on the scheduler, now, and enacts what it answers. For want of memory the process
-  /// ends: the state folder is whole, while a scheduler that has half decided is not.
+  /// ends: the store is consistent, while a scheduler that has half decided is not.
   template <class Event>
   // NOLINTNEXTLINE(bugprone-exception-escape): that is the end of the process, as is said above
   void decide(const Event& event) noexcept {

@@ -2,13 +2,11 @@
 
 #include <algorithm>
 #include <chrono>
-#include <numeric>
 #include <set>
 #include <tuple>
 #include <utility>
 
 #include "base/error.h"
-#include "coordinator/core/kinds/prediction.h"
 #include "coordinator/service/job_intake.h"
 #include "evaluation/trained_model.h"
 #include "ml/server_optimizer.h"
@@ -40,11 +38,9 @@ void check_submit_options(const SubmitOptions& options, const JobSpecification& 
   }
 }
 
-/// Of a training job: so many generations of weights,
-/// each with what the server's optimiser remembers of every parameter, in double, and the best
-/// weights, and an ensemble's fits that have yet to join. The state folder holds two at most, the
-/// memory one while the job does not run.
-std::uint64_t bytes_of_rounds(const JobSpecification& job, std::uint64_t generations) {
+/// Returns the memory that a training job holds while it is not running: the current and best
+/// weights, the server optimiser's state, and an ensemble's members that are not merged yet.
+std::uint64_t checkpoint_memory(const JobSpecification& job) {
   if (job.prediction() != nullptr) {
     return 0;
   }
@@ -54,7 +50,7 @@ std::uint64_t bytes_of_rounds(const JobSpecification& job, std::uint64_t generat
                                 : server.optimizer == ml::ServerOptimizer::kMomentum ? 1
                                                                                      : 0;
   return ml::network_count(rule) * ml::parameter_count(rule.topology) *
-         ((job.is_ensemble() ? 2 : 1) * weight + generations * (weight + moments * sizeof(double)));
+         ((job.is_ensemble() ? 3 : 2) * weight + moments * sizeof(double));
 }
 
 bool has_options(const Job& job, const SubmitOptions& options) {
@@ -94,7 +90,6 @@ std::vector<Digest> Submissions::submit(const std::string& id,
     model_keeper_.check_room(options.model);
   }
   calls_.check_store();
-  store_.check_room(specification.stored_blobs(), bytes_of_rounds(specification, 2));
   std::vector<Digest> missing = data_.blobs().pin(blobs);
   if (!missing.empty()) {
     data_.prepare_room(blobs, options.priority);
@@ -107,10 +102,7 @@ std::vector<Digest> Submissions::submit(const std::string& id,
     JobSubmission submission = admit(id, shared);
     submission.model = options.model;
     submission.priority = options.priority;
-    check_room_for_predictions(submission, specification.stored_blobs());
-    submission.written_ahead = store_.put_ahead(submission.blobs);
-    const std::lock_guard admitting(admitting_);
-    check_room_for_predictions(submission, {});  // Others may have come meanwhile.
+    submission.blob_pin = data_.store_blobs(submission.blobs);
     lock = scheduler_.lock_running();
     if (submitted()) {
       data_.blobs().unpin(blobs);
@@ -122,7 +114,7 @@ std::vector<Digest> Submissions::submit(const std::string& id,
     }
   } catch (const std::exception&) {
     data_.blobs().unpin(blobs);
-    calls_.journal().tidy_soon();  // What was written ahead may be what fills the disk.
+    collector_.request();  // Some of the blobs may have been stored.
     throw;
   }
   own_try.reset();
@@ -183,37 +175,6 @@ std::shared_ptr<void> Submissions::await_turn_to_check_model(const JobSpecificat
   return turn;
 }
 
-void Submissions::check_room_for_predictions(const JobSubmission& submission,
-                                             std::span<const BlobRef> blobs) {
-  const PredictionPlan* const plan = submission.specification->prediction();
-  if (plan == nullptr) {
-    return;
-  }
-  std::uint64_t of_others = 0;
-  {
-    const std::unique_lock lock = scheduler_.lock();
-    for (const std::string& id : scheduler_->jobs().all()) {
-      const Job& job = scheduler_.job_at(id);
-      const PredictionProgress* const other = prediction_of(job);
-      if (other != nullptr && !has_ended(job.state) && id != submission.id) {
-        of_others += (other->rows - other->rows_durable) * other->layout.row_bytes();
-      }
-    }
-  }
-  const std::uint64_t rows =
-      std::reduce(submission.shard_rows.begin(), submission.shard_rows.end());
-  try {
-    store_.check_room(blobs, of_others + rows * plan->model.layout.row_bytes());
-  } catch (const Error& error) {
-    if (of_others == 0) {
-      throw;
-    }
-    throw Error(error.code(),
-                std::string(error.what()) + "; " + std::to_string(of_others) +
-                    " of those bytes are used by unfinished prediction jobs");
-  }
-}
-
 JobSubmission Submissions::admit(const std::string& id,
                                  const std::shared_ptr<const JobSpecification>& specification) {
   if (!specification->prediction()) {
@@ -243,7 +204,7 @@ void Submissions::check_room_for_a_job(const JobSpecification& specification,
     if (const PredictionPlan* const plan = job.prediction()) {
       return models.insert(plan->model.file).second ? plan->model.file.bytes : 0;
     }
-    return bytes_of_rounds(job, 1);
+    return checkpoint_memory(job);
   };
   std::uint64_t held = 0;
   bool is_most_urgent = true;

@@ -3,13 +3,12 @@
 
 #include <cstdint>
 #include <memory>
-#include <mutex>
-#include <span>
 #include <string>
 #include <vector>
 
 #include "base/keyed_lines.h"
 #include "coordinator/service/durable_calls.h"
+#include "coordinator/service/garbage_collector.h"
 #include "coordinator/service/job_data.h"
 #include "coordinator/service/model_keeper.h"
 #include "coordinator/service/shared_scheduler.h"
@@ -25,13 +24,13 @@ class Submissions {
   Submissions(SharedScheduler& scheduler,
               DurableCalls& calls,
               JobData& data,
-              JobStore& store,
+              GarbageCollector& collector,
               ModelKeeper& models,
               std::uint32_t jobs_max)
       : scheduler_(scheduler),
         calls_(calls),
         data_(data),
-        store_(store),
+        collector_(collector),
         model_keeper_(models),
         jobs_max_(jobs_max) {}
 
@@ -67,21 +66,15 @@ class Submissions {
   /// jobs. Null for other jobs. Throws Error(kUnavailable) if the wait is too long.
   [[nodiscard]] std::shared_ptr<void> await_turn_to_check_model(
       const JobSpecification& specification, const JobPriority& priority);
-  /// Throws Error(kFailed) unless the disk takes `blobs`, the job's predictions, and
-  /// those that other jobs have yet to write. Of a model with many classes they are far larger than
-  /// the rows.
-  void check_room_for_predictions(const JobSubmission& submission, std::span<const BlobRef> blobs);
 
   SharedScheduler& scheduler_;
   DurableCalls& calls_;
   JobData& data_;
-  JobStore& store_;
+  GarbageCollector& collector_;
   ModelKeeper& model_keeper_;
   const std::uint32_t jobs_max_;
   KeyedLines<std::string> tries_;  // by id of the job
   KeyedLines<Digest> model_checks_;
-  std::mutex admitting_;  // From the last look at the room until the scheduler has the job; taken
-                          // before its lock.
 };
 
 }  // namespace gradmill::coordinator

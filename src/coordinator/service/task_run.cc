@@ -173,6 +173,9 @@ class TaskRun {
                       .epochs = answer.epochs,
                       .compute_seconds = answer.compute_seconds,
                       .delay_seconds = answer.delay_seconds};
+    if (offer_.job->is_ensemble() && delta.ref.digest == Digest{}) {
+      result.delta.ref.digest = sha256(*delta.bytes);  // The store addresses members by digest.
+    }
     if (offer_.rows) {
       apply_labels(shard(), *offer_.rows, offer_.job->prediction()->model, result);
     }

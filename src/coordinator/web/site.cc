@@ -152,22 +152,7 @@ class Site final : public http::Handler {
 
   [[nodiscard]] http::Response error_response(const http::Request& request,
                                               const http::HttpError& refusal) const override {
-    wire::Problem problem;
-    problem.title = http::reason_phrase(refusal.status);
-    problem.status = refusal.status;
-    problem.detail = plain_line(refusal.what());
-    const bool is_inference = is_open_inference(request.path);
-    http::Response response = json_response(
-        is_inference ? nlohmann::ordered_json{{"error", problem.detail}} : wire::to_json(problem));
-    response.status = refusal.status;
-    response.type = is_inference ? kJson : kProblemJson;
-    response.headers = refusal.headers;
-    if (refusal.status == 401) {
-      response.headers.emplace_back("WWW-Authenticate", "Bearer");
-    } else if (refusal.status == 503) {
-      response.headers.emplace_back("Retry-After", "1");
-    }
-    return response;
+    return problem_response(request, refusal);
   }
 
  private:
@@ -234,6 +219,25 @@ class Site final : public http::Handler {
 };
 
 }  // namespace
+
+http::Response problem_response(const http::Request& request, const http::HttpError& error) {
+  wire::Problem problem;
+  problem.title = http::reason_phrase(error.status);
+  problem.status = error.status;
+  problem.detail = plain_line(error.what());
+  const bool is_inference = is_open_inference(request.path);
+  http::Response response = json_response(
+      is_inference ? nlohmann::ordered_json{{"error", problem.detail}} : wire::to_json(problem));
+  response.status = error.status;
+  response.type = is_inference ? kJson : kProblemJson;
+  response.headers = error.headers;
+  if (error.status == 401) {
+    response.headers.emplace_back("WWW-Authenticate", "Bearer");
+  } else if (error.status == 503) {
+    response.headers.emplace_back("Retry-After", "1");
+  }
+  return response;
+}
 
 const Routes& all_routes() {
   static const Routes all = [] {

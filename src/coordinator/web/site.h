@@ -18,4 +18,8 @@ namespace gradmill::coordinator::web {
                                                        const CoordinatorParts& parts,
                                                        std::unique_ptr<TableStore> tables);
 
+/// Formats an error as problem details (RFC 9457), or as the Open Inference Protocol specifies.
+[[nodiscard]] http::Response problem_response(const http::Request& request,
+                                              const http::HttpError& error);
+
 }  // namespace gradmill::coordinator::web

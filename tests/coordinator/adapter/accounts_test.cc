@@ -147,6 +147,18 @@ TEST(Accounts, MakeNoChangeThatIsNotDurable) {
   EXPECT_TRUE(Accounts(users).by_token(session));
 }
 
+TEST(Accounts, RollBackAChangeWhoseAcknowledgementIsLost) {
+  MemoryAccounts users;
+  wire::AddUserRequest ada;
+  ada.name = "ada";
+  ada.password = "long enough";
+  users.loses_acknowledgements = true;
+  EXPECT_THROW(users.accounts.add(ada), Error);
+  users.loses_acknowledgements = false;
+  EXPECT_THROW(users.accounts.remove(deletion_of("ada")), Error) << "no such user";
+  EXPECT_FALSE(Accounts(users).has_user("ada")) << "nor after a restart";
+}
+
 TEST(AuditLog, SkipsALineThatACrashCutAndTakesNoneFromANameThatLooksLikeOne) {
   MemoryAccounts users;
   wire::AuditEntry entry;

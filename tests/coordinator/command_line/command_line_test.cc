@@ -32,7 +32,7 @@ TEST(CoordinatorCommandLine, SaysWhatIsServed) {
   EXPECT_EQ(request->listen, (Address{"127.0.0.2", 7070}));
   EXPECT_EQ(request->node_list, "list");
   EXPECT_TRUE(request->node_list_given);
-  EXPECT_EQ(request->state_directory, "state");
+  EXPECT_EQ(request->store.state_directory, "state");
   EXPECT_EQ(request->options.scheduler.detection.suspect_after, std::chrono::seconds(2));
 }
 

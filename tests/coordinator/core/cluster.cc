@@ -410,33 +410,11 @@ void Cluster::save_all() {
   if (saves_.empty()) {
     return;
   }
-  std::vector<std::uint64_t> tickets;
   for (Save& save : saves_) {
-    tickets.push_back(save.ticket);
     records_.push_back(std::move(save.record));
   }
   saves_.clear();
-  absorb(scheduler_.saved(tickets, now_));
-}
-
-std::vector<std::uint64_t> Cluster::taken_out_of_saves(const std::string& job) {
-  std::vector<std::uint64_t> tickets;
-  std::erase_if(saves_, [&](const Save& save) {
-    const bool is_taken = job_of(save.record) == job;
-    if (is_taken) {
-      tickets.push_back(save.ticket);
-    }
-    return is_taken;
-  });
-  return tickets;
-}
-
-void Cluster::save(const std::string& job) {
-  absorb(scheduler_.saved(taken_out_of_saves(job), now_));
-}
-
-void Cluster::drop_unsaved(const std::string& job) {
-  absorb(scheduler_.unsaved_dropped(job, taken_out_of_saves(job), now_));
+  absorb(scheduler_.saved(last_ticket_, now_));
 }
 
 void Cluster::note(const Save& action) {

@@ -131,9 +131,6 @@ class Cluster {
   /// Records are durable at once, unless hold_saves() was called, until save_all().
   void hold_saves() { saves_held_ = true; }
   void save_all();
-  /// The job's records become durable, or its last ones never will; those of other jobs wait.
-  void save(const std::string& job);
-  void drop_unsaved(const std::string& job);
   /// How many rows of the prediction job were saved: all from the first one on, each once.
   [[nodiscard]] std::uint64_t rows_saved(const std::string& job) const;
   /// Everything that became durable, in order.
@@ -192,8 +189,6 @@ class Cluster {
   void note(const JobPaused& action);
   void note(const ReleaseJob& action);
   void note(const Save& action);
-  /// The tickets of the job's records that are not durable, which are forgotten here.
-  std::vector<std::uint64_t> taken_out_of_saves(const std::string& job);
   void note(const SaveStart& action);
   void note(const WatchNode& action);
   void note(const UnwatchNode& action);

@@ -1,6 +1,5 @@
 #include "coordinator/core/scheduler/save_tickets.h"
 
-#include <array>
 #include <chrono>
 #include <cstdint>
 #include <optional>
@@ -15,7 +14,7 @@ constexpr SaveTickets::TimePoint at(int seconds) {
   return SaveTickets::TimePoint{} + std::chrono::seconds(seconds);
 }
 
-TEST(SaveTickets, SettleAheadOfThoseOfOtherJobs) {
+TEST(SaveTickets, SettleInOrder) {
   SaveTickets tickets;
   tickets.await({.ticket = tickets.give(), .job = "a", .is_progress = true, .since = at(1)});
   tickets.await({.ticket = tickets.give(), .job = "b", .is_progress = true, .since = at(2)});
@@ -23,19 +22,14 @@ TEST(SaveTickets, SettleAheadOfThoseOfOtherJobs) {
   tickets.await({.ticket = tickets.give(), .job = "a", .is_progress = false, .since = at(3)});
   EXPECT_EQ(tickets.waits_since("b"), at(2));
 
-  const std::vector<SaveTickets::Pending> first =
-      tickets.settle(std::array<std::uint64_t, 2>{2, 3});
-  ASSERT_EQ(first.size(), 1U) << "nobody awaits the third one";
-  EXPECT_EQ(first.front().job, "b");
-  EXPECT_EQ(tickets.waits_since("b"), std::nullopt);
+  const std::vector<SaveTickets::Pending> settled = tickets.settle(3);
+  ASSERT_EQ(settled.size(), 2U) << "nobody awaits the third one";
+  EXPECT_EQ(settled.back().job, "b");
   EXPECT_TRUE(tickets.is_settled(3));
-  EXPECT_FALSE(tickets.is_settled(1) || tickets.is_settled(4));
-  EXPECT_EQ(tickets.last_settled(), 0U);
-
-  EXPECT_EQ(tickets.settle(std::array<std::uint64_t, 1>{1}).size(), 1U);
+  EXPECT_TRUE(tickets.settle(3).empty());
   EXPECT_EQ(tickets.last_settled(), 3U);
   EXPECT_EQ(tickets.waits_since("a"), std::nullopt) << "a change of state is no progress";
-  EXPECT_TRUE(tickets.is_awaited(4));
+  EXPECT_FALSE(tickets.is_settled(4));
   EXPECT_EQ(tickets.last(), 4U);
 }
 

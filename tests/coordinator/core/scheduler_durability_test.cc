@@ -112,77 +112,6 @@ TEST_F(SchedulerDurability, AJobHasEndedOnceThatIsDurable) {
   EXPECT_EQ(cluster_.only().job, "next");
 }
 
-TEST_F(SchedulerDurability, AJobIsToldOfItsOwnRecordsAlone) {
-  cluster_.submit("job", 1, 1);
-  cluster_.submit("next", 1, 1);
-  cluster_.hold_saves();
-  close_trained_round(cluster_);
-  cluster_.save("next");
-  EXPECT_THAT(training_of(job())->finished(), IsEmpty());
-  const std::uint64_t last = cluster_.scheduler().tickets().last();
-  cluster_.control("next", JobCommand::kPause);
-  cluster_.save("next");
-  EXPECT_EQ(cluster_.job("next").state, JobState::kPaused) << "though older records wait";
-  EXPECT_EQ(job().state, JobState::kRunning);
-  EXPECT_TRUE(cluster_.scheduler().tickets().is_settled(last + 1));
-  EXPECT_FALSE(cluster_.scheduler().tickets().is_settled(last));
-  cluster_.save("job");
-  EXPECT_EQ(job().state, JobState::kSucceeded);
-  EXPECT_EQ(cluster_.scheduler().tickets().last_settled(), cluster_.scheduler().tickets().last());
-}
-
-TEST_F(SchedulerDurability, ACancelledJobMayEndWithoutWhatFindsNoRoom) {
-  cluster_.submit("job", 1, 9);
-  close_trained_round(cluster_);
-  const BlobRef weights = training_of(job())->durable().weights.ref;
-  cluster_.hold_saves();
-  close_trained_round(cluster_);
-  cluster_.complete(cluster_.only());
-  cluster_.advance_round();
-  EXPECT_FALSE(cluster_.scheduler().may_drop_unsaved("job")) << "nobody has cancelled it";
-  cluster_.cancel("job");
-  ASSERT_TRUE(cluster_.scheduler().may_drop_unsaved("job"));
-  cluster_.drop_unsaved("job");
-  cluster_.save_all();
-  while (!cluster_.offers().empty()) {
-    cluster_.lose(cluster_.offers().front().task.id, std::nullopt);
-  }
-  EXPECT_EQ(job().state, JobState::kCancelled);
-  EXPECT_THAT(training_of(job())->finished(), SizeIs(1));
-  EXPECT_EQ(training_of(job())->durable().weights.ref, weights);
-  cluster_.validate_round("job", 3);
-  cluster_.remove("job");
-  EXPECT_EQ(cluster_.scheduler().find("job"), nullptr);
-}
-
-TEST_F(SchedulerDurability, ASuccessThatFindsNoRoomCanStillBeCancelled) {
-  for (const bool predicts : {false, true}) {
-    Cluster cluster("load-balancing");
-    cluster.add_node();
-    if (predicts) {
-      cluster.submit_prediction("job", 40, 10);
-    } else {
-      cluster.submit("job", 1, 1);
-    }
-    cluster.hold_saves();
-    while (!cluster.wanted().empty()) {
-      cluster.complete(cluster.wanted().front());
-    }
-    if (!predicts) {
-      cluster.close_round();
-    }
-    const Job& job = cluster.job("job");
-    ASSERT_TRUE(job.move && job.move->to == JobState::kSucceeded);
-    EXPECT_FALSE(cluster.scheduler().may_drop_unsaved("job"));
-    cluster.cancel("job");
-    ASSERT_TRUE(cluster.scheduler().may_drop_unsaved("job"));
-    cluster.drop_unsaved("job");
-    cluster.save_all();
-    EXPECT_EQ(job.state, JobState::kCancelled);
-    EXPECT_FALSE(job.work->has_result());
-  }
-}
-
 TEST_F(SchedulerDurability, RecordsComeInTheOrderThatARestartNeeds) {
   cluster_.submit("job", 1, 2);
   close_trained_round(cluster_);
@@ -354,7 +283,7 @@ TEST_F(SchedulerRestore, AJobWhoseRoundsAreAllDurableEnds) {
   const std::vector<Save> saves = of_kind<Save>(actions_);
   ASSERT_THAT(saves, SizeIs(1));
   EXPECT_EQ(std::get<StateChanged>(saves[0].record).state, JobState::kSucceeded);
-  static_cast<void>(scheduler_.saved({&saves[0].ticket, 1}, now_));
+  static_cast<void>(scheduler_.saved(saves[0].ticket, now_));
   EXPECT_EQ(state("job"), JobState::kSucceeded);
 }
 

@@ -169,13 +169,6 @@ TEST(SchedulerEarlyStop, ARoundThatLeavesOutMoreRowsIsNeverBetter) {
   }
 }
 
-TEST_F(SchedulerRounds, TheLeastAndTheLastErrorAreSavedWithTheWeights) {
-  cluster_.set_errors({0.3, 0.1, 0.4, 0.2});
-  cluster_.submit("job", 1, 4);
-  run(cluster_, false);
-  EXPECT_EQ(training_of(job())->durable().errors, (ErrorCourse{0.1, 0.2}));
-}
-
 TEST_F(SchedulerRounds, AnErrorOverFewerRowsIsNotCalledTheLowest) {
   cluster_.set_errors({0.2, 0.4, 0.1});
   cluster_.set_rows_left_out({1, 0, 1});

@@ -7,5 +7,5 @@ gradmill_test(coordinator_service_test unit
           prediction/predictor_test.cc prediction_jobs_test.cc repeated_calls_test.cc
           result_room_test.cc server_work_test.cc shares_test.cc
           sliced_work_test.cc statistics/duration_sketch_test.cc statistics/query_recorder_test.cc
-          status_report_test.cc task_run_test.cc
+          status_report_test.cc store_outage_test.cc task_run_test.cc
   LINK gradmill_coordinator gradmill_node)

@@ -113,7 +113,7 @@ TEST_F(DurabilityTest, WhatIsNotDurableIsNotFinished) {
   } while (status.notice.empty());
   EXPECT_THAT(status.notice, HasSubstr("No space left"));
   const std::size_t rounds = status.finished.size();
-  EXPECT_EQ(store_->rounds("job", 0, 1000).size(), rounds);
+  EXPECT_EQ(store_->rounds("job", 0, 1000, false).size(), rounds);
   JobSpecification other = slow;
   other.training().rounds = 99;
   store_->full = false;
@@ -214,7 +214,7 @@ TEST_F(DurabilityTest, OneLostShardEndsItsJobAndNothingElse) {
     } catch (const Error& error) {
       EXPECT_EQ(error.code(), ErrorCode::kFailed) << "the user has done nothing wrong";
       EXPECT_STREQ(error.what(),
-                   "job 'paused' cannot continue: its data is no longer in the state directory");
+                   "job 'paused' cannot continue: its data is missing or corrupt in the store");
     }
   }
   EXPECT_EQ(finish("paused").reason, "data_lost");
@@ -306,7 +306,6 @@ TEST_F(DurabilityTest, AFullDiskHasAWayOut) {
   submit("job", many_rounds());
   await_rounds("job", 1);
   store_->full = true;
-  store_->without_reserve = true;
   while (coordinator_->jobs().details("job").status.notice.empty()) {
     static_cast<void>(coordinator_->jobs().follow({.job = "job"}, milliseconds(10)));
   }
@@ -320,18 +319,11 @@ TEST_F(DurabilityTest, AFullDiskHasAWayOut) {
     }
     return std::string();
   };
-  EXPECT_THAT(failure([&] { coordinator_->removal().remove("a"); }), HasSubstr("No space left"));
-  EXPECT_THAT(
-      failure([&] {
-        static_cast<void>(coordinator_->removal().collect_garbage(false, Retention{.jobs = 0}));
-      }),
-      HasSubstr("No space left"));
   EXPECT_THAT(failure([&] {
                 static_cast<void>(coordinator_->submissions().submit("new", specification_));
               }),
               HasSubstr("No space left"));
-  EXPECT_THAT(coordinator_->jobs().list(0), SizeIs(3)) << "what is not durable has not gone";
-  store_->without_reserve = false;
+  EXPECT_THAT(coordinator_->jobs().list(0), SizeIs(3));
   coordinator_->removal().remove("a");
   EXPECT_THAT(coordinator_->removal().collect_garbage(false, Retention{.jobs = 0}).jobs,
               ElementsAre("b"));
@@ -339,61 +331,6 @@ TEST_F(DurabilityTest, AFullDiskHasAWayOut) {
   store_->full = false;
   static_cast<void>(coordinator_->jobs().control("job", JobCommand::kCancel, seconds(5)));
   EXPECT_EQ(finish("job").state, wire::JobState::CANCELLED);
-}
-
-TEST_F(DurabilityTest, AJobThatFindsNoRoomWaitsAloneAndCanBeCancelled) {
-  start("load-balancing", {{0, Fault::kNone}, {0, Fault::kNone}});
-  submit("old", specification_);
-  static_cast<void>(finish("old"));
-  for (const bool is_large : {false, true}) {
-    const std::string id = is_large ? "large" : "small";
-    submit(id, many_rounds());
-    await_rounds(id, 1);
-    store_->set_crowded(is_large ? "" : id);
-    store_->set_large(is_large ? id : "");
-    store_->full_ahead = is_large;
-    while (coordinator_->jobs().details(id).status.notice.empty()) {
-      static_cast<void>(coordinator_->jobs().follow({.job = id}, milliseconds(10)));
-    }
-    EXPECT_THAT(coordinator_->jobs().details(id).status.notice, HasSubstr("No space left"));
-    submit("beside-" + id, specification_);
-    EXPECT_EQ(finish("beside-" + id).state, wire::JobState::SUCCEEDED);
-    const wire::ControlJobResponse cancelled =
-        coordinator_->jobs().control(id, JobCommand::kCancel, seconds(5));
-    EXPECT_EQ(cancelled.state, wire::JobState::CANCELLED);
-    const wire::JobStatus status = finish(id);
-    EXPECT_EQ(status.finished.size(), store_->rounds(id, 0, 1000).size());
-    EXPECT_EQ(coordinator_->results().get_blob(result_of(status)).ref, store_->weights(id)->ref);
-    coordinator_->removal().remove(id);
-  }
-  EXPECT_THAT(coordinator_->removal().collect_garbage(false, Retention{.jobs = 2}).jobs,
-              ElementsAre("old"));
-}
-
-TEST_F(DurabilityTest, ADeletionOnAFullDiskCollectsNoOtherGarbage) {
-  start("load-balancing", {{0, Fault::kNone}});
-  submit("old", specification_);
-  static_cast<void>(finish("old"));
-  store_->set_large("job");
-  store_->full_ahead = true;
-  EXPECT_THROW(submit("job", specification_), NotDurableYet);
-  store_->leftovers = 3;
-  coordinator_->removal().remove("old");
-  EXPECT_EQ(store_->leftovers, 3);
-}
-
-TEST_F(DurabilityTest, AJobThatNeverFoundRoomCanBeCancelled) {
-  start("load-balancing", {{0, Fault::kNone}});
-  store_->set_large("job");
-  store_->full_ahead = true;
-  EXPECT_THROW(submit("job", many_rounds()), NotDurableYet);
-  EXPECT_EQ(coordinator_->jobs().control("job", JobCommand::kCancel, seconds(5)).state,
-            wire::JobState::CANCELLED);
-  EXPECT_THAT(store_->load().jobs, SizeIs(0));
-  coordinator_->removal().remove("job");
-  store_->full_ahead = false;
-  submit("job", specification_);
-  EXPECT_EQ(finish("job").state, wire::JobState::SUCCEEDED);
 }
 
 TEST_F(DurabilityTest, RoundsOfAnEndedJobComeFromTheStoreAfterARestart) {
@@ -414,15 +351,13 @@ TEST_F(DurabilityTest, RoundsOfAnEndedJobComeFromTheStoreAfterARestart) {
 }
 
 TEST_F(DurabilityTest, RoundsAreDurableWhileGarbageIsRead) {
+  store_->held_collection = true;
   start("load-balancing", {{0, Fault::kNone}});
-  store_->reading = true;
-  std::thread collector(
-      [&] { static_cast<void>(coordinator_->removal().collect_garbage(true, {})); });
+  store_->has_begun_collection.wait(false);
   submit("job", specification_);
   EXPECT_EQ(finish("job").state, wire::JobState::SUCCEEDED);
-  store_->reading = false;
-  store_->reading.notify_all();
-  collector.join();
+  store_->held_collection = false;
+  store_->held_collection.notify_all();
 }
 
 TEST_F(DurabilityTest, GarbageIsListedWithoutTheJournal) {
@@ -445,17 +380,17 @@ TEST_F(DurabilityTest, AJobThatTakesTheIdOfGarbageMeanwhileStays) {
   start("load-balancing", {{0, Fault::kNone}});
   submit("job", specification_);
   static_cast<void>(finish("job"));
-  store_->reading = true;
+  store_->held_size = true;
   std::thread collector([&] {
     EXPECT_THAT(coordinator_->removal().collect_garbage(false, Retention{.jobs = 0}).jobs,
                 testing::IsEmpty());
   });
-  store_->has_begun_reading.wait(false);
+  store_->has_begun_size.wait(false);
   coordinator_->removal().remove("job");
   submit("job", specification_);
   static_cast<void>(finish("job"));
-  store_->reading = false;
-  store_->reading.notify_all();
+  store_->held_size = false;
+  store_->held_size.notify_all();
   collector.join();
   EXPECT_THAT(coordinator_->jobs().list(0), SizeIs(1));
 }

@@ -14,11 +14,15 @@ struct MemoryAccounts final : AccountStore, AuditStore {
       throw Error(ErrorCode::kFailed, "the disk is full");
     }
     saved = text;
+    if (loses_acknowledgements) {
+      throw Error(ErrorCode::kUnavailable, "the connection broke");
+    }
   }
   void append(std::string_view line) override { log.append("\n").append(line); }
   std::string lines() override { return log; }
 
   bool is_full = false;
+  bool loses_acknowledgements = false;
   std::string saved;
   std::string log;
   Accounts accounts{*this};

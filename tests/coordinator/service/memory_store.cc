@@ -10,44 +10,25 @@
 namespace gradmill::coordinator {
 namespace {
 
-bool has_weights(const Record& record) {
-  return std::holds_alternative<JobAdded>(record) || std::holds_alternative<RoundFinished>(record);
+void fail_if_full(bool is_full) {
+  if (is_full) {
+    throw Error(ErrorCode::kFailed, "the state directory: No space left on device");
+  }
 }
 
-/// What was set aside, and is counted as long as it is there.
-class Aside final : public StoredBytes {
- public:
-  Aside(std::string_view bytes,
-        std::shared_ptr<std::atomic<std::uint64_t>> sum,
-        const std::atomic<bool>& is_lost)
-      : bytes_(bytes), sum_(std::move(sum)), is_lost_(is_lost) {
-    *sum_ += bytes_.size();
+void fail_if_unavailable(bool is_unavailable) {
+  if (is_unavailable) {
+    throw Error(ErrorCode::kUnavailable, "the database is unavailable");
   }
-  Aside(const Aside&) = delete;
-  Aside& operator=(const Aside&) = delete;
-  ~Aside() override { *sum_ -= bytes_.size(); }
-  void read(std::uint64_t offset, std::span<char> to) const override {
-    if (is_lost_) {
-      throw Error(ErrorCode::kFailed, "the disk has changed it");
-    }
-    bytes_.copy(to.data(), to.size(), offset);
-  }
+}
 
- private:
-  const std::string bytes_;
-  const std::shared_ptr<std::atomic<std::uint64_t>> sum_;
-  const std::atomic<bool>& is_lost_;
-};
+template <class Kind>
+bool has_record(std::span<const Record> records) {
+  return std::ranges::any_of(records,
+                             [](const Record& one) { return std::holds_alternative<Kind>(one); });
+}
 
 }  // namespace
-
-std::shared_ptr<const StoredBytes> MemoryStore::set_aside(std::string_view bytes) {
-  if (full) {
-    throw Error(ErrorCode::kFailed, "the store has no room");
-  }
-  ever_aside_ += bytes.size();
-  return std::make_shared<Aside>(bytes, aside_, loses_aside);
-}
 
 void MemoryStore::lose_blobs() {
   const std::lock_guard lock(mutex_);
@@ -90,13 +71,8 @@ StoredState MemoryStore::load() {
 }
 
 void MemoryStore::commit(std::span<const Record> records) {
-  const bool is_removal =
-      !records.empty() && std::all_of(records.begin(), records.end(), [](const Record& record) {
-        return std::holds_alternative<JobRemoved>(record);
-      });
-  if (full && (!is_removal || without_reserve)) {
-    throw Error(ErrorCode::kFailed, "the state directory: No space left on device");
-  }
+  fail_if_unavailable(unavailable || (ends_at_moves && has_record<StateChanged>(records)));
+  fail_if_full(full && !has_record<JobRemoved>(records));
   if (held) {
     has_held = true;
     has_held.notify_all();
@@ -105,58 +81,22 @@ void MemoryStore::commit(std::span<const Record> records) {
   std::this_thread::sleep_for(slowness.load());
   std::unique_lock lock(mutex_);
   for (const Record& record : records) {
-    if (has_weights(record) && job_of(record) == crowded_) {
-      throw Error(ErrorCode::kFailed, "the state directory: No space left on device");
-    }
-  }
-  for (const Record& record : records) {
-    if (ends_at_moves && std::holds_alternative<StateChanged>(record)) {
-      throw Error(ErrorCode::kFailed, "the state directory: gone");
-    }
-    const bool is_news =
-        std::holds_alternative<JobStarted>(record) || std::holds_alternative<StateChanged>(record);
-    if (!is_news || find(job_of(record)) != nullptr) {  // A new job may have been withdrawn.
-      std::visit([this](const auto& one) { keep(one); }, record);
-    }
+    std::visit([this](const auto& one) { keep(one); }, record);
   }
   lock.unlock();
   if (committed) {
     committed();
   }
+  fail_if_unavailable(loses_acknowledgements);
 }
 
-void MemoryStore::set_crowded(const std::string& job) {
-  const std::lock_guard lock(mutex_);
-  crowded_ = job;
-}
-
-void MemoryStore::set_large(const std::string& job) {
-  const std::lock_guard lock(mutex_);
-  large_ = job;
-}
-
-void MemoryStore::set_middling(const std::string& job) {
-  const std::lock_guard lock(mutex_);
-  middling_ = job;
-}
-
-bool MemoryStore::has_large_files(const Record& record) const {
-  const std::lock_guard lock(mutex_);
-  return has_weights(record) && (job_of(record) == large_ || job_of(record) == middling_);
-}
-
-void MemoryStore::write_ahead(std::span<const Record> records) {
-  const bool is_large = std::any_of(
-      records.begin(), records.end(), [&](const Record& one) { return has_large_files(one); });
-  if (is_large && job_of(records.front()) != middling_) {
-    held_ahead.wait(true);
-    if (full_ahead) {
-      throw Error(ErrorCode::kFailed, "the state directory: No space left on device");
-    }
-  }
-  if (written_ahead) {
-    written_ahead(records);
-  }
+BlobPin MemoryStore::put_blobs(std::span<const Blob> /*blobs*/) {
+  fail_if_unavailable(unavailable);
+  fail_if_full(full);
+  ++puts_ahead;
+  puts_ahead.notify_all();
+  held_data.wait(true);
+  return nullptr;
 }
 
 StoredJob* MemoryStore::find(const std::string& job) {
@@ -166,6 +106,9 @@ StoredJob* MemoryStore::find(const std::string& job) {
 }
 
 void MemoryStore::keep(const JobAdded& record) {
+  if (find(record.job) != nullptr) {
+    return;
+  }
   StoredJob& job = jobs_.emplace_back();
   job.job = record.job;
   job.specification = record.specification;
@@ -184,7 +127,9 @@ void MemoryStore::keep(const JobAdded& record) {
 void MemoryStore::keep(const RoundFinished& record) {
   StoredJob& job = *find(record.job);
   job.checkpoint = record.checkpoint;
-  job.rounds.push_back(record.report);
+  if (job.rounds.empty() || job.rounds.back().round < record.report.round) {
+    job.rounds.push_back(record.report);
+  }
   job.tallies = record.tallies;
 }
 
@@ -212,9 +157,16 @@ void MemoryStore::keep(const StateChanged& record) {
   job.place = record.place;
 }
 
+void MemoryStore::keep(const ResultTaken& record) {
+  if (StoredJob* const job = find(record.job)) {
+    job->result_taken = true;
+  }
+}
+
 void MemoryStore::keep(const JobRemoved& record) {
   std::erase_if(jobs_, [&](const StoredJob& one) { return one.job == record.job; });
   events_.erase(record.job);
+  ++leftovers;
 }
 
 void MemoryStore::keep(const JobLogged& record) { events_[record.job].push_back(record.event); }
@@ -235,7 +187,10 @@ void MemoryStore::keep(const NodeRemoved& record) {
   std::erase_if(nodes_, [&](const StoredNode& one) { return one.address == record.address; });
 }
 
-void MemoryStore::keep(const ModelAdded& record) { models_.push_back(record); }
+void MemoryStore::keep(const ModelAdded& record) {
+  keep(ModelRemoved{record.version.model, record.version.version});
+  models_.push_back(record);
+}
 
 void MemoryStore::keep(const ModelAliases& record) { aliases_[record.model] = record; }
 
@@ -249,37 +204,28 @@ void MemoryStore::keep(const ModelRemoved& record) {
   }
 }
 
-void MemoryStore::check_room(std::span<const BlobRef> blobs, std::uint64_t more) {
-  const std::lock_guard lock(mutex_);
-  for (const BlobRef& ref : blobs) {
-    more += blobs_.contains(ref.digest) ? 0 : ref.bytes;
-  }
-  if (full || more > room) {
-    throw Error(ErrorCode::kFailed, "the state directory: No space left on device");
-  }
-}
-
 std::optional<Blob> MemoryStore::blob(const BlobRef& ref) {
-  if (!has_read_blob_.exchange(true)) {
+  if (++blob_reads == 1) {
     first_blob_read.set_value(ref);
   }
+  fail_if_unavailable(unavailable);
   held_blobs.wait(true);
   const std::lock_guard lock(mutex_);
-  const auto found = blobs_.find(ref.digest);
-  return found == blobs_.end() ? std::nullopt : std::optional(found->second);
-}
-
-std::optional<Blob> MemoryStore::weights(const std::string& job) {
-  const std::lock_guard lock(mutex_);
-  const StoredJob* const stored = find(job);
-  if (stored == nullptr) {
-    return std::nullopt;
+  if (const auto found = blobs_.find(ref.digest);
+      found != blobs_.end() && found->second.ref == ref) {
+    return found->second;
   }
-  Blob read = stored->checkpoint.result();
-  if (read.bytes != nullptr) {  // A copy, as from a disk.
-    read.bytes = std::make_shared<const std::string>(*read.bytes);
+  for (const ModelAdded& model : models_) {
+    if (model.file.ref == ref) {
+      return model.file;
+    }
   }
-  return read;
+  for (const StoredJob& job : jobs_) {
+    if (const Blob& weights = job.checkpoint.result(); weights.ref == ref && weights.bytes) {
+      return make_blob(*weights.bytes);  // A copy, as from a disk.
+    }
+  }
+  return std::nullopt;
 }
 
 std::optional<Blob> MemoryStore::predictions(const std::string& job, std::uint64_t first_row) {
@@ -294,33 +240,18 @@ std::optional<Blob> MemoryStore::predictions(const std::string& job, std::uint64
   return std::nullopt;
 }
 
-std::optional<Blob> MemoryStore::model(const ModelVersion& version) {
-  const std::lock_guard lock(mutex_);
-  for (const ModelAdded& one : models_) {
-    if (one.version == version) {
-      return one.file;
-    }
-  }
-  return std::nullopt;
-}
-
 std::vector<RoundReport> MemoryStore::rounds(const std::string& job,
                                              std::uint32_t after,
-                                             std::uint32_t limit) {
+                                             std::uint32_t limit,
+                                             bool with_tasks) {
   const std::lock_guard lock(mutex_);
   const std::vector<RoundReport>& all = find(job)->rounds;
   const std::size_t begin = std::min<std::size_t>(after, all.size());
   const std::size_t end = std::min<std::size_t>(begin + limit, all.size());
-  return {all.begin() + static_cast<std::ptrdiff_t>(begin),
-          all.begin() + static_cast<std::ptrdiff_t>(end)};
-}
-
-std::vector<RoundReport> MemoryStore::round_figures(const std::string& job,
-                                                    std::uint32_t after,
-                                                    std::uint32_t limit) {
-  std::vector<RoundReport> reports = rounds(job, after, limit);
+  std::vector<RoundReport> reports(all.begin() + static_cast<std::ptrdiff_t>(begin),
+                                   all.begin() + static_cast<std::ptrdiff_t>(end));
   for (RoundReport& report : reports) {
-    report.tasks.clear();
+    report.tasks.resize(with_tasks ? report.tasks.size() : 0);
   }
   return reports;
 }
@@ -343,12 +274,22 @@ std::uint64_t MemoryStore::before_last_events(const std::string& job, std::uint3
   return all.size() > count ? all[all.size() - count - 1].sequence : 0;
 }
 
-Garbage MemoryStore::collect() {
+Garbage MemoryStore::collect_garbage() {
+  has_begun_collection = true;
+  has_begun_collection.notify_all();
+  held_collection.wait(true);
+  fail_if_unavailable(unavailable);
   Garbage garbage;
-  if (leftovers > 0) {
-    garbage.files.push_back("leftover-" + std::to_string(leftovers--));
-  }
+  garbage.files.resize(static_cast<std::size_t>(leftovers.exchange(0)), "blob");
   return garbage;
+}
+
+std::uint64_t MemoryStore::bytes() {
+  fail_if_unavailable(unavailable);
+  has_begun_size = true;
+  has_begun_size.notify_all();
+  held_size.wait(true);
+  return 1'000'000;
 }
 
 Garbage MemoryStore::list_garbage(std::span<const std::string> jobs) {

@@ -84,6 +84,11 @@ class ModelKeeperTest : public testing::Test {
     return moved;
   }
 
+  void change(const std::function<std::vector<Record>(ModelRegistry&)>& edit) {
+    store_.commit(keeper_.stage(edit));
+    keeper_.publish();
+  }
+
   /// That are durable.
   [[nodiscard]] std::size_t models() const { return keeper_.registry()->models().size(); }
 
@@ -119,29 +124,6 @@ TEST_F(ModelKeeperTest, ASuccessAndItsVersionAreOneCommit) {
   EXPECT_EQ(formats::decode_model(*file->bytes, "file").parameters, *trained_.weights.bytes);
 }
 
-TEST_F(ModelKeeperTest, AVersionGetsItsNumberWithTheCommitThatSucceeds) {
-  const Record first = success_of("a");
-  const Record second = success_of("b");
-  const auto version_in = [](const std::vector<Record>& records) {
-    EXPECT_EQ(records.size(), 4U);
-    EXPECT_EQ(std::get<ModelAliases>(records.at(2)).last_version,
-              std::get<ModelAdded>(records.at(1)).version.version);
-    return std::get<ModelAdded>(records.at(1)).version.version;
-  };
-  std::vector<Record> failed = {first};
-  keeper_.complete(failed);
-  EXPECT_EQ(version_in(failed), 1U);
-  std::vector<Record> records = {second};
-  keeper_.complete(records);
-  EXPECT_EQ(version_in(records), 1U) << "the first one waits for room";
-  keeper_.publish();
-  records = {first};
-  keeper_.complete(records);
-  EXPECT_EQ(version_in(records), 2U);
-  keeper_.publish();
-  EXPECT_EQ(keeper_.registered("letters", "a", kEnded), "letters@2");
-}
-
 TEST_F(ModelKeeperTest, AJobWithoutAVersionRegistersNone) {
   std::vector<Record> records = {end_of("a", JobState::kSucceeded)};
   keeper_.complete(records);
@@ -151,7 +133,7 @@ TEST_F(ModelKeeperTest, AJobWithoutAVersionRegistersNone) {
   EXPECT_EQ(models(), 0U);
 }
 
-TEST_F(ModelKeeperTest, AChangeThatCannotBeStoredIsNone) {
+TEST_F(ModelKeeperTest, HidesAChangeUntilItIsDurable) {
   std::vector<Record> records = {success_of("a")};
   keeper_.complete(records);
   store_.commit(std::vector<Record>{records[1], records[2]});
@@ -160,18 +142,16 @@ TEST_F(ModelKeeperTest, AChangeThatCannotBeStoredIsNone) {
     registry.remove_model("letters");
     return {ModelRemoved{"letters"}};
   };
-  store_.full = true;
-  EXPECT_THROW(keeper_.change(remove), Error);
+  EXPECT_EQ(keeper_.stage(remove).size(), 1U);
   EXPECT_EQ(models(), 1U);
-  store_.full = false;
-  keeper_.change(remove);
+  keeper_.publish();
   EXPECT_EQ(models(), 0U);
 }
 
 TEST_F(ModelKeeperTest, AFileOutlivesTheDeletionOfItsTwinAndIsNeverCalledDamagedForOne) {
   const ModelAdded built = build();
   for (const char* const name : {"dev", "prod"}) {
-    keeper_.change([&](ModelRegistry& registry) -> std::vector<Record> {
+    change([&](ModelRegistry& registry) -> std::vector<Record> {
       ModelAdded added = built;
       added.version.model = name;
       added.file = make_blob(*built.file.bytes);  // Which nobody holds once the store lets go.
@@ -180,12 +160,12 @@ TEST_F(ModelKeeperTest, AFileOutlivesTheDeletionOfItsTwinAndIsNeverCalledDamaged
     });
   }
   std::vector<bool> found;
-  store_.committed = [&] { found.push_back(keeper_.file(built.file.ref).has_value()); };
   for (const char* const name : {"dev", "prod"}) {
-    keeper_.change([&](ModelRegistry& registry) -> std::vector<Record> {
+    change([&](ModelRegistry& registry) -> std::vector<Record> {
       registry.remove_model(name);
       return {ModelRemoved{name}};
     });
+    found.push_back(keeper_.file(built.file.ref).has_value());
   }
   EXPECT_EQ(found, (std::vector{true, false}));
 }
@@ -199,27 +179,20 @@ TEST_F(ModelKeeperTest, AFileThatIsGoneFromTheStoreIsNamed) {
     FAIL();
   } catch (const Error& error) {
     EXPECT_STREQ(error.what(),
-                 "the file of version 1 of the model letters is damaged or missing in the state "
-                 "directory; import a copy to repair it");
+                 "the file of letters@1 is missing or corrupt in the store; import a copy or "
+                 "restore a backup");
   }
 }
 
 using ModelBuildingTest = ModelKeeperTest;
 
-TEST_F(ModelBuildingTest, TheErrorOfTheBestRoundIsKnownAlsoIfTheFiguresOfRoundsAreLost) {
-  trained_.errors.clear();
-  trained_.best_error = 0.25;
-  EXPECT_EQ(build().version.lineage.validation_error, 0.25);
-}
-
-TEST_F(ModelBuildingTest, AnErrorThatIsLostAltogetherIsMeasuredAgain) {
+TEST_F(ModelBuildingTest, MeasuresTheErrorOfARoundThatWasNotValidated) {
   trained_.errors.clear();
   EXPECT_EQ(build().version.lineage.validation_error, 0.5);
 }
 
-TEST_F(ModelBuildingTest, AnEndFarWorseThanTheBestIsDoubtedAlsoIfTheFiguresOfRoundsAreLost) {
-  trained_.errors.clear();
-  trained_.course = {0, 1};
+TEST_F(ModelBuildingTest, AnEndFarWorseThanTheBestIsDoubted) {
+  trained_.errors = {{1, 0}, {2, 1}};
   EXPECT_NE(build().version.lineage.doubt.find("far worse than its best"), std::string::npos);
 }
 

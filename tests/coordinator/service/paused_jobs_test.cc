@@ -218,7 +218,7 @@ TEST_F(LessRoom, IsFilledWhileTheCoordinatorServesAlready) {
   EXPECT_TRUE(has_started) << "it reads the data of the job first";
   if (has_started) {
     EXPECT_EQ(coordinator_->jobs().details("runs").status.notice,
-              "is waiting for its data to be loaded from the state directory");
+              "is waiting for its data to be loaded from the store");
   }
   store_->release_blobs();
   started.get();

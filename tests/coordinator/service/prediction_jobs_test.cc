@@ -88,19 +88,6 @@ class PredictionJobs : public ServiceTest {
   JobSpecification job_;
 };
 
-TEST_F(PredictionJobs, AreRefusedIfTheirPredictionsWouldFillTheDisk) {
-  start("load-balancing", {{0, Fault::kNone}});
-  const Predictions all = expected();
-  store_->room = all.classes.size() + all.values.size() - 1;
-  for (const BlobRef& ref : job_.stored_blobs()) {
-    store_->room += ref.bytes;
-  }
-  EXPECT_THROW(predict("large"), Error);
-  ++store_->room;
-  predict("fits");
-  EXPECT_EQ(finish("fits").state, wire::JobState::SUCCEEDED);
-}
-
 TEST_F(PredictionJobs, OfOneLargeModelCheckItOneAfterTheOther) {
   specification_.training().rule.topology.units = {3, 600, 600, 3};
   make_job();
@@ -116,16 +103,6 @@ TEST_F(PredictionJobs, OfOneLargeModelCheckItOneAfterTheOther) {
   const auto other = waits_for_store("other");
   EXPECT_GT(other + one.get(), std::chrono::seconds(5)) << "two each, and one waits for the other";
   store_->release();
-}
-
-TEST_F(PredictionJobs, AreRefusedIfTheyWouldFillTheDiskTogether) {
-  start("load-balancing", {});
-  const Predictions all = expected();
-  predict("first");
-  store_->room = 2 * (all.classes.size() + all.values.size());
-  predict("second");
-  EXPECT_THROW(predict("third"), Error);
-  EXPECT_NO_THROW(predict("second")) << "which is there";
 }
 
 TEST_F(PredictionJobs, GiveEachRowInItsPlace) {

@@ -127,7 +127,6 @@ TEST_F(SharesTest, ChangesAreDurableWhileManyJobsAreDeleted) {
     static_cast<void>(finish(std::to_string(job)));
   }
   store_->slowness = milliseconds(20);
-  store_->leftovers = 3;
   std::future<wire::CollectGarbageResponse> garbage = std::async(std::launch::async, [&] {
     return coordinator_->removal().collect_garbage(false, Retention{.jobs = 0});
   });
@@ -138,7 +137,7 @@ TEST_F(SharesTest, ChangesAreDurableWhileManyJobsAreDeleted) {
   EXPECT_GT(coordinator_->jobs().list(0).size(), kJobs / 3);
   const wire::CollectGarbageResponse removed = garbage.get();
   EXPECT_THAT(removed.jobs, SizeIs(kJobs)) << "one answer for all";
-  EXPECT_THAT(removed.files, SizeIs(kJobs + 3));
+  EXPECT_THAT(removed.files, SizeIs(kJobs));
   EXPECT_FALSE(removed.unfinished);
 }
 
@@ -146,16 +145,14 @@ TEST_F(SharesTest, GarbageThatIsGoneIsToldThoughTheRestCannotGo) {
   start("load-balancing", {{0, Fault::kNone}});
   submit("job", specification_);
   static_cast<void>(finish("job"));
-  store_->full = true;
-  store_->without_reserve = true;
+  ASSERT_TRUE(coordinator_->jobs().logs("job", 0, seconds(10)).ended);
+  store_->committed = [this] { store_->unavailable = true; };
   const Retention none{.jobs = 0};
-  EXPECT_THROW(static_cast<void>(coordinator_->removal().collect_garbage(false, none)), Error);
-  store_->leftovers = 1;
   const wire::CollectGarbageResponse removed = coordinator_->removal().collect_garbage(false, none);
-  EXPECT_THAT(removed.files, SizeIs(1));
-  EXPECT_THAT(removed.jobs, IsEmpty());
+  EXPECT_THAT(removed.jobs, SizeIs(1));
+  EXPECT_THAT(removed.files, IsEmpty());
   EXPECT_TRUE(removed.unfinished);
-  EXPECT_THAT(coordinator_->jobs().list(0), SizeIs(1));
+  EXPECT_THROW(static_cast<void>(coordinator_->removal().collect_garbage(false, none)), Error);
 }
 
 TEST_F(SharesTest, TheLogOfAnEndedJobCanBeReadWhileNothingBecomesDurable) {

@@ -141,7 +141,7 @@ TEST(OldJobs, AreForgottenInTheOrderOfTheirEndsAlsoAfterARestart) {
       scheduler.end("running", JobState::kFailed, {"internal", "why"}, TimePoint{} + 1s);
   for (const Action& action : ended) {
     if (const auto* const save = std::get_if<Save>(&action)) {
-      static_cast<void>(scheduler.saved({&save->ticket, 1}, TimePoint{} + 1s));
+      static_cast<void>(scheduler.saved(save->ticket, TimePoint{} + 1s));
     }
   }
   EXPECT_THAT(scheduler.jobs().all(), ElementsAre("long", "running"))
@@ -228,21 +228,6 @@ TEST(OldJobs, GoAfterThoseWhoseResultSomebodyHasOrThatHaveNone) {
   EXPECT_THAT(jobs_after(1), ElementsAre("last")) << "the number of jobs is the bound";
 }
 
-TEST(OldJobs, AreKeptForFollowersThoughOneThatEndedBeforeIsDurableLater) {
-  Scheduler scheduler({.retention = {.jobs = 1}, .wall_ms = kBefore}, make_policy("random", 1));
-  static_cast<void>(scheduler.restore(
-      {job_of("a", JobState::kPending, 0), job_of("b", JobState::kPending, 0)}, {}, TimePoint{}));
-  const auto ticket_of_end = [&](const std::string& job, TimePoint at) {
-    static_cast<void>(scheduler.end(job, JobState::kFailed, {"internal", "why"}, at));
-    return scheduler.tickets().last();
-  };
-  const std::uint64_t first = ticket_of_end("a", TimePoint{} + 1s);
-  const std::uint64_t second = ticket_of_end("b", TimePoint{} + 2s);
-  static_cast<void>(scheduler.saved({&second, 1}, TimePoint{} + 2s));
-  static_cast<void>(scheduler.saved({&first, 1}, TimePoint{} + 3s));
-  EXPECT_THAT(scheduler.jobs().all(), ElementsAre("a", "b"));
-}
-
 TEST(OldJobs, AreForgottenAsAlwaysAfterTheClockWasSetBack) {
   const auto started = started_at(0, Retention{.jobs = 1});
   Scheduler& scheduler = *started;
@@ -250,7 +235,7 @@ TEST(OldJobs, AreForgottenAsAlwaysAfterTheClockWasSetBack) {
       scheduler.end("running", JobState::kFailed, {"internal", "why"}, TimePoint{} + 1s);
   for (const Action& action : ended) {
     if (const auto* const save = std::get_if<Save>(&action)) {
-      static_cast<void>(scheduler.saved({&save->ticket, 1}, TimePoint{} + 1s));
+      static_cast<void>(scheduler.saved(save->ticket, TimePoint{} + 1s));
     }
   }
   EXPECT_THAT(scheduler.jobs().all(), ElementsAre("running"))

@@ -1,11 +1,19 @@
-gradmill_test(coordinator_store_threads_test unit
-  SOURCES support.cc threads_test.cc
-  LINK gradmill_coordinator gradmill_test_mounts)
+# Parameterised tests run on each back end whose servers the environment provides. By hand:
+# scripts/with-servers --postgresql --s3 BUILD/tests/coordinator/store/coordinator_store_test
+set(sources concurrency_test.cc fixture.cc records.cc)
 if(NOT GRADMILL_TESTS STREQUAL "threads")
-  gradmill_test(coordinator_store_test unit
-    SOURCES ahead_test.cc crash_test.cc damage_test.cc fits_test.cc full_disk_test.cc garbage_test.cc
-            models_test.cc moved_in_test.cc neighbours_test.cc passing_errors_test.cc
-            predictions_test.cc refusal_test.cc registry_history_test.cc round_trip_test.cc
-            stored_texts_test.cc support.cc uploads_test.cc
-    LINK gradmill_coordinator gradmill_test_mounts)
+  list(APPEND sources backup_test.cc blobs_test.cc codec_test.cc contract_test.cc full_disk_test.cc
+                      lease_test.cc refusal_test.cc)
+endif()
+gradmill_test(coordinator_store_test unit SOURCES ${sources} LINK gradmill_coordinator gradmill_test_mounts)
+
+function(gradmill_store_test name filter)
+  add_test(NAME ${configuration}.store.${name}
+           COMMAND ${with_servers} ${ARGN} $<TARGET_FILE:coordinator_store_test> --gtest_filter=${filter})
+  set_tests_properties(${configuration}.store.${name} PROPERTIES LABELS system COST 20 TIMEOUT 900)
+endfunction()
+
+gradmill_store_test(postgresql */postgresql_directory --postgresql)
+if(GRADMILL_TESTS STREQUAL "all")
+  gradmill_store_test(s3 */*_s3 --postgresql --s3)
 endif()

@@ -1,161 +1,128 @@
-// Folders that cannot be used are refused with one line, and are left as they were.
-#include <unistd.h>
+// Stores that must not be opened.
+#include <filesystem>
 
-#include <cstdlib>
-#include <fstream>
-#include <string>
+#include "coordinator/store/fixture.h"
+#include "coordinator/store/sql/schema.h"
 
-#include <sys/stat.h>
-#include <sys/wait.h>
-
-#include "coordinator/store/files/sealed_file.h"
-#include "coordinator/store/sqlite/database.h"
-#include "coordinator/store/state_folder_store.h"
-#include "coordinator/store/support.h"
-#include "ml/kernel/kernels.h"
-
-namespace gradmill::coordinator {
+namespace gradmill::coordinator::storage {
 namespace {
 
-using testing::AllOf;
-using testing::HasSubstr;
-using testing::Not;
+std::string refusal_without_changes(const Sandbox& sandbox) {
+  const auto before = sandbox.files();
+  std::string message = refusal(sandbox.location);
+  EXPECT_EQ(sandbox.files(), before);
+  EXPECT_THAT(message, HasSubstr(sandbox.location.database.empty() ? "--state-dir" : "--database"));
+  return message;
+}
 
-class StoreRefusal : public StateFolder {
- protected:
-  /// The line with which opening and loading is refused.
-  static std::string refusal(const std::string& path) {
-    const auto error = error_of([&] { static_cast<void>(open_state_folder(path)->load()); });
-    EXPECT_TRUE(error) << path;
-    if (!error) {
-      return "";
+TEST_P(StoreContract, RefusesANewerSchema) {
+  sandbox_.connect()->query("UPDATE gradmill SET schema_version = 99");
+  EXPECT_THROW(commit({added("a")}), Error);
+  leader_.reset();
+  EXPECT_THAT(refusal_without_changes(sandbox_), HasSubstr("has schema version 99"));
+}
+
+TEST_P(StoreContract, RefusesAnotherKernel) {
+  leader_.reset();
+  schema::kSettings.put(*sandbox_.connect(), {"kernel", 0, "eigen"});
+  EXPECT_THAT(refusal_without_changes(sandbox_), HasSubstr("was created with --kernel eigen"));
+}
+
+TEST_P(StoreContract, RefusesAForeignDatabase) {
+  const Sandbox foreign(GetParam());
+  write_file(foreign.path("state/gradmill.db"), "");
+  foreign.connect()->query("CREATE TABLE invoices (id BIGINT)");
+  EXPECT_THAT(refusal_without_changes(foreign), HasSubstr("such as invoices"));
+  EXPECT_THAT(foreign.connect()->table_names(), SizeIs(1));
+}
+
+TEST_P(StoreContract, RefusesABlobStoreThatBelongsElsewhere) {
+  leader_.reset();
+  Sandbox other(GetParam());
+  other.location.blobs =
+      sandbox_.location.blobs.empty() ? sandbox_.path("state/blobs") : sandbox_.location.blobs;
+  EXPECT_THAT(refusal_without_changes(other), HasSubstr("belongs to a database that is missing"));
+  sandbox_.location.blobs = other.location.blobs + "-typo";
+  EXPECT_THAT(refusal_without_changes(sandbox_), HasSubstr("does not belong to"));
+}
+
+TEST_P(StoreContract, FinishesAnInterruptedCreation) {
+  for (const bool marker_was_written : {true, false}) {
+    sandbox_.connect()->query("UPDATE gradmill SET has_marker = 0");
+    if (!marker_was_written) {
+      sandbox_.objects()->remove("gradmill/" + leader_->state.coordinator);
     }
-    EXPECT_EQ(error->code(), ErrorCode::kInvalidInput);
-    EXPECT_THAT(error->what(), AllOf(HasSubstr(path), Not(HasSubstr("\n"))));
-    return error->what();
+    EXPECT_NO_THROW(restart());
   }
+}
 
-  /// The same in a process of another user, where this is root's.
-  std::string refusal_of_user(const std::string& path) const {
-    if (::geteuid() != 0) {
-      return refusal(path);
-    }
-    const std::string answer = beside("answer");
-    const pid_t child = ::fork();
-    if (child == 0) {
-      std::ofstream file(answer);
-      if (::setgid(65534) == 0 && ::setuid(65534) == 0) {
-        file << refusal(path);
-      }
-      file.close();
-      std::_Exit(0);
-    }
-    int status = 0;
-    EXPECT_EQ(::waitpid(child, &status, 0), child);
-    return content(answer);
+TEST(StoreSchema, ABackupCoversEveryTable) {
+  const Sandbox sandbox;
+  const Leader leader(sandbox);
+  // The tables `gradmill` and `blobs` are rebuilt instead of copied.
+  EXPECT_THAT(sandbox.connect()->table_names(), SizeIs(schema::kDocumentTables.size() + 2));
+}
+
+TEST(StoreRefusal, OfVersion01ExplainsHowToExportModels) {
+  const Sandbox sandbox;
+  write_file(sandbox.path("state/identity"), "GMSTATE1\x01");
+  write_file(sandbox.path("state/gradmill.db"), "");
+  EXPECT_THAT(refusal_without_changes(sandbox),
+              AllOf(HasSubstr("gradmill 0.1"), HasSubstr("model export")));
+}
+
+TEST(StoreRefusal, OfForeignFiles) {
+  for (const char* const name : {"state/notes.txt", "state/lock", "state/gradmill.db-wal"}) {
+    const Sandbox sandbox;
+    write_file(sandbox.path(name), "precious");
+    EXPECT_THAT(refusal_without_changes(sandbox), HasSubstr("files that gradmill did not write"));
   }
-};
-
-TEST_F(StoreRefusal, SecondOpenerIsToldOfTheFirst) {
-  const auto store = open_state_folder(path(), "127.0.0.1:7070");
-  EXPECT_EQ(refusal(path()),
-            "the state directory " + path() + " is in use by process " +
-                std::to_string(::getpid()) +
-                " (127.0.0.1:7070); stop that process, or use another --state-dir");
-  EXPECT_EQ(store->load().epoch, 1U);
 }
 
-TEST_F(StoreRefusal, IsFreeAgainOnceTheFirstIsGone) {
-  static_cast<void>(open_state_folder(path())->load());
-  EXPECT_EQ(open_state_folder(path())->load().epoch, 2U);
+TEST(StoreRefusal, OfASymbolicLink) {
+  const Sandbox sandbox;
+  write_file(sandbox.path("precious"), "");
+  std::filesystem::create_directory(sandbox.path("state"));
+  std::filesystem::create_symlink("../precious", sandbox.path("state/gradmill.db"));
+  EXPECT_THAT(refusal_without_changes(sandbox), HasSubstr("is not a file"));
 }
 
-TEST_F(StoreRefusal, NewerFormatIsLeftAlone) {
-  commit({added("a")});
-  const std::string identity = R"({"format":3})";
-  std::string bytes;
-  const std::vector<std::string_view> sections = {identity};
-  for (const std::string_view part : seal(FileKind::kIdentity, 9, sections).parts) {
-    bytes += part;
+TEST(StoreRefusal, OfACorruptEmptiedOrDeletedDatabase) {
+  const Sandbox sandbox;
+  Leader(sandbox).commit(sample_history());
+  const std::string path = sandbox.path("state/gradmill.db");
+  const std::string half = file_content(path).substr(0, std::filesystem::file_size(path) / 2);
+  for (const std::string& content : {half, half + half, "x" + half}) {
+    write_file(path, content);
+    EXPECT_THAT(refusal_without_changes(sandbox), HasSubstr("is corrupt"));
   }
-  put(at("identity"), bytes);
-  const std::string database = content(at("gradmill.db"));
-  EXPECT_EQ(refusal(path()),
-            "the state directory " + path() +
-                " has format version 3, but this gradmill supports only versions up to 2; upgrade "
-                "gradmill, or use another --state-dir");
-  EXPECT_EQ(content(at("gradmill.db")), database);
-  EXPECT_EQ(content(at("identity")), bytes);
+  write_file(path, "");
+  EXPECT_THAT(refusal_without_changes(sandbox), HasSubstr("a database that is missing"));
+  std::filesystem::remove(path);
+  EXPECT_THAT(refusal_without_changes(sandbox), HasSubstr("a database that is missing"));
 }
 
-TEST_F(StoreRefusal, FolderOfAnotherKernelIsLeftAlone) {
-  ml::choose_kernel(ml::KernelChoice::kEigen);
-  commit({added("a")});
-  const std::string identity = content(at("identity"));
-  ml::choose_kernel(ml::KernelChoice::kGradmill);
-  EXPECT_EQ(refusal(path()),
-            "the state directory " + path() +
-                " was created with --kernel eigen, but the coordinator was started with gradmill; "
-                "start with --kernel eigen, or use another --state-dir");
-  EXPECT_EQ(content(at("identity")), identity);
-  ml::choose_kernel(ml::KernelChoice::kEigen);
-  EXPECT_EQ(open_state_folder(path())->load().epoch, 2U);
-  ml::choose_kernel(ml::KernelChoice::kGradmill);
+TEST(StoreRefusal, OfASecondCoordinatorOnSqlite) {
+  const Sandbox sandbox;
+  const Leader first(sandbox);
+  EXPECT_THAT(failure(ErrorCode::kInvalidInput, [&] { const Leader second(sandbox); }),
+              HasSubstr("is in use by process " + std::to_string(::getpid()) + " (leader:1)"));
+  first.commit({added("a")});
 }
 
-TEST_F(StoreRefusal, DatabaseOfANewerFormatIsLeftAloneBesideADamagedIdentity) {
-  commit({added("a")});
-  {
-    Database database(at("gradmill.db"));
-    database.transact([&] {
-      database.put_meta("format", "3");
-      database.remove_job(1);  // As a table that this version cannot read would be.
-    });
+TEST(StoreRefusal, OfABadUrlHidesThePassword) {
+  Sandbox sandbox;
+  for (const char* const url : {"postgresql://u:hunter2@127.0.0.1:1/db",
+                                "postgresql://u:hunter2%zz@127.0.0.1/db",
+                                "postgresql://u:hunter2/x@127.0.0.1/db",
+                                "postgresql://u:x@hunter2@127.0.0.1/db",
+                                "mysql://u:hunter2@127.0.0.1/db"}) {
+    sandbox.location.database = url;
+    EXPECT_THAT(refusal(sandbox.location), AllOf(HasSubstr("database"), Not(HasSubstr("hunter2"))));
   }
-  const std::string database = content(at("gradmill.db"));
-  put(at("identity"), "damaged");
-  EXPECT_THAT(refusal(path()),
-              HasSubstr("has format version 3, but this gradmill supports only versions up to 2"));
-  EXPECT_EQ(content(at("gradmill.db")), database);
-  EXPECT_FALSE(std::filesystem::exists(at("gradmill.db.damaged-1")));
-}
-
-TEST_F(StoreRefusal, FileIsNoFolder) {
-  put(path(), "kept");
-  EXPECT_THAT(refusal(path()), HasSubstr("is not a directory; use another --state-dir"));
-  EXPECT_EQ(content(path()), "kept");
-}
-
-TEST_F(StoreRefusal, FolderWithoutAParentCannotBeMade) {
-  EXPECT_THAT(refusal(beside("missing/state")),
-              HasSubstr("cannot be created: No such file or directory"));
-}
-
-TEST_F(StoreRefusal, FolderThatIsNotWritable) {
-  commit({added("a")});
-  if (::geteuid() == 0) {
-    // The user must get that far.
-    ASSERT_EQ(::chmod(folder_.c_str(), 0755), 0);
-    for (const auto& entry : std::filesystem::recursive_directory_iterator(folder_)) {
-      ASSERT_EQ(::chown(entry.path().c_str(), 65534, 65534), 0);
-    }
-    ASSERT_EQ(::chown(folder_.c_str(), 65534, 65534), 0);
-  }
-  ASSERT_EQ(::chmod(path().c_str(), 0500), 0);
-  EXPECT_THAT(refusal_of_user(path()), HasSubstr("is not writable: Permission denied"));
-  ASSERT_EQ(::chmod(path().c_str(), 0700), 0);
-}
-
-TEST_F(StoreRefusal, FolderOfAnotherUser) {
-  if (::geteuid() != 0) {
-    EXPECT_THAT(refusal("/"), HasSubstr("belongs to user 0"));
-    return;
-  }
-  commit({added("a")});
-  ASSERT_EQ(::chown(path().c_str(), 65534, 65534), 0);
-  EXPECT_THAT(refusal(path()), HasSubstr("belongs to user 65534; run as that user"));
-  ASSERT_EQ(::chown(path().c_str(), 0, 0), 0);
+  EXPECT_THAT(sandbox.files(), IsEmpty());
 }
 
 }  // namespace
-}  // namespace gradmill::coordinator
+
+}  // namespace gradmill::coordinator::storage

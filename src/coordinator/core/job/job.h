@@ -32,7 +32,7 @@ struct JobSubmission {
   std::vector<Blob> blobs;                ///< The stored_blobs() of the specification.
   JobPriority priority{};
   std::string model{};  ///< As in JobAdded, as the next one.
-  std::shared_ptr<void> written_ahead{};
+  std::shared_ptr<void> blob_pin{};
 };
 
 /// A change of state that is decided and waits to be durable and, where nodes must acknowledge it,
@@ -112,8 +112,6 @@ struct Job {
   EndReason end;
   std::uint64_t end_number = 0;  ///< Rises with the order in which jobs have ended.
   bool is_spent = false;  ///< It has ended, and nobody is known to need its result from here.
-  /// The start found its version lost, or without a file. Unless spent, it stays beside all bounds.
-  bool has_last_copy = false;
 
   /// For how long it has had no result.
   [[nodiscard]] Duration still_for(TimePoint now) const {

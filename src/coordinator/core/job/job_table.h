@@ -260,11 +260,9 @@ class JobTable {
   }
   void count_end(Job& job) {
     job.end_number = ++last_end_;
-    if (!job.has_last_copy) {
-      unspent_.emplace(job.end_number, job.id);
-      if (job.state != JobState::kSucceeded) {
-        cut_short_.emplace(job.end_number, job.id);
-      }
+    unspent_.emplace(job.end_number, job.id);
+    if (job.state != JobState::kSucceeded) {
+      cut_short_.emplace(job.end_number, job.id);
     }
   }
   void place(Job& job) {
@@ -285,7 +283,7 @@ class JobTable {
   std::deque<Job*> line_;
   std::deque<std::string> ended_;
   ByEnd spent_;
-  ByEnd unspent_;    // But for those that have a last copy.
+  ByEnd unspent_;
   ByEnd cut_short_;  // Those of them that have not succeeded.
   std::uint64_t last_end_ = 0;
   JobNumber last_number_ = 0;

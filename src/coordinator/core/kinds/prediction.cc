@@ -280,18 +280,6 @@ void PredictionWork::saved(const WorkEvent& /*event*/, std::uint64_t ticket) {
   progress_.durable.push_back(std::move(range));
 }
 
-void PredictionWork::unsaved_dropped(const std::function<bool(std::uint64_t)>& pending) {
-  std::erase_if(unsaved_, [&](const auto& one) { return !pending(one.first); });
-  progress_.rows_saved = progress_.rows_durable;
-  progress_.wrong_saved = progress_.wrong_durable;
-  progress_.unlabelled_saved = progress_.unlabelled_durable;
-  for (const auto& [ticket, range] : unsaved_) {
-    progress_.rows_saved += range.rows;
-    progress_.wrong_saved += range.wrong;
-    progress_.unlabelled_saved += range.unlabelled;
-  }
-}
-
 Blob PredictionWork::release() { return std::exchange(model_, {}); }
 
 void PredictionWork::check_invariants(const Job& job) const {

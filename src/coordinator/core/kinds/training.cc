@@ -289,9 +289,6 @@ void TrainingWork::compare(const UnsavedRound& round, const ValidationResult& va
   if (!validation.error) {
     return;
   }
-  const double error = *validation.error;
-  validated_.errors = {validated_.errors ? std::min(validated_.errors->least, error) : error,
-                       error};
   if (!plan().takes_best_round()) {
     validated_.rows_left_out = validation.rows_left_out;
     return;
@@ -401,15 +398,6 @@ void TrainingWork::rewind() {
   conclusion_.reset();
   round_weights_ = validated_.weights;
   server_ = validated_.server;
-}
-
-void TrainingWork::unsaved_dropped(const std::function<bool(std::uint64_t)>& pending) {
-  std::erase_if(unsaved_, [&](const auto& one) { return !pending(one.first); });
-  validated_ = unsaved_.empty() ? durable_ : unsaved_.back().second;  // That is being written.
-  while (rounds_advanced() > validated_.round) {
-    stale_validations_ += advanced_.back().validated ? 0U : 1U;
-    advanced_.pop_back();
-  }
 }
 
 Blob TrainingWork::release() {

@@ -87,7 +87,6 @@ class TrainingWork : public Workload {
   void round_dropped(Job& job) override;
   void rewind() override;
   void saved(const WorkEvent& event, std::uint64_t ticket) override;
-  void unsaved_dropped(const std::function<bool(std::uint64_t)>& pending) override;
 
   [[nodiscard]] bool makes_model() const override { return true; }
   [[nodiscard]] bool has_result() const override { return durable_.round > 0; }

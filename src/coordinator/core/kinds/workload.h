@@ -3,7 +3,6 @@
 #pragma once
 
 #include <cstdint>
-#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -158,8 +157,6 @@ class Workload {
 
   /// The record of the ticket is durable.
   virtual void saved(const WorkEvent& event, std::uint64_t ticket) = 0;
-  /// Records will never be durable: all but those whose tickets are `pending`.
-  virtual void unsaved_dropped(const std::function<bool(std::uint64_t)>& pending) = 0;
 
   /// Whether the job's success makes a version of a model, if that has a name.
   [[nodiscard]] virtual bool makes_model() const = 0;

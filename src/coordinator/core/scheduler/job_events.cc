@@ -27,7 +27,6 @@ Job job_from(StoredJob stored) {
   Job job;
   job.id = std::move(stored.job);
   job.priority = stored.priority;
-  job.has_last_copy = stored.has_last_copy;
   job.specification = stored.specification;
   job.digest = job_digest(*job.specification);
   job.submitted_ms = stored.submitted_ms;
@@ -123,7 +122,7 @@ Actions Scheduler::submit(JobSubmission submission, TimePoint now) {
                       job.priority,
                       job.model,
                       job.place,
-                      std::move(submission.written_ahead)},
+                      std::move(submission.blob_pin)},
              actions);
   actions.emplace_back(job_note(job, "submitted", job.work->in_words()));
   const std::string id = job.id;
@@ -262,26 +261,9 @@ Actions Scheduler::version_made(const std::string& id, TimePoint now) {
   return actions;
 }
 
-Actions Scheduler::saved(std::span<const std::uint64_t> tickets, TimePoint now) {
+Actions Scheduler::saved(std::uint64_t ticket, TimePoint now) {
   Actions actions;
-  life_.saved(tickets, now, actions);
-  dispatch(now, actions);
-  return actions;
-}
-
-bool Scheduler::may_drop_unsaved(const std::string& id) const {
-  const Job* const job = jobs_.find(id);
-  // A move that is decided and not recorded waits for the version of the job's model.
-  return job != nullptr && job->cancel_asked && job->move && job->move->recorded &&
-         !job->move->durable;
-}
-
-Actions Scheduler::unsaved_dropped(const std::string& id,
-                                   std::span<const std::uint64_t> tickets,
-                                   TimePoint now) {
-  GRADMILL_CHECK(may_drop_unsaved(id));
-  Actions actions;
-  life_.unsaved_dropped(*jobs_.find(id), tickets, now, actions);
+  life_.saved(ticket, now, actions);
   dispatch(now, actions);
   return actions;
 }

@@ -208,8 +208,8 @@ void JobLife::finish_move_if_settled(Job& job, TimePoint now, Actions& actions) 
   forget_old_jobs(now, actions);
 }
 
-void JobLife::saved(std::span<const std::uint64_t> tickets, TimePoint now, Actions& actions) {
-  for (const SaveTickets::Pending& pending : tickets_.settle(tickets)) {
+void JobLife::saved(std::uint64_t ticket, TimePoint now, Actions& actions) {
+  for (const SaveTickets::Pending& pending : tickets_.settle(ticket)) {
     Job* const job = jobs_.find(pending.job);
     GRADMILL_CHECK(job != nullptr);
     ++job->version;
@@ -222,24 +222,6 @@ void JobLife::saved(std::span<const std::uint64_t> tickets, TimePoint now, Actio
       finish_move_if_settled(*job, now, actions);
     }
   }
-}
-
-void JobLife::unsaved_dropped(Job& job,
-                              std::span<const std::uint64_t> tickets,
-                              TimePoint now,
-                              Actions& actions) {
-  tickets_.settle(tickets);
-  job.work->unsaved_dropped([&](std::uint64_t ticket) { return tickets_.is_awaited(ticket); });
-  drop_round(job, actions);
-  job.unsaved_since = tickets_.waits_since(job.id);
-  job.move.reset();
-  begin_move(job,
-             {JobState::kCancelled,
-              {"cancelled",
-               "the job was cancelled, and there was no disk space to save its latest progress"},
-              true},
-             now,
-             actions);
 }
 
 bool JobLife::is_forgettable(const Job& job) const {

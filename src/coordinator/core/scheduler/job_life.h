@@ -3,7 +3,6 @@
 
 #include <cstdint>
 #include <map>
-#include <span>
 #include <string>
 
 #include "coordinator/core/action.h"
@@ -66,13 +65,8 @@ class JobLife final : public WorkHost {
   void take_back_success(Job& job, TimePoint now, Actions& actions);
   void finish_move_if_settled(Job& job, TimePoint now, Actions& actions);
 
-  /// The records of these tickets are durable.
-  void saved(std::span<const std::uint64_t> tickets, TimePoint now, Actions& actions);
-  /// These, the last of a job that was cancelled, will never be: it ends after what was before.
-  void unsaved_dropped(Job& job,
-                       std::span<const std::uint64_t> tickets,
-                       TimePoint now,
-                       Actions& actions);
+  /// The records up to `ticket` are durable.
+  void saved(std::uint64_t ticket, TimePoint now, Actions& actions);
   [[nodiscard]] const SaveTickets& tickets() const { return tickets_; }
 
   /// Whether nothing that is still to come can be taken for another job of the same id.

@@ -4,16 +4,13 @@
 #include <chrono>
 #include <cstdint>
 #include <optional>
-#include <set>
-#include <span>
 #include <string>
 #include <utility>
 #include <vector>
 
 namespace gradmill::coordinator {
 
-/// Numbers the records that are to be durable. Those of a job become so in their order, while jobs
-/// may overtake each other.
+/// Numbers the records that are to be durable. They become durable in that order.
 class SaveTickets {
  public:
   using TimePoint = std::chrono::steady_clock::time_point;
@@ -30,16 +27,13 @@ class SaveTickets {
   std::uint64_t give() { return ++last_; }
   /// settle() is to return this one, whose ticket is the last so far.
   void await(Pending record) { pending_.push_back(std::move(record)); }
-  /// The records of these tickets are durable, or will never be; returns those that are awaited.
-  std::vector<Pending> settle(std::span<const std::uint64_t> tickets);
+  /// The records up to `ticket` are durable. Returns those that were awaited.
+  std::vector<Pending> settle(std::uint64_t ticket);
 
   /// The last ticket given, and the last one up to which all are settled.
   [[nodiscard]] std::uint64_t last() const { return last_; }
   [[nodiscard]] std::uint64_t last_settled() const { return settled_; }
-  [[nodiscard]] bool is_settled(std::uint64_t ticket) const {
-    return ticket <= settled_ || settled_early_.contains(ticket);
-  }
-  [[nodiscard]] bool is_awaited(std::uint64_t ticket) const;
+  [[nodiscard]] bool is_settled(std::uint64_t ticket) const { return ticket <= settled_; }
   /// Since when the job's oldest progress that is awaited is.
   [[nodiscard]] std::optional<TimePoint> waits_since(const std::string& job) const;
 
@@ -47,7 +41,6 @@ class SaveTickets {
   std::vector<Pending> pending_;  // by ticket
   std::uint64_t last_ = 0;
   std::uint64_t settled_ = 0;
-  std::set<std::uint64_t> settled_early_;  // beyond settled_
 };
 
 }  // namespace gradmill::coordinator

@@ -122,7 +122,7 @@ std::string Scheduler::why_waiting(const Job& job, TimePoint now) const {
   if (!job.has_data && jobs_.running(job.id) != nullptr) {
     return job.lacks_room || !turns_.may_load(job, now)
                ? "is waiting for coordinator memory to load its data (--cache-bytes)"
-               : "is waiting for its data to be loaded from the state directory";
+               : "is waiting for its data to be loaded from the store";
   }
   if (const Job* const first = turns_.first_to_get_room(job);
       first != nullptr && job.state == JobState::kPending) {

@@ -5,7 +5,6 @@
 #include <map>
 #include <memory>
 #include <optional>
-#include <span>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -140,15 +139,8 @@ class Scheduler {
   [[nodiscard]] Actions version_made(const std::string& job, TimePoint now);
   /// The other answer, while Job::is_version_unwanted() holds.
   [[nodiscard]] Actions version_dropped(const std::string& job, TimePoint now);
-  /// The records of these tickets are durable: of each job some that follow the last ones.
-  [[nodiscard]] Actions saved(std::span<const std::uint64_t> tickets, TimePoint now);
-  /// Whether the job was cancelled, so that what it could not save may be dropped to let it end.
-  [[nodiscard]] bool may_drop_unsaved(const std::string& job) const;
-  /// The last records of such a job will never be durable: they are as if nothing of them had
-  /// happened, and the job is cancelled after what was before.
-  [[nodiscard]] Actions unsaved_dropped(const std::string& job,
-                                        std::span<const std::uint64_t> tickets,
-                                        TimePoint now);
+  /// The records up to `ticket` are durable.
+  [[nodiscard]] Actions saved(std::uint64_t ticket, TimePoint now);
   /// Time has passed.
   [[nodiscard]] Actions tick(TimePoint now);
   /// When, after `now`, the next tick is due even if nothing happens.

@@ -287,7 +287,9 @@ wire::InferenceHealth server_live(Call& call, const wire::Nothing& /*request*/) 
   wire::InferenceHealth health;
   health.name = "gradmill";
   health.live = true;
-  health.ready = call.backend.coordinator.status().nodes.at("alive") > 0;
+  health.ready = std::ranges::any_of(
+      call.backend.coordinator.membership().nodes(),
+      [](const wire::NodeStatus& node) { return node.state == wire::NodeState::ALIVE; });
   return health;
 }
 
@@ -302,11 +304,6 @@ wire::InferenceHealth server_ready(Call& call, const wire::Nothing& request) {
 template <class Path>
 wire::InferenceHealth model_ready(Call& call, const Path& /*path*/) {
   const std::string name = call.backend.predictor.served(reference_in(call))->model;
-  if (!call.backend.coordinator.models().has_file(reference_in(call))) {
-    throw Error(ErrorCode::kUnavailable,
-                "the model file in the state directory is missing or truncated; "
-                "repair it by importing a copy");
-  }
   wire::InferenceHealth health = server_ready(call, {});
   health.name = name;
   return health;

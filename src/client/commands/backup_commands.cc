@@ -1,0 +1,59 @@
+#include "client/commands/backup_commands.h"
+
+#include "base/error.h"
+#include "client/request/common_options.h"
+#include "client/request/program_name.h"
+#include "program/child_process.h"
+#include "program/store_options.h"
+
+namespace gradmill::client {
+namespace {
+
+/// Returns a request that passes the command to the coordinator program, which links the store.
+std::optional<Request> parse_store_command(const std::string& command,
+                                           const std::string& purpose,
+                                           const std::vector<std::string>& words) {
+  program::CommandLine line(program_name() + " " + command, purpose);
+  line.positional("<file>", "backup file");
+  program::add_store_options(line);
+  QueryRequest request;
+  const std::optional<program::Arguments> arguments = parse_local_or_common(line, words, request);
+  if (!arguments) {
+    return std::nullopt;
+  }
+  // The default directory may belong to a different cluster than the named coordinator.
+  if (!request.is_local && !arguments->given("--state-dir") && !arguments->given("--database")) {
+    throw invalid_input(command +
+                        " accesses the store directly, not through --coordinator or "
+                        "GRADMILL_COORDINATOR; specify the coordinator's --state-dir (by default "
+                        "~/.local/state/gradmill), or its --database and --blobs");
+  }
+  std::vector<std::string> delegated = {
+      program::sibling_executable("coordinator"), command, arguments->text("<file>")};
+  for (const char* const option : program::kStoreOptions) {
+    if (arguments->given(option)) {
+      delegated.push_back(option + ("=" + arguments->text(option)));
+    }
+  }
+  if (request.format == Format::kJson) {
+    delegated.emplace_back("--json");
+  }
+  request.execute = [delegated](CoordinatorClient&, const Console&, Format) {
+    program::replace_process(delegated);
+  };
+  return request;
+}
+
+}  // namespace
+
+std::optional<Request> parse_backup(const std::vector<std::string>& words) {
+  return parse_store_command(
+      "backup", "Write a cluster's state to a new file. Coordinators may keep running.", words);
+}
+
+std::optional<Request> parse_restore(const std::vector<std::string>& words) {
+  return parse_store_command(
+      "restore", "Load a backup into an empty store that no coordinator is using.", words);
+}
+
+}  // namespace gradmill::client

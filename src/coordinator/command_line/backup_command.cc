@@ -1,0 +1,55 @@
+#include "coordinator/command_line/backup_command.h"
+
+#include <iostream>
+#include <optional>
+
+#include <nlohmann/json.hpp>
+
+#include "base/event_log.h"
+#include "coordinator/command_line/store_location.h"
+#include "coordinator/store/backup.h"
+#include "program/exit_code.h"
+#include "program/process.h"
+#include "program/store_options.h"
+
+namespace gradmill::coordinator {
+
+bool is_backup_command(const std::vector<std::string>& words) {
+  return !words.empty() && (words.front() == "backup" || words.front() == "restore");
+}
+
+int run_backup_command(const std::vector<std::string>& words) {
+  const std::string& command = words.front();
+  program::CommandLine line("coordinator " + command, "See gradmill help " + command + ".");
+  line.positional("<file>", "backup file").flag("--json", "print the result as JSON");
+  program::add_store_options(line);
+  const std::optional<program::Arguments> arguments = line.parse({words.begin() + 1, words.end()});
+  if (!arguments) {
+    return program::kSucceeded;
+  }
+  const std::string& file = arguments->text("<file>");
+  const StoreLocation location = with_default_directory(read_store_location(*arguments));
+  const std::string store = describe_store(location);
+  const bool is_backup = command == "backup";
+  log_event(
+      {.message = (is_backup ? "backing up the " : "restoring into the ") + store, .plain = true});
+
+  program::unblock_stop_signals();  // Both operations are atomic.
+  const BackupSummary summary =
+      is_backup ? write_backup(location, file) : restore_backup(file, location);
+  if (arguments->flag("--json")) {
+    const nlohmann::ordered_json result = {{"file", file},
+                                           {"store", store},
+                                           {"jobs", summary.jobs},
+                                           {"model_versions", summary.model_versions},
+                                           {"blob_bytes", summary.blob_bytes}};
+    std::cout << result.dump(2, ' ', true, nlohmann::json::error_handler_t::replace) << '\n';
+  } else {
+    std::cout << (is_backup ? "wrote " : "restored ") << file << " (jobs: " << summary.jobs
+              << ", model versions: " << summary.model_versions
+              << ", blob bytes: " << summary.blob_bytes << ")\n";
+  }
+  return program::kSucceeded;
+}
+
+}  // namespace gradmill::coordinator

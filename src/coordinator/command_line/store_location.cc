@@ -1,0 +1,72 @@
+#include "coordinator/command_line/store_location.h"
+
+#include <cstdlib>
+#include <filesystem>
+
+#include "base/error.h"
+
+namespace gradmill::coordinator {
+namespace {
+
+std::string state_home() {
+  const char* const state = std::getenv("XDG_STATE_HOME");  // NOLINT(concurrency-mt-unsafe)
+  if (state != nullptr && *state != '\0') {
+    return state;
+  }
+  const char* const home = std::getenv("HOME");  // NOLINT(concurrency-mt-unsafe)
+  if (home == nullptr || *home == '\0') {
+    throw invalid_input("HOME is not set; specify the state directory with --state-dir DIR");
+  }
+  return std::string(home) + "/.local/state";
+}
+
+/// Returns HOST:PORT/NAME of a URL. The parts before and after it may contain a password.
+std::string public_part_of(const std::string& url) {
+  const std::size_t at = url.rfind('@');
+  const std::size_t begin = at == std::string::npos ? url.find("//") + 2 : at + 1;
+  const std::size_t end = url.find('?');
+  return begin < end ? url.substr(begin, end - begin) : "given by --database";
+}
+
+}  // namespace
+
+StoreLocation read_store_location(const program::Arguments& arguments) {
+  const auto value = [&](const char* name) {
+    return arguments.given(name) ? arguments.text(name) : std::string();
+  };
+  StoreLocation location{value("--state-dir"), value("--database"), value("--blobs")};
+  if (location.database.empty()) {
+    return location;
+  }
+  if (!location.database.starts_with("postgresql://") &&
+      !location.database.starts_with("postgres://")) {
+    // The value is not quoted, because it may contain a password.
+    throw invalid_input(
+        "--database must be a URL of the form postgresql://[USER@]HOST[:PORT]/NAME; for SQLite, "
+        "use --state-dir");
+  }
+  if (location.blobs.empty()) {
+    throw invalid_input(
+        "--database requires --blobs: s3://BUCKET[/PREFIX], or a directory that all coordinators "
+        "share");
+  }
+  return location;
+}
+
+StoreLocation with_default_directory(StoreLocation location) {
+  if (location.state_directory.empty() && location.database.empty()) {
+    const std::string home = state_home();
+    std::error_code ignored;  // Opening the store reports the problem.
+    std::filesystem::create_directories(home, ignored);
+    location.state_directory = home + "/gradmill";
+  }
+  return location;
+}
+
+std::string describe_store(const StoreLocation& location) {
+  return (location.database.empty() ? "state directory " + location.state_directory
+                                    : "PostgreSQL database " + public_part_of(location.database)) +
+         (location.blobs.empty() ? "" : " with blobs in " + location.blobs);
+}
+
+}  // namespace gradmill::coordinator

@@ -1,0 +1,26 @@
+// The TLS configuration of the coordinator's servers and of its connections to nodes.
+#pragma once
+
+#include <functional>
+#include <memory>
+
+#include "coordinator/access/access_list.h"
+#include "coordinator/command_line/command_line.h"
+#include "program/process.h"
+#include "rpc/tls.h"
+
+namespace gradmill::coordinator {
+
+/// TLS contexts and the certificate allowlist. All pointers are null without TLS.
+struct Protection {
+  std::shared_ptr<rpc::TlsContext> context;
+  std::shared_ptr<rpc::TlsContext> of_page;
+  std::shared_ptr<const AccessList> access;
+  rpc::ClientTls to_nodes;
+  std::function<void()> on_hangup = program::ignore_hangup;
+};
+
+/// Loads the certificates that `request` names. Throws Error(kInvalidInput) if they are unusable.
+[[nodiscard]] Protection protection_of(const ServeRequest& request);
+
+}  // namespace gradmill::coordinator

@@ -1,0 +1,258 @@
+// A backup is an SQLite file with a copy of each document table, the referenced blobs in chunks,
+// and a manifest. Rows have checksums, blobs have digests, and the manifest detects missing rows.
+#include "coordinator/store/backup.h"
+
+#include <algorithm>
+#include <cerrno>
+#include <cstdio>
+#include <filesystem>
+
+#include "base/number.h"
+#include "base/plain_text.h"
+#include "base/random_id.h"
+#include "coordinator/store/backend.h"
+#include "coordinator/store/sql/schema.h"
+#include "coordinator/store/sql/sqlite.h"
+#include "coordinator/store/state_directory.h"
+
+namespace gradmill::coordinator {
+namespace storage {
+namespace {
+
+constexpr DocumentTable kBackupManifest("gradmill_backup");  ///< Property: its value.
+constexpr DocumentTable kBackupChunks("chunks");             ///< Digest, index: part of the blob.
+constexpr std::size_t kBackupChunkBytes = 4U << 20U;
+
+/// A temporary file that is deleted unless publish() gives it its final name.
+class PendingBackup {
+ public:
+  explicit PendingBackup(const DatabaseName& name)
+      : name_(name), temporary_(name.location + "." + random_id(8) + ".tmp") {
+    if (path_exists(name.location)) {
+      throw name.refusal("already exists");
+    }
+    const Descriptor file(
+        ::open(temporary_.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600));
+    if (file.get() < 0) {
+      throw name.refusal("cannot be created: " + errno_message());
+    }
+  }
+  PendingBackup(const PendingBackup&) = delete;
+  PendingBackup& operator=(const PendingBackup&) = delete;
+  ~PendingBackup() { ::unlink(temporary_.c_str()); }
+
+  [[nodiscard]] const std::string& path() const { return temporary_; }
+
+  void publish() const {
+    // Neither call replaces an existing file. NFS supports only the second.
+    const char* const target = name_.location.c_str();
+    if (::renameat2(AT_FDCWD, temporary_.c_str(), AT_FDCWD, target, RENAME_NOREPLACE) != 0 &&
+        ::link(temporary_.c_str(), target) != 0) {
+      throw name_.refusal("cannot be created: " + errno_message());
+    }
+    if (!sync_directory(std::filesystem::absolute(target).parent_path())) {
+      const std::string cause = errno_message();
+      ::unlink(target);
+      throw name_.error(ErrorCode::kFailed, "cannot be synced to disk: " + cause);
+    }
+  }
+
+ private:
+  const DatabaseName name_;
+  const std::string temporary_;
+};
+
+void copy_tables(SqlConnection& source, SqlConnection& target) {
+  constexpr std::size_t kBatchRows = 32;
+  for (const DocumentTable& table : schema::kDocumentTables) {
+    std::vector<Document> batch;
+    table.scan(source, [&](const Document& row) {
+      batch.push_back(row);
+      if (batch.size() == kBatchRows) {
+        table.put_all(target, batch);
+        batch.clear();
+      }
+    });
+    table.put_all(target, batch);
+  }
+}
+
+/// Verifies every row, and returns a checksum of all rows.
+std::uint64_t checksum_tables(SqlConnection& sql) {
+  std::uint64_t sum = 0;
+  for (const DocumentTable& table : schema::kDocumentTables) {
+    table.scan(sql, [&](const Document& row) { sum += row.checksum(); });
+  }
+  return sum;
+}
+
+/// Returns the digest of each referenced blob, with one of its owners.
+SqlRows referenced_blobs(SqlConnection& backup) {
+  return backup.query("SELECT content, min(name) FROM blob_refs GROUP BY content");
+}
+
+BackupSummary summarize_backup(SqlConnection& backup) {
+  const SqlRow bytes = backup.query_row("SELECT sum(length(content)) FROM chunks");
+  return {.jobs = schema::kJobs.count(backup),
+          .model_versions = schema::kModels.count(backup),
+          .blob_bytes = bytes[0].integer<std::uint64_t>()};
+}
+
+void write_chunks(SqlConnection& backup, const Blob& whole) {
+  std::int64_t index = 0;
+  for (std::size_t offset = 0; offset < whole.ref.bytes; offset += kBackupChunkBytes) {
+    kBackupChunks.put(
+        backup, {whole.ref.digest.hex(), index++, whole.bytes->substr(offset, kBackupChunkBytes)});
+  }
+}
+
+Blob read_chunks(SqlConnection& backup, const std::string& digest) {
+  std::string bytes;
+  std::int64_t index = 0;
+  while (const auto chunk = kBackupChunks.get(backup, digest, index++)) {
+    bytes += *chunk;
+  }
+  Blob whole = make_blob(std::move(bytes));
+  if (whole.ref.digest.hex() != digest) {
+    throw backup.name().corrupt("the blob " + digest + " is incomplete");
+  }
+  return whole;
+}
+
+std::uint64_t manifest_value(SqlConnection& backup, const std::string& property) {
+  const auto value =
+      parse_integer<std::uint64_t>(kBackupManifest.get(backup, property).value_or(""));
+  if (!value) {
+    throw backup.name().corrupt("its manifest has no " + property);
+  }
+  return *value;
+}
+
+BackupSummary dump_store(const Backend& source, SqlConnection& backup) {
+  backup.query("PRAGMA journal_mode = MEMORY");  // An incomplete file is discarded anyway.
+  backup.begin_write();
+  kBackupManifest.create(backup);
+  kBackupChunks.create(backup);
+  for (const DocumentTable& table : schema::kDocumentTables) {
+    table.create(backup);
+  }
+
+  const PooledConnection snapshot = source.database->reader();
+  snapshot->hold_backup_lock();  // Before the snapshot, so that none of its objects is deleted.
+  snapshot->begin_read();
+  const std::string epoch = snapshot->query_row("SELECT epoch FROM gradmill")[0].string();
+  copy_tables(*snapshot, backup);
+  for (const SqlRow& row : referenced_blobs(backup)) {
+    const std::optional<Blob> found = source.blobs->read(*snapshot, row[0].string());
+    if (!found) {
+      throw Error(
+          ErrorCode::kFailed,
+          "cannot back up " + plain_line(row[1].string()) +
+              ": a blob is missing or corrupt; upload it again, or delete the job, model or table");
+    }
+    write_chunks(backup, *found);
+  }
+  snapshot->commit();
+
+  kBackupManifest.put(backup, {"schema_version", 0, std::to_string(kSchemaVersion)});
+  kBackupManifest.put(backup, {"epoch", 0, epoch});
+  kBackupManifest.put(backup, {"checksum", 0, std::to_string(checksum_tables(backup))});
+  backup.commit();
+  return summarize_backup(backup);
+}
+
+/// Opens a backup and verifies all of it.
+std::unique_ptr<SqlConnection> open_backup(const DatabaseName& name) try {
+  if (::access(name.location.c_str(), R_OK) != 0) {
+    throw name.refusal("cannot be read: " + errno_message());
+  }
+  std::unique_ptr<SqlConnection> backup = sqlite_connector(name.location, name)();
+  backup->begin_read();
+  backup->check_integrity();
+  check_schema_version(name, static_cast<std::int64_t>(manifest_value(*backup, "schema_version")));
+  static_assert(kSchemaVersion == 1, "backups of older schemas must be migrated when restored");
+  if (checksum_tables(*backup) != manifest_value(*backup, "checksum")) {
+    throw name.corrupt("rows are missing");
+  }
+  kBackupManifest.scan(*backup, [](const Document&) {});
+  for (const SqlRow& row : referenced_blobs(*backup)) {
+    read_chunks(*backup, row[0].string());
+  }
+  return backup;
+} catch (const Error& error) {
+  throw invalid_input(error.log_message());
+}
+
+void require_empty(SqlConnection& sql) {
+  for (const DocumentTable& table : schema::kDocumentTables) {
+    if (table.name() != schema::kSettings.name() && table.count(sql) > 0) {
+      throw sql.name().refusal("is not empty");
+    }
+  }
+}
+
+/// The blobs need no pins: only a new leader could collect them, and it would fence the restore.
+void restore_blobs(SqlConnection& backup, BlobCatalog& catalog) {
+  constexpr std::uint64_t kBatchBytes = 32U << 20U;
+  std::vector<Blob> batch;
+  std::uint64_t bytes = 0;
+  for (const SqlRow& row : referenced_blobs(backup)) {
+    batch.push_back(read_chunks(backup, row[0].string()));
+    bytes += batch.back().ref.bytes;
+    if (bytes >= kBatchBytes) {
+      static_cast<void>(catalog.put(batch));
+      batch.clear();
+      bytes = 0;
+    }
+  }
+  static_cast<void>(catalog.put(batch));
+}
+
+void restore_store(SqlConnection& backup, const Backend& target) {
+  require_empty(*target.database->reader());
+  // The lease is not renewed. A coordinator that takes it over makes the restore fail cleanly.
+  const Election election = target.lease->try_acquire("gradmill restore");
+  if (!election.won) {
+    throw target.name.refusal("is in use by " + election.leader, "stop that process");
+  }
+  restore_blobs(backup, *target.blobs);
+
+  const PooledConnection sql = target.database->begin_write();
+  require_empty(*sql);
+  sql->query("DELETE FROM settings");
+  copy_tables(backup, *sql);
+  // Event sequence numbers derive from the epoch, so it must continue from the backup's.
+  const std::uint64_t epoch = target.database->epoch();
+  const SqlRows released = sql->query(
+      "UPDATE gradmill SET epoch = $1, lease_expires_ms = 0 WHERE epoch = $2 RETURNING epoch",
+      {std::max(epoch, manifest_value(backup, "epoch")), epoch});
+  if (released.empty()) {
+    throw target.name.refusal("is in use by a coordinator", "stop that process");
+  }
+  sql->commit();
+}
+
+}  // namespace
+}  // namespace storage
+
+BackupSummary write_backup(const StoreLocation& location, const std::string& path) try {
+  const storage::Backend source = storage::open_backend(location, storage::OpenMode::kExisting);
+  const storage::DatabaseName name{"the backup", path};
+  const storage::PendingBackup file(name);
+  const BackupSummary summary =
+      storage::dump_store(source, *storage::sqlite_connector(file.path(), name)());
+  file.publish();
+  return summary;
+} catch (const Error& error) {
+  throw Error(error.code(), error.log_message());
+}
+
+BackupSummary restore_backup(const std::string& path, const StoreLocation& location) try {
+  const auto backup = storage::open_backup({"the backup", path});
+  storage::restore_store(*backup, storage::open_backend(location, storage::OpenMode::kCreate));
+  return storage::summarize_backup(*backup);
+} catch (const Error& error) {
+  throw Error(error.code(), error.log_message());
+}
+
+}  // namespace gradmill::coordinator

@@ -1,0 +1,26 @@
+// Backup and restore of a cluster's whole state as one file.
+#pragma once
+
+#include <cstdint>
+#include <string>
+
+#include "coordinator/store/store.h"
+
+namespace gradmill::coordinator {
+
+/// What a backup contains.
+struct BackupSummary {
+  std::uint64_t jobs = 0;
+  std::uint64_t model_versions = 0;
+  std::uint64_t blob_bytes = 0;
+};
+
+/// Writes a consistent snapshot of the store to the new file `path`, readable by its owner only.
+/// Coordinators may keep running. Throws Error and leaves no file if it fails.
+BackupSummary write_backup(const StoreLocation& location, const std::string& path);
+
+/// Loads the backup at `path` into a store of any kind, atomically. Throws Error(kInvalidInput) if
+/// the backup is corrupt, or if the store is not empty or a coordinator is using it.
+BackupSummary restore_backup(const std::string& path, const StoreLocation& location);
+
+}  // namespace gradmill::coordinator

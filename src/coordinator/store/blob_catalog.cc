@@ -1,0 +1,366 @@
+#include "coordinator/store/blob_catalog.h"
+
+#include <algorithm>
+#include <map>
+#include <utility>
+
+#include <spdlog/fmt/fmt.h>
+
+#include "base/event_log.h"
+#include "base/number.h"
+#include "base/random_id.h"
+#include "coordinator/store/codec.h"
+
+namespace gradmill::coordinator::storage {
+namespace {
+
+// These limits keep write transactions short.
+constexpr std::size_t kBlobsPerTransaction = 256;
+constexpr std::uint64_t kInlineBytesPerTransaction = 4U << 20U;
+
+constexpr unsigned kKeyRandomDigits = 16;
+
+/// Returns the digest in an object key of the form STORE_ID/SHA256-EPOCH-RANDOM, or else nullopt.
+std::optional<std::string> digest_in_key(std::string_view key) {
+  const std::string_view name = key.substr(key.find('/') + 1);
+  const std::size_t first = name.find('-');
+  const std::size_t last = name.rfind('-');
+  const bool matches = first == 2 * Digest::kBytes && last > first &&
+                       name.size() == last + 1 + kKeyRandomDigits &&
+                       name.find_first_not_of("0123456789abcdef-") == std::string_view::npos &&
+                       parse_integer<std::uint64_t>(name.substr(first + 1, last - first - 1));
+  return matches ? std::optional<std::string>(name.substr(0, first)) : std::nullopt;
+}
+
+/// Returns the blob's row, if any: size, object key and inline data.
+SqlRows find_entry(SqlConnection& sql, const std::string& digest) {
+  return sql.query("SELECT bytes, object_key, data FROM blobs WHERE digest = $1", {digest});
+}
+
+std::string object_key(const SqlRows& entry) { return entry.empty() ? "" : entry[0][1].string(); }
+
+/// Inserts as many blobs as one transaction should hold, and returns the others.
+std::span<const Blob> insert_inline(SqlConnection& sql, std::span<const Blob> blobs) {
+  std::size_t count = 0;
+  std::uint64_t bytes = 0;
+  while (count < std::min(blobs.size(), kBlobsPerTransaction) &&
+         bytes < kInlineBytesPerTransaction) {
+    const Blob& next = blobs[count++];
+    bytes += next.ref.bytes;
+    sql.query(
+        "INSERT INTO blobs (digest, bytes, data) VALUES ($1, $2, $3) ON CONFLICT (digest)"
+        " DO UPDATE SET bytes = excluded.bytes, data = excluded.data"
+        " WHERE blobs.data IS NULL OR blobs.data <> excluded.data",
+        {next.ref.digest.hex(), next.ref.bytes, *next.bytes});
+  }
+  return blobs.subspan(count);
+}
+
+void add_garbage(Garbage& garbage, const std::string& name, std::uint64_t bytes) {
+  garbage.files.push_back(name);
+  garbage.bytes += bytes;
+}
+
+}  // namespace
+
+/// Tracks which blobs are pinned, and which are known to be stored intact. Thread-safe.
+class BlobCatalog::Usage : public std::enable_shared_from_this<Usage> {
+ public:
+  [[nodiscard]] BlobPin pin(std::span<const Blob> blobs) {
+    HexDigests digests;
+    for (const Blob& pinned : blobs) {
+      digests.insert(pinned.ref.digest.hex());
+    }
+    {
+      const std::lock_guard lock(mutex_);
+      pinned_.insert(digests.begin(), digests.end());
+    }
+    return {this, [self = shared_from_this(), digests = std::move(digests)](void*) {
+              const std::lock_guard lock(self->mutex_);
+              for (const std::string& digest : digests) {
+                self->pinned_.erase(self->pinned_.find(digest));
+              }
+            }};
+  }
+
+  [[nodiscard]] bool is_pinned(const std::string& digest) {
+    const std::lock_guard lock(mutex_);
+    return pinned_.contains(digest);
+  }
+
+  /// Returns false if the blob is pinned. Otherwise the caller may delete it in the current write
+  /// transaction: a thread that pins it later will store it again.
+  [[nodiscard]] bool claim_for_deletion(const std::string& digest) {
+    const std::lock_guard lock(mutex_);
+    if (pinned_.contains(digest)) {
+      return false;
+    }
+    intact_.erase(digest);
+    return true;
+  }
+
+  [[nodiscard]] bool is_intact(const std::string& digest) {
+    const std::lock_guard lock(mutex_);
+    return intact_.contains(digest);
+  }
+
+  /// The caller must have pinned the blobs before it stored them.
+  void mark_intact(std::span<const Blob> blobs) {
+    const std::lock_guard lock(mutex_);
+    for (const Blob& stored : blobs) {
+      intact_.insert(stored.ref.digest.hex());
+    }
+  }
+
+  void mark_unverified(const std::string& digest) {
+    const std::lock_guard lock(mutex_);
+    intact_.erase(digest);
+  }
+
+ private:
+  std::mutex mutex_;
+  std::multiset<std::string> pinned_;
+  HexDigests intact_;
+};
+
+BlobCatalog::BlobCatalog(Database& database,
+                         std::unique_ptr<blob::BlobStore> objects,
+                         std::string store_id)
+    : database_(database),
+      objects_(std::move(objects)),
+      store_id_(std::move(store_id)),
+      usage_(std::make_shared<Usage>()) {}
+
+BlobPin BlobCatalog::put(std::span<const Blob> blobs) {
+  BlobPin pin = usage_->pin(blobs);
+  for (const Blob& given : blobs) {
+    usage_->mark_unverified(given.ref.digest.hex());
+  }
+  commit(blobs, [](SqlConnection&) { return HexDigests(); });
+  return pin;
+}
+
+void BlobCatalog::commit(std::span<const Blob> blobs, const Change& change) {
+  const BlobPin pin = usage_->pin(blobs);
+  std::vector<Blob> small;
+  std::vector<Blob> large;
+  std::set<Digest> seen;
+  for (const Blob& given : blobs) {
+    if (given.bytes != nullptr && seen.insert(given.ref.digest).second &&
+        !usage_->is_intact(given.ref.digest.hex())) {
+      (given.ref.bytes <= kInlineBlobBytes ? small : large).push_back(given);
+    }
+  }
+  upload(large);
+  usage_->mark_intact(large);
+
+  // The last batch of inline blobs, usually the only one, shares the transaction of the change.
+  std::vector<std::string> keys;
+  std::span<const Blob> remaining = small;
+  do {
+    const PooledConnection sql = database_.begin_write();
+    remaining = insert_inline(*sql, remaining);
+    if (remaining.empty()) {
+      superseded_.merge(change(*sql));
+      for (const std::string& digest : std::exchange(superseded_, {})) {
+        if (usage_->claim_for_deletion(digest)) {
+          delete_row(*sql, digest, keys);
+        } else {
+          superseded_.insert(digest);
+        }
+      }
+    }
+    sql->commit();
+  } while (!remaining.empty());
+  usage_->mark_intact(small);
+  delete_objects(keys);
+}
+
+void BlobCatalog::upload(std::span<const Blob> blobs) {
+  std::vector<blob::Object> uploads;
+  std::map<std::string, std::string> previous_keys;  // By digest; empty for a new blob.
+  for (const Blob& given : blobs) {
+    const std::string digest = given.ref.digest.hex();
+    // A write transaction waits for a deletion that began before the blob was pinned.
+    const SqlRows entry = find_entry(*database_.begin_write(), digest);
+    if (!load(digest, entry)) {
+      previous_keys[digest] = object_key(entry);
+      uploads.push_back(
+          {fmt::format(
+               "{}/{}-{}-{}", store_id_, digest, database_.epoch(), random_id(kKeyRandomDigits)),
+           given});
+    }
+  }
+  if (uploads.empty()) {
+    return;
+  }
+  std::vector<std::string> unused_keys;
+  try {
+    objects_->put(uploads);
+    const PooledConnection sql = database_.begin_write();
+    for (const blob::Object& object : uploads) {
+      const std::string digest = object.blob.ref.digest.hex();
+      // Compare and swap, because another thread may have uploaded the same blob meanwhile.
+      const SqlRows swapped = sql->query(
+          "INSERT INTO blobs (digest, bytes, object_key) VALUES ($1, $2, $3) ON CONFLICT (digest)"
+          " DO UPDATE SET bytes = excluded.bytes, object_key = excluded.object_key"
+          " WHERE coalesce(blobs.object_key, '') = $4 RETURNING bytes",
+          {digest, object.blob.ref.bytes, object.key, previous_keys[digest]});
+      unused_keys.push_back(swapped.empty() ? object.key : previous_keys[digest]);
+    }
+    sql->commit();
+  } catch (const Error&) {
+    abandon(uploads);
+    throw;
+  }
+  std::erase(unused_keys, "");
+  delete_objects(unused_keys);
+}
+
+void BlobCatalog::abandon(std::span<const blob::Object> uploads) {
+  std::vector<std::string> keys;
+  for (const blob::Object& object : uploads) {
+    if (object_key(find_entry(*database_.begin_write(), object.blob.ref.digest.hex())) !=
+        object.key) {
+      keys.push_back(object.key);
+    }
+  }
+  delete_objects(keys);
+}
+
+std::optional<Blob> BlobCatalog::read(const std::string& digest) {
+  const SqlRows entry = find_entry(*database_.reader(), digest);
+  return load(digest, entry);
+}
+
+std::optional<Blob> BlobCatalog::read(SqlConnection& snapshot, const std::string& digest) {
+  return load(digest, find_entry(snapshot, digest));
+}
+
+std::optional<Blob> BlobCatalog::load(const std::string& digest, const SqlRows& entry) {
+  const std::optional<Digest> expected = parse_digest(digest);
+  if (entry.empty() || !expected) {
+    return std::nullopt;
+  }
+  const std::string key = object_key(entry);
+  std::optional<Blob> found;
+  try {
+    found = key.empty() ? make_blob(entry[0][2].string())
+                        : objects_->open(key, {*expected, entry[0][0].integer<std::uint64_t>()});
+  } catch (const blob::CorruptBlob&) {  // Reported below.
+  }
+  if (found && found->ref.digest == *expected) {
+    return found;
+  }
+  usage_->mark_unverified(digest);
+  log_event({.level = LogLevel::kError,
+             .event = "blob_corrupt",
+             .fields = {{"blob", key.empty() ? digest : key}},
+             .message = "the blob is missing or corrupt; upload it again, or restore a backup"});
+  return std::nullopt;
+}
+
+bool BlobCatalog::delete_row(SqlConnection& sql,
+                             const std::string& digest,
+                             std::vector<std::string>& keys) {
+  const SqlRows deleted = sql.query(
+      "DELETE FROM blobs WHERE digest = $1"
+      " AND NOT EXISTS (SELECT 1 FROM blob_refs WHERE content = $1) RETURNING bytes, object_key",
+      {digest});
+  if (!object_key(deleted).empty()) {
+    keys.push_back(object_key(deleted));
+  }
+  return !deleted.empty();
+}
+
+bool BlobCatalog::delete_objects(const std::vector<std::string>& keys) try {
+  // The rows are already gone, so a backup that starts after this check cannot see them.
+  if (!keys.empty() && database_.begin_write()->is_backup_running()) {
+    return false;
+  }
+  for (const std::string& key : keys) {
+    objects_->remove(key);
+  }
+  return true;
+} catch (const Error& error) {
+  log_event(
+      {.level = LogLevel::kWarning, .event = "blob_not_deleted", .message = error.log_message()});
+  return false;
+}
+
+std::vector<blob::ObjectInfo> BlobCatalog::find_orphans() {
+  // List first: if the fence still holds afterwards, no later leader wrote any of these objects.
+  std::vector<blob::ObjectInfo> objects = objects_->list(store_id_);
+  const PooledConnection sql = database_.begin_write();
+  std::set<std::string> known;
+  for (const SqlRow& row :
+       sql->query("SELECT object_key FROM blobs WHERE object_key IS NOT NULL")) {
+    known.insert(row[0].string());
+  }
+  std::erase_if(objects, [&](const blob::ObjectInfo& object) {
+    const std::optional<std::string> digest = digest_in_key(object.key);
+    return !digest || known.contains(object.key) || usage_->is_pinned(*digest);
+  });
+  return objects;
+}
+
+Garbage BlobCatalog::collect_garbage() {
+  // Orphans come first, because deleting them works even on a full disk.
+  Garbage garbage;
+  for (const blob::ObjectInfo& orphan : find_orphans()) {
+    if (!delete_objects({orphan.key})) {
+      break;
+    }
+    add_garbage(garbage, orphan.key, orphan.bytes);
+  }
+  const SqlRows unreferenced = database_.reader()->query(
+      "SELECT digest, bytes FROM blobs"
+      " WHERE NOT EXISTS (SELECT 1 FROM blob_refs WHERE content = digest)");
+  for (std::span<const SqlRow> remaining = unreferenced; !remaining.empty();) {
+    const auto batch = remaining.first(std::min(remaining.size(), kBlobsPerTransaction));
+    remaining = remaining.subspan(batch.size());
+    std::vector<std::string> keys;
+    {
+      const PooledConnection sql = database_.begin_write();
+      for (const SqlRow& row : batch) {
+        const std::string digest = row[0].string();
+        if (usage_->claim_for_deletion(digest) && delete_row(*sql, digest, keys)) {
+          add_garbage(garbage, digest, row[1].integer<std::uint64_t>());
+        }
+      }
+      sql->commit();
+    }
+    delete_objects(keys);
+  }
+  database_.unfenced_writer()->shrink();
+  return garbage;
+}
+
+Garbage BlobCatalog::list_garbage(const std::set<std::string>& ignored_owners) {
+  Garbage garbage;
+  for (const blob::ObjectInfo& orphan : find_orphans()) {
+    add_garbage(garbage, orphan.key, orphan.bytes);
+  }
+  const PooledConnection sql = database_.reader();
+  sql->begin_read();
+  HexDigests referenced;
+  for (const SqlRow& row : sql->query("SELECT name, content FROM blob_refs")) {
+    if (!ignored_owners.contains(row[0].string())) {
+      referenced.insert(row[1].string());
+    }
+  }
+  for (const SqlRow& row : sql->query("SELECT digest, bytes FROM blobs")) {
+    const std::string digest = row[0].string();
+    if (!referenced.contains(digest) && !usage_->is_pinned(digest)) {
+      add_garbage(garbage, digest, row[1].integer<std::uint64_t>());
+    }
+  }
+  return garbage;
+}
+
+std::uint64_t BlobCatalog::total_bytes() {
+  const SqlRow row = database_.reader()->query_row("SELECT CAST(sum(bytes) AS BIGINT) FROM blobs");
+  return row[0].integer<std::uint64_t>();
+}
+
+}  // namespace gradmill::coordinator::storage

@@ -1,0 +1,76 @@
+// Content-addressed blobs on top of the database and an object store.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <set>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "blob/blob_store.h"
+#include "coordinator/ports/job_store.h"
+#include "coordinator/store/sql/database.h"
+
+namespace gradmill::coordinator::storage {
+
+/// Blobs up to this size are stored in the database, so a small checkpoint costs one fsync.
+inline constexpr std::uint64_t kInlineBlobBytes = 256U << 10U;
+
+/// SHA-256 digests in hexadecimal, as the database stores them.
+using HexDigests = std::set<std::string>;
+
+/// Maps digests to inline bytes or object keys, and deletes blobs that are neither referenced in
+/// the table `blob_refs` nor pinned. README.md explains why deletion is safe. Thread-safe.
+class BlobCatalog {
+ public:
+  /// Changes rows in a write transaction. Returns the blobs that it has superseded.
+  using Change = std::function<HexDigests(SqlConnection&)>;
+
+  BlobCatalog(Database& database, std::unique_ptr<blob::BlobStore> objects, std::string store_id);
+
+  /// Stores and pins blobs. An existing copy is verified, and replaced if it is corrupt.
+  [[nodiscard]] BlobPin put(std::span<const Blob> blobs);
+  /// Stores blobs and commits `change`. Superseded blobs are deleted as soon as they are unused.
+  void commit(std::span<const Blob> blobs, const Change& change);
+
+  /// Reads and verifies a blob. Returns nullopt if it is unknown, missing or corrupt.
+  [[nodiscard]] std::optional<Blob> read(const std::string& digest);
+  /// As above, but looks the blob up in the caller's snapshot.
+  [[nodiscard]] std::optional<Blob> read(SqlConnection& snapshot, const std::string& digest);
+
+  /// Deletes unused blobs, and objects that a crash or a deposed leader left without a row.
+  Garbage collect_garbage();
+  /// Returns the blobs that would be unused without the references of `ignored_owners`.
+  [[nodiscard]] Garbage list_garbage(const std::set<std::string>& ignored_owners);
+  [[nodiscard]] std::uint64_t total_bytes();
+
+ private:
+  class Usage;
+
+  [[nodiscard]] std::optional<Blob> load(const std::string& digest, const SqlRows& entry);
+  /// Stores large blobs as objects, and then records their keys.
+  void upload(std::span<const Blob> blobs);
+  /// Deletes a blob's row unless it is referenced. Adds its object, if any, to `keys`.
+  static bool delete_row(SqlConnection& sql,
+                         const std::string& digest,
+                         std::vector<std::string>& keys);
+  /// Returns this store's objects that have no row and are not being uploaded.
+  [[nodiscard]] std::vector<blob::ObjectInfo> find_orphans();
+  /// Deletes the objects of a failed upload, unless their rows were committed after all.
+  void abandon(std::span<const blob::Object> uploads);
+  /// Deletes objects that have no row. Returns false if some are left for a later call to
+  /// collect_garbage(), because a backup is running or an error occurred.
+  bool delete_objects(const std::vector<std::string>& keys);
+
+  Database& database_;
+  const std::unique_ptr<blob::BlobStore> objects_;
+  const std::string store_id_;
+  const std::shared_ptr<Usage> usage_;  // Shared with pins, which may outlive the catalog.
+  HexDigests superseded_;  // Those that are still pinned. Guarded by the write transaction.
+};
+
+}  // namespace gradmill::coordinator::storage

@@ -1,0 +1,59 @@
+// Converts stored values to and from JSON.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/error.h"
+#include "coordinator/core/record.h"
+#include "coordinator/ports/table_store.h"
+
+namespace gradmill::coordinator::storage {
+
+/// The part of a job that changes after submission. See StoredJob for most fields.
+struct JobProgress {
+  JobState state = JobState::kPending;
+  std::uint64_t place = 0;
+  EndReason end;
+  std::int64_t ended_ms = 0;
+  Checkpoint checkpoint;
+  /// The two vectors of Checkpoint::server, if the job has not ended and they are not empty.
+  std::optional<Blob> first_moment;
+  std::optional<Blob> second_moment;
+  std::optional<double> validation_error;
+  std::map<std::string, NodeTally> tallies;
+  std::uint64_t predicted_rows = 0;
+  std::uint32_t batch_rows = 0;
+  std::optional<QueryStatistics> statistics;
+  bool result_taken = false;
+};
+
+/// The JSON format of T, which must be one of the types that sql/schema.h lists.
+///
+/// A Blob is stored as a reference, without its bytes. Numbers round-trip exactly, and invalid
+/// UTF-8 is replaced. A missing field keeps its default value, so adding one needs no migration.
+template <class T>
+struct Codec {
+  [[nodiscard]] static std::string encode(const T& value);
+  /// Throws Error(kFailed) if the text is invalid.
+  [[nodiscard]] static T decode(std::string_view text);
+};
+
+template <class T>
+[[nodiscard]] std::string serialize(const T& value) {
+  return Codec<T>::encode(value);
+}
+
+template <class T>
+[[nodiscard]] T deserialize(std::string_view text) {
+  return Codec<T>::decode(text);
+}
+
+/// The inverse of Digest::hex().
+[[nodiscard]] std::optional<Digest> parse_digest(std::string_view hex);
+
+}  // namespace gradmill::coordinator::storage

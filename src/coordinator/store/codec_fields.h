@@ -1,0 +1,260 @@
+// The stored fields of each type. One list serves for both encoding and decoding.
+#pragma once
+
+#include <array>
+#include <concepts>
+#include <string_view>
+#include <tuple>
+#include <type_traits>
+#include <variant>
+
+#include "coordinator/store/codec.h"
+#include "ml/hyperparameters.h"
+#include "protocol/rule_names.h"
+
+namespace gradmill::coordinator::storage {
+
+/// Matches U and const U.
+template <class T, class U>
+concept MaybeConst = std::same_as<std::remove_const_t<T>, U>;
+
+// Enumerations are stored by name. enum_names() returns the names in order of value.
+
+constexpr auto enum_names(ml::Objective /*tag*/) { return kObjectiveNames; }
+constexpr auto enum_names(ml::Activation /*tag*/) { return kActivationNames; }
+constexpr auto enum_names(ml::Precision /*tag*/) { return kPrecisionNames; }
+constexpr auto enum_names(ml::Optimizer /*tag*/) { return kOptimizerNames; }
+constexpr auto enum_names(ml::Schedule /*tag*/) { return kScheduleNames; }
+constexpr auto enum_names(ml::ServerOptimizer /*tag*/) { return kServerOptimizerNames; }
+constexpr auto enum_names(AliasChange /*tag*/) { return kAliasChangeNames; }
+constexpr std::array<std::string_view, 3> enum_names(NodeSource /*tag*/) {
+  return {"listed", "joined", "added"};
+}
+constexpr std::array<std::string_view, 7> enum_names(JobState /*tag*/) {
+  return {"pending", "running", "recovering", "paused", "succeeded", "failed", "cancelled"};
+}
+
+// Small or numerous values are stored as JSON arrays. New elements go at the end.
+
+auto as_tuple(MaybeConst<BlobRef> auto& ref) { return std::tie(ref.digest, ref.bytes); }
+auto as_tuple(MaybeConst<Blob> auto& value) { return as_tuple(value.ref); }
+auto as_tuple(MaybeConst<RoundError> auto& value) { return std::tie(value.round, value.error); }
+auto as_tuple(MaybeConst<std::pair<std::string, std::string>> auto& pair) {
+  return std::tie(pair.first, pair.second);
+}
+auto as_tuple(MaybeConst<NodeTally> auto& tally) {
+  return std::tie(tally.tasks, tally.refused, tally.failed);
+}
+auto as_tuple(MaybeConst<ConfusionCount> auto& count) {
+  return std::tie(count.label, count.predicted, count.rows);
+}
+auto as_tuple(MaybeConst<AliasMove> auto& move) {
+  return std::tie(move.time_ms, move.alias, move.from, move.to, move.change);
+}
+auto as_tuple(MaybeConst<DurationStatistics> auto& time) {
+  return std::tie(time.mean, time.sd, time.p50, time.p90, time.p95, time.p99);
+}
+auto as_tuple(MaybeConst<TaskReport> auto& task) {
+  return std::tie(task.shard,
+                  task.node,
+                  task.transfer,
+                  task.compute,
+                  task.wait,
+                  task.epochs,
+                  task.loss,
+                  task.offers);
+}
+
+// All other values are stored as JSON objects. The keys must never change.
+
+void visit_fields(MaybeConst<ml::TrainingRule> auto& rule, const auto& field) {
+  field("units", rule.topology.units);
+  field("objective", rule.objective);
+  field("activation", rule.activation);
+  field("precision", rule.precision);
+  field("optimizer", rule.optimizer);
+  field("schedule", rule.schedule);
+  field("seed", rule.seed);
+  field("mean", rule.standardization.mean);
+  field("deviation", rule.standardization.deviation);
+  for (const ml::Hyperparameter& parameter : ml::hyperparameters()) {
+    std::visit([&](auto member) { field(parameter.name, rule.*member); }, parameter.field);
+  }
+}
+
+void visit_fields(MaybeConst<TrainingPlan> auto& plan, const auto& field) {
+  field("rule", plan.rule);
+  field("rounds", plan.rounds);
+  field("validate_every", plan.validate_every);
+  field("early_stop", plan.early_stop);
+  field("quorum", plan.quorum);
+  field("round_deadline_ms", plan.round_deadline);
+  field("validation", plan.validation);
+  field("initial_weights", plan.initial_weights);
+  field("keep_best", plan.keep_best);
+  field("metric", plan.metric);
+  field("encoder", plan.table.encoder);
+  field("labels", plan.table.labels);
+  field("validation_rows", plan.table.validation_rows);
+  field("lacks_far_rows", plan.table.lacks_far_rows);
+  field("server_optimizer", plan.server.optimizer);
+  for (const ml::ServerHyperparameter& parameter : ml::kServerHyperparameters) {
+    field(parameter.name, plan.server.*parameter.field);
+  }
+}
+
+void visit_fields(MaybeConst<PredictionPlan> auto& plan, const auto& field) {
+  field("model", plan.model.model);
+  field("version", plan.model.version);
+  field("file", plan.model.file);
+  field("features", plan.model.features);
+  field("labels", plan.model.labels);
+  field("regression_targets", plan.model.layout.amounts);
+  field("probabilities", plan.model.layout.probabilities);
+  field("has_encoder", plan.model.has_encoder);
+  field("batch_rows", plan.batch_rows);
+  field("labelled", plan.labelled);
+}
+
+void visit_fields(MaybeConst<JobAdded> auto& job, const auto& field) {
+  field("job", job.job);
+  field("specification", job.specification);
+  field("shard_rows", job.shard_rows);
+  field("submitted_ms", job.submitted_ms);
+  field("priority", job.priority.level);
+  field("weight", job.priority.weight);
+  field("model", job.model);
+}
+
+void visit_fields(MaybeConst<Checkpoint> auto& checkpoint, const auto& field) {
+  field("round", checkpoint.round);
+  field("weights", checkpoint.weights);
+  field("best_round", checkpoint.best_round);
+  field("best_error", checkpoint.best_error);
+  field("best_weights", checkpoint.best_weights);
+  field("exact", checkpoint.exact);
+  field("rows_left_out", checkpoint.rows_left_out);
+}
+
+void visit_fields(MaybeConst<QueryStatistics> auto& statistics, const auto& field) {
+  field("queries", statistics.queries);
+  field("rows", statistics.rows);
+  field("seconds", statistics.seconds);
+  field("queue", statistics.queue);
+  field("compute", statistics.compute);
+  field("total", statistics.total);
+}
+
+void visit_fields(MaybeConst<JobProgress> auto& progress, const auto& field) {
+  field("state", progress.state);
+  field("queue_position", progress.place);
+  field("reason", progress.end.reason);
+  field("message", progress.end.message);
+  field("ended_ms", progress.ended_ms);
+  field("checkpoint", progress.checkpoint);
+  field("first_moment", progress.first_moment);
+  field("second_moment", progress.second_moment);
+  field("validation_error", progress.validation_error);
+  field("nodes", progress.tallies);
+  field("predicted_rows", progress.predicted_rows);
+  field("batch_rows", progress.batch_rows);
+  field("statistics", progress.statistics);
+  field("result_taken", progress.result_taken);
+}
+
+void visit_fields(MaybeConst<RoundReport> auto& report, const auto& field) {
+  field("round", report.round);
+  field("validation_error", report.validation_error);
+  field("seconds", report.seconds);
+  field("aggregate", report.aggregate);
+  field("validate", report.validate);
+  field("missing", report.missing);
+}
+
+void visit_fields(MaybeConst<FinishedFit> auto& fit, const auto& field) {
+  field("task", fit.task);
+  field("result", fit.result);
+}
+
+void visit_fields(MaybeConst<PredictedRange> auto& range, const auto& field) {
+  field("first_row", range.first_row);
+  field("rows", range.rows);
+  field("wrong", range.wrong);
+  field("unlabelled", range.unlabelled);
+  field("predictions", range.predictions);
+}
+
+void visit_fields(MaybeConst<JobEvent> auto& event, const auto& field) {
+  field("sequence", event.sequence);
+  field("time_ms", event.time_ms);
+  field("warning", event.warning);
+  field("event", event.event);
+  field("round", event.round);
+  field("shard", event.shard);
+  field("attempt", event.attempt);
+  field("node", event.node);
+  field("reason", event.reason);
+  field("message", event.message);
+}
+
+void visit_fields(MaybeConst<StoredNode> auto& node, const auto& field) {
+  field("host", node.address.host);
+  field("port", node.address.port);
+  field("source", node.source);
+  field("removed", node.taken_out);
+  field("incarnation", node.incarnation);
+}
+
+void visit_fields(MaybeConst<Confusion> auto& confusion, const auto& field) {
+  field("classes", confusion.classes);
+  field("counts", confusion.counts);
+}
+
+void visit_fields(MaybeConst<ModelLineage> auto& lineage, const auto& field) {
+  field("job", lineage.job);
+  field("job_digest", lineage.job_digest);
+  field("data_digest", lineage.data_digest);
+  field("rule", lineage.rule);
+  field("seed", lineage.seed);
+  field("round", lineage.round);
+  field("errors", lineage.errors);
+  field("validation_error", lineage.validation_error);
+  field("confusion", lineage.confusion);
+  field("metrics", lineage.metrics);
+  field("metric", lineage.metric);
+  field("validation_rows", lineage.validation_rows);
+  field("warning", lineage.doubt);
+}
+
+void visit_fields(MaybeConst<ModelVersion> auto& version, const auto& field) {
+  field("model", version.model);
+  field("version", version.version);
+  field("file", version.file);
+  field("parameters", version.parameters);
+  field("units", version.topology.units);
+  field("objective", version.objective);
+  field("activation", version.activation);
+  field("precision", version.precision);
+  field("standardized", version.standardized);
+  field("labels", version.labels);
+  field("lineage", version.lineage);
+  field("created_ms", version.created_ms);
+  field("members", version.members);
+  field("has_encoder", version.has_encoder);
+}
+
+void visit_fields(MaybeConst<ModelAliases> auto& aliases, const auto& field) {
+  field("model", aliases.model);
+  field("last_version", aliases.last_version);
+  field("history", aliases.history);
+  field("targets", aliases.stations);
+}
+
+void visit_fields(MaybeConst<StoredTable> auto& table, const auto& field) {
+  field("id", table.id);
+  field("name", table.name);
+  field("bytes", table.bytes);
+  field("uploaded_ms", table.uploaded_ms);
+}
+
+}  // namespace gradmill::coordinator::storage

@@ -1,0 +1,64 @@
+// The tables and their migrations.
+#pragma once
+
+#include <array>
+#include <cstdint>
+
+#include "coordinator/store/sql/document_table.h"
+
+namespace gradmill::coordinator::storage {
+
+/// The document tables. Each comment gives the name, the number (unless always 0) and the content.
+namespace schema {
+
+inline constexpr DocumentTable kJobs("jobs");               ///< Job, order of submission: JobAdded.
+inline constexpr DocumentTable kProgress("progress");       ///< Job: JobProgress.
+inline constexpr DocumentTable kRounds("rounds");           ///< Job, round: RoundReport.
+inline constexpr DocumentTable kRoundTasks("round_tasks");  ///< Job, round: its TaskReports.
+inline constexpr DocumentTable kEvents("events");           ///< Job, sequence number: JobEvent.
+inline constexpr DocumentTable kFits("fits");               ///< Job, fit: FinishedFit.
+inline constexpr DocumentTable kPredictions("predictions");  ///< Job, first row: PredictedRange.
+inline constexpr DocumentTable kModels("models");            ///< Model, version: ModelVersion.
+inline constexpr DocumentTable kAliases("aliases");          ///< Model: ModelAliases.
+inline constexpr DocumentTable kNodes("nodes");              ///< Hash of the address: StoredNode.
+inline constexpr DocumentTable kCalls("calls");         ///< Its hash, time: an idempotency key.
+inline constexpr DocumentTable kSettings("settings");   ///< Setting: its value.
+inline constexpr DocumentTable kAccounts("accounts");   ///< Empty: all accounts.
+inline constexpr DocumentTable kAudit("audit");         ///< Empty, line number: the line.
+inline constexpr DocumentTable kUploads("uploads");     ///< Table id: StoredTable.
+inline constexpr DocumentTable kBlobRefs("blob_refs");  ///< Owner, index: a blob's digest.
+
+/// The tables that a backup copies.
+inline constexpr std::array kDocumentTables = {kJobs,
+                                               kProgress,
+                                               kRounds,
+                                               kRoundTasks,
+                                               kEvents,
+                                               kFits,
+                                               kPredictions,
+                                               kModels,
+                                               kAliases,
+                                               kNodes,
+                                               kCalls,
+                                               kSettings,
+                                               kAccounts,
+                                               kAudit,
+                                               kUploads,
+                                               kBlobRefs};
+
+}  // namespace schema
+
+/// The number of migrations.
+inline constexpr std::int64_t kSchemaVersion = 1;
+
+/// Throws Error(kInvalidInput) if `version` is newer than kSchemaVersion.
+void check_schema_version(const DatabaseName& name, std::int64_t version);
+
+/// Returns the schema version, or 0 for an empty database. Throws Error(kInvalidInput) if the
+/// database belongs to another application or to a newer gradmill.
+[[nodiscard]] std::int64_t read_schema_version(SqlConnection& sql);
+
+/// Applies all pending migrations in one transaction. Several processes may call it at once.
+void migrate(SqlConnection& sql);
+
+}  // namespace gradmill::coordinator::storage

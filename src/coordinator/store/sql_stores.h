@@ -1,0 +1,17 @@
+// The implementations of the storage ports. They must not outlive their Backend.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+
+#include "coordinator/store/backend.h"
+
+namespace gradmill::coordinator::storage {
+
+[[nodiscard]] std::unique_ptr<JobStore> make_job_store(const Backend& backend,
+                                                       std::uint32_t keep_jobs);
+[[nodiscard]] std::unique_ptr<AccountStore> make_account_store(const Backend& backend);
+[[nodiscard]] std::unique_ptr<AuditStore> make_audit_store(const Backend& backend);
+[[nodiscard]] std::unique_ptr<TableStore> make_table_store(const Backend& backend);
+
+}  // namespace gradmill::coordinator::storage

@@ -1,0 +1,100 @@
+// Garbage collection and corruption.
+#include "coordinator/store/fixture.h"
+
+namespace gradmill::coordinator::storage {
+namespace {
+
+TEST_P(StoreContract, SupersededCheckpointsAreDeletedByTheCommit) {
+  commit({added("a"), finished("a", 1)});
+  EXPECT_THAT(sandbox_.object_keys(), IsEmpty()) << "small blobs are stored inline";
+  for (std::uint32_t round = 2; round < 8; round += 2) {
+    const BlobPin pin = jobs().put_blobs(std::array{large_blob(round), large_blob(round + 1)});
+    commit({finished_large("a", round), finished_large("a", round + 1)});
+  }
+  commit({finished_large("a", 8), ended("a")});
+  EXPECT_THAT(sandbox_.object_keys(), SizeIs(1));
+  EXPECT_THAT(jobs().collect_garbage().files, IsEmpty());
+}
+
+TEST_P(StoreContract, ASharedBlobIsCollectedAfterItsLastReference) {
+  const Blob shard = large_blob(1);
+  commit({added_with("a", shard), added_with("b", shard)});
+  EXPECT_THAT(jobs().list_garbage(std::vector<std::string>{"a"}).files, IsEmpty());
+  const Garbage listed = jobs().list_garbage(std::vector<std::string>{"a", "b"});
+  EXPECT_EQ(listed.bytes, jobs().bytes());
+  commit({JobRemoved{"a"}});
+  EXPECT_THAT(jobs().collect_garbage().files, IsEmpty());
+  EXPECT_TRUE(leader_->has(shard));
+  commit({JobRemoved{"b"}});
+  EXPECT_EQ(jobs().collect_garbage().bytes, listed.bytes);
+  EXPECT_THAT(sandbox_.object_keys(), IsEmpty());
+}
+
+TEST_P(StoreContract, PinnedBlobsAreNotCollected) {
+  std::vector<Blob> many = {large_blob(1), make_blob("")};
+  for (int i = 0; i < 300; ++i) {
+    many.push_back(make_blob(std::to_string(i)));
+  }
+  BlobPin pin = jobs().put_blobs(many);
+  EXPECT_THAT(jobs().list_garbage({}).files, IsEmpty());
+  EXPECT_THAT(jobs().collect_garbage().files, IsEmpty());
+  EXPECT_TRUE(leader_->has(many[0]) && leader_->has(many[1]) && leader_->has(many.back()));
+  pin.reset();
+  EXPECT_THAT(jobs().collect_garbage().files, SizeIs(many.size()));
+}
+
+TEST_P(StoreContract, CollectsOrphansButNoForeignObjects) {
+  const std::string name = "/" + sha256("x").hex() + "-1-0123456789abcdef";
+  const std::string id = leader_->state.coordinator;
+  const auto objects = sandbox_.objects();
+  const std::array keys = {id + name, "other" + name, id + "/notes", id + name + "-copy"};
+  for (const std::string& key : keys) {
+    objects->put(std::array{blob::Object{key, make_blob("x")}});
+  }
+  EXPECT_THAT(jobs().collect_garbage().files, ElementsAre(keys[0]));
+  for (const std::string& key : keys) {
+    EXPECT_EQ(objects->has(key), key != keys[0]) << key;
+  }
+}
+
+TEST_P(StoreContract, ACorruptBlobIsNotServedAndIsRepairedByStoringItAgain) {
+  for (const Blob& shard : {make_blob("small"), large_blob(1)}) {
+    commit({added_with("a", shard)});
+    sandbox_.corrupt(shard);
+    EXPECT_FALSE(leader_->has(shard));
+    commit({added_with("a", shard)});
+    EXPECT_TRUE(leader_->has(shard));
+    sandbox_.corrupt(shard);  // This time no read has noticed.
+    std::ignore = jobs().put_blobs({&shard, 1});
+    EXPECT_TRUE(leader_->has(shard));
+  }
+  EXPECT_THAT(sandbox_.object_keys(), SizeIs(1));
+}
+
+TEST_P(StoreContract, ACorruptCheckpointFailsOnlyItsJob) {
+  commit({added("a"), finished_large("a", 1), added("b"), finished("b", 1), fitted("b", 3)});
+  sandbox_.corrupt(large_blob(1));
+  sandbox_.corrupt(fitted("b", 3).fit.result);
+  const StoredState state = restart();
+  EXPECT_EQ(state.jobs.at(0).state, JobState::kFailed);
+  EXPECT_THAT(state.jobs.at(0).end.message, HasSubstr("checkpoint is missing or corrupt"));
+  EXPECT_EQ(state.jobs.at(1).state, JobState::kPending);
+  EXPECT_THAT(state.jobs.at(1).fits, IsEmpty());
+  EXPECT_EQ(restart().jobs.at(0).ended_ms, state.jobs.at(0).ended_ms);
+}
+
+TEST_P(StoreContract, CorruptRowsAreNotServed) {
+  commit(sample_history());
+  leader_->store->accounts()->save("users");
+  sandbox_.connect()->query("UPDATE events SET content = '{}'");
+  EXPECT_THAT(failure(ErrorCode::kFailed, [&] { std::ignore = jobs().events("running", 0, 9); }),
+              HasSubstr("is corrupt"));
+  sandbox_.connect()->query("UPDATE accounts SET number = 4");
+  failure(ErrorCode::kInvalidInput, [&] { std::ignore = leader_->store->accounts()->load(); });
+  sandbox_.connect()->query("UPDATE progress SET content = '{}'");
+  EXPECT_THAT(failure(ErrorCode::kInvalidInput, [&] { restart(); }), HasSubstr("restore a backup"));
+}
+
+}  // namespace
+
+}  // namespace gradmill::coordinator::storage

@@ -1,0 +1,66 @@
+#include "coordinator/store/codec.h"
+
+#include <cmath>
+
+#include <gtest/gtest.h>
+
+#include "coordinator/store/records.h"
+#include "ml/ensemble.h"
+#include "ml/other_value.h"
+
+namespace gradmill::coordinator::storage {
+namespace {
+
+RoundReport report_with(const std::string& key, const std::string& value) {
+  return deserialize<RoundReport>("{\"" + key + "\":" + value + "}");
+}
+
+TEST(StoreCodec, IntegersAreExact) {
+  EXPECT_EQ(report_with("round", "4294967295").round, UINT32_MAX);
+  for (const char* const round : {"-1", "1.5", "1.0", "1e300", "4294967296", "true", "null"}) {
+    EXPECT_THROW(report_with("round", round), Error) << round;
+  }
+  EXPECT_EQ(deserialize<JobEvent>(R"({"time_ms":-9223372036854775808})").time_ms, INT64_MIN);
+  EXPECT_THROW(std::ignore = deserialize<JobEvent>(R"({"time_ms":9223372036854775808})"), Error);
+}
+
+TEST(StoreCodec, RealNumbersAreExact) {
+  RoundReport report;
+  for (const double seconds : {1.0 / 3, 5e-324, HUGE_VAL, -HUGE_VAL}) {
+    report.seconds = seconds;
+    EXPECT_EQ(deserialize<RoundReport>(serialize(report)).seconds, seconds);
+  }
+  report.seconds = std::nan("");
+  EXPECT_TRUE(std::isnan(deserialize<RoundReport>(serialize(report)).seconds));
+  for (const char* const seconds : {R"("much")", "true", "[]", "1e999"}) {
+    EXPECT_THROW(report_with("seconds", seconds), Error) << seconds;
+  }
+}
+
+TEST(StoreCodec, StoresEveryHyperparameter) {
+  for (const ml::Hyperparameter& parameter : ml::hyperparameters()) {
+    JobSpecification job;
+    TrainingPlan& plan = job.training();
+    plan.rule = {.topology = {{2, 3}},
+                 .optimizer = ml::Optimizer::kMomentum,
+                 .learning_rate = 1,
+                 .steps_per_round = 1,
+                 .batch_size = 1};
+    ml::set_other_value(parameter, plan.rule);
+    plan.rounds = plan.is_ensemble() ? ml::fit_count(plan.rule) : 1;
+    job.shards.assign(plan.rounds, {sha256("shard"), 1});
+    if (!plan.is_ensemble()) {
+      plan.validation = job.shards;
+    }
+    JobAdded record;
+    record.specification = std::make_shared<const JobSpecification>(job);
+    if (parameter.applies_to(plan.rule.optimizer)) {
+      EXPECT_EQ(deserialize<JobAdded>(serialize(record)).specification->training().rule, plan.rule)
+          << parameter.name;
+    }
+  }
+}
+
+}  // namespace
+
+}  // namespace gradmill::coordinator::storage

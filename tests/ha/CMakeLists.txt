@@ -1,0 +1,15 @@
+# Standby coordinators, backup and restore, with real processes and PostgreSQL.
+function(gradmill_ha_test name)
+  add_test(NAME ${configuration}.ha.${name} COMMAND ${python} -B ${ARGN}
+           WORKING_DIRECTORY "${CMAKE_CURRENT_SOURCE_DIR}")
+  set_tests_properties(${configuration}.ha.${name} PROPERTIES LABELS system COST 50 TIMEOUT 900
+    ENVIRONMENT "GRADMILL_BIN=${PROJECT_BINARY_DIR}/bin;PYTHONPATH=${PROJECT_SOURCE_DIR}/scripts")
+endfunction()
+
+gradmill_ha_test(failover -m unittest --buffer failover_test)
+if(NOT GRADMILL_TESTS STREQUAL "threads")
+  gradmill_ha_test(store -m unittest --buffer backup_test bad_input_test)
+endif()
+if(configuration STREQUAL "release" AND GRADMILL_TESTS STREQUAL "all")
+  gradmill_ha_test(chaos chaos.py --minutes 0.1)
+endif()
