@@ -23,6 +23,8 @@ nav:
       - how-to/predict.md
       - how-to/web-ui.md
       - how-to/cluster.md
+      - how-to/high-availability.md
+      - how-to/backup.md
       - how-to/jobs.md
       - how-to/models.md
       - how-to/http.md
