@@ -71,7 +71,8 @@ void make_directory(const fs::path& path) {
 }
 
 void make_missing_directories(const fs::path& absolute_path) {
-  if (::access(absolute_path.c_str(), F_OK) != 0 && absolute_path.has_relative_path()) {
+  if (::faccessat(AT_FDCWD, absolute_path.c_str(), F_OK, AT_EACCESS) != 0 &&
+      absolute_path.has_relative_path()) {
     make_missing_directories(absolute_path.parent_path());
     make_directory(absolute_path);
   }
@@ -218,7 +219,7 @@ std::unique_ptr<BlobStore> open_directory_store(const std::string& path) {
     throw invalid_input(error.log_message());
   }
   const fs::path self = root / ".";  // Resolves only if `root` is a directory.
-  if (::access(self.c_str(), R_OK | W_OK | X_OK) != 0) {
+  if (::faccessat(AT_FDCWD, self.c_str(), R_OK | W_OK | X_OK, AT_EACCESS) != 0) {
     const std::string reason = std::generic_category().message(errno);
     throw invalid_input("the blob store " + path + " must be a writable directory: " + reason);
   }

@@ -95,7 +95,9 @@ TEST_F(TlsCluster, TakesTheFilesFromTheEnvironment) {
 }
 
 TEST_F(TlsCluster, ANodesCertificateIsNoCoordinators) {
-  Process impostor(command("coordinator", with({"0", "random"}, as("node"))));
+  const Folder state;
+  Process impostor(command("coordinator",
+                           with({"0", "random", "--state-dir", state.path("state")}, as("node"))));
   const std::string address = "127.0.0.1:" + std::to_string(announced_port(impostor));
   const Words look = with({"job", "list", "--coordinator", address}, as("operator"));
   expect_end(run("client", look), 5, "its certificate was issued to 'node'");

@@ -163,7 +163,7 @@ BackupSummary dump_store(const Backend& source, SqlConnection& backup) {
 
 /// Opens a backup and verifies all of it.
 std::unique_ptr<SqlConnection> open_backup(const DatabaseName& name) try {
-  if (::access(name.location.c_str(), R_OK) != 0) {
+  if (::faccessat(AT_FDCWD, name.location.c_str(), R_OK, AT_EACCESS) != 0) {
     throw name.refusal("cannot be read: " + errno_message());
   }
   std::unique_ptr<SqlConnection> backup = sqlite_connector(name.location, name)();
