@@ -149,7 +149,8 @@ TEST_F(FewThreads, EndAServerThatNeedsMoreInOneLineAtItsStart) {
   std::vector<std::string> words = {
       "/bin/bash", "-c", with_threads(8), std::string(GRADMILL_BIN) + "/compute_node"};
   Process node(with(words, {"0", "0", "--threads", "16"}));
-  EXPECT_EQ(node.wait(seconds(20)), 1);
+  const auto code = node.wait(seconds(20));
+  EXPECT_TRUE(code == 1 || code == 128 + SIGABRT) << "GCC's OpenMP runtime exits; LLVM's aborts";
   EXPECT_NE(node.err().find("Resource temporarily unavailable"), std::string::npos) << node.err();
   EXPECT_EQ(node.err().find("listening on"), std::string::npos);
   words[2] = with_threads(4);

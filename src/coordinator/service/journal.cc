@@ -189,8 +189,7 @@ bool Journal::try_commit(std::optional<Transaction>& transaction) {
         {ErrorCode::kFailed, "cannot write to the store: " + message_for_peers(), error.what()});
     return false;
   }
-  const Transaction committed = *std::move(transaction);
-  transaction.reset();
+  const Transaction committed = *std::exchange(transaction, std::nullopt);
   if (!requested_ && !batch_) {
     clear_failure();
   }

@@ -2,6 +2,9 @@
 // and a manifest. Rows have checksums, blobs have digests, and the manifest detects missing rows.
 #include "coordinator/store/backup.h"
 
+#include <fcntl.h>
+#include <unistd.h>
+
 #include <algorithm>
 #include <cerrno>
 #include <cstdio>

@@ -69,12 +69,13 @@ class BatchPlan {
   }
 
   void add(const RoundFinished& record) {
-    const auto [entry, is_final] = checkpoints.try_emplace(record.job, FinalCheckpoint{&record});
+    const auto [entry, is_final] = checkpoints.try_emplace(record.job);
     FinalCheckpoint& last = entry->second;
     if (!is_final) {
       keep_if(false, record.checkpoint.weights);
       return;
     }
+    last.record = &record;
     if (!ended_.contains(record.job)) {
       last.first_moment = moment_blob(record.checkpoint.server->first);
       last.second_moment = moment_blob(record.checkpoint.server->second);

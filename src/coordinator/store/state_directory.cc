@@ -1,5 +1,8 @@
 #include "coordinator/store/state_directory.h"
 
+#include <fcntl.h>
+#include <unistd.h>
+
 #include <algorithm>
 #include <array>
 #include <cerrno>
