@@ -58,7 +58,7 @@ function(gradmill_test name label)
     foreach(part RANGE 3)
       add_test(NAME ${configuration}.${name}.${part} COMMAND ${name} --gtest_brief=1)
       set_tests_properties(${configuration}.${name}.${part} PROPERTIES LABELS unit COST 5 TIMEOUT 600 PROCESSORS 2
-                           ENVIRONMENT "GTEST_TOTAL_SHARDS=4;GTEST_SHARD_INDEX=${part}")
+                           ENVIRONMENT "GTEST_TOTAL_SHARDS=4;GTEST_SHARD_INDEX=${part};${sanitizer_environment}")
     endforeach()
     return()
   endif()

@@ -1,4 +1,5 @@
 gradmill_optimise_tests()
+set(sanitizer_environment "LSAN_OPTIONS=suppressions=${CMAKE_CURRENT_SOURCE_DIR}/lsan_suppressions.txt")
 
 # Multi-threaded tests, which also run under ThreadSanitizer.
 gradmill_test(ml_threads_test unit

@@ -301,11 +301,14 @@ TEST(ParallelFor, AWorkerOnTheCallersCoreWakesAnother) {
     GTEST_SKIP() << "there is one processor";
   }
   std::jthread([&] {
-    const std::set<pid_t> others = threads_of_this_process();
-    start_workers(3);
-    std::vector<pid_t> helpers;
-    std::ranges::set_difference(threads_of_this_process(), others, std::back_inserter(helpers));
-    ASSERT_EQ(helpers.size(), 2U);
+    std::array<pid_t, 2> helpers{};
+    std::latch all_started(3);
+    coarse_parallel_for(3, 3, [&](std::size_t /*i*/, int worker) {
+      if (worker > 0) {
+        helpers.at(static_cast<std::size_t>(worker - 1)) = ::gettid();
+      }
+      all_started.arrive_and_wait();
+    });
     move_to(0, processors[0]);
     // Either worker may be woken first.
     for (const std::size_t in_the_way : {0U, 1U}) {
