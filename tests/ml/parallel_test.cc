@@ -300,18 +300,19 @@ TEST(ParallelFor, AWorkerOnTheCallersCoreWakesAnother) {
   if (usable_processors() < 2) {
     GTEST_SKIP() << "there is one processor";
   }
-  std::jthread([&] {
-    std::array<pid_t, 2> helpers{};
-    std::latch all_started(3);
-    coarse_parallel_for(3, 3, [&](std::size_t /*i*/, int worker) {
-      if (worker > 0) {
-        helpers.at(static_cast<std::size_t>(worker - 1)) = ::gettid();
-      }
-      all_started.arrive_and_wait();
-    });
-    move_to(0, processors[0]);
-    // Either worker may be woken first.
-    for (const std::size_t in_the_way : {0U, 1U}) {
+  // Either worker may be woken first.
+  for (const std::size_t in_the_way : {0U, 1U}) {
+    std::jthread([&] {
+      start_workers(3);  // Counts the cores before this thread is pinned to one.
+      std::array<pid_t, 2> helpers{};
+      std::latch all_started(3);
+      coarse_parallel_for(3, 3, [&](std::size_t /*i*/, int worker) {
+        if (worker > 0) {
+          helpers.at(static_cast<std::size_t>(worker - 1)) = ::gettid();
+        }
+        all_started.arrive_and_wait();
+      });
+      move_to(0, processors[0]);
       move_to(helpers[in_the_way], processors[0]);
       move_to(helpers[1 - in_the_way], processors[1]);
       with_team(3, [] {
@@ -327,8 +328,8 @@ TEST(ParallelFor, AWorkerOnTheCallersCoreWakesAnother) {
         });
         EXPECT_TRUE(is_helped);
       });
-    }
-  });
+    });
+  }
 }
 
 #ifdef __SSE2__

@@ -92,7 +92,11 @@ bool Journal::flush() {
 
 std::optional<Error> Journal::failure() const {
   const std::lock_guard lock(mutex_);
-  return failure_;
+  if (!failure_) {
+    return std::nullopt;
+  }
+  // A plain copy would share its text through a reference count that ThreadSanitizer cannot see.
+  return Error(failure_->code(), failure_->what(), failure_->log_message());
 }
 
 void Journal::run() {
