@@ -173,6 +173,8 @@ class SuspendedThreads {
     }
     count_ = static_cast<int>(others.size());
     while (!all()) {
+      // Threads of an earlier, larger OpenMP pool may exit without handling the signal.
+      count_ = static_cast<int>(threads_of_this_process().size()) - 1;
       std::this_thread::yield();
     }
   }
