@@ -37,8 +37,9 @@ declare -A may=(
   [compute_node]="base faults ml program protocol rpc compute_node/worker compute_node/membership compute_node/prediction compute_node/adapter compute_node/command_line"
   [client/request]="base ml formats program protocol table engine"
   [client/link]="base protocol rpc wire"
+  [client/files]="base protocol wire client/link"
   [client/report]="base evaluation ml formats program protocol table exchange engine wire client/request"
-  [client/commands]="base evaluation ml formats program protocol table exchange engine client/request client/report client/link rpc wire"
+  [client/commands]="base evaluation ml formats program protocol table exchange engine client/request client/report client/files client/link rpc wire"
   [client/adapter]="base protocol rpc wire client/link"
   [client]="base program protocol client/request client/report client/commands client/link client/adapter"
 )

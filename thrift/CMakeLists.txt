@@ -1,10 +1,10 @@
 # Generates the Thrift types and services in the build directory and compiles them as a separate
 # library, with warnings disabled.
 set(generated "${CMAKE_CURRENT_BINARY_DIR}/generated")
-set(idl client common coordinator node web)
+set(idl client common coordinator files node web)
 set(sources
     client_types.cpp common_constants.cpp common_types.cpp coordinator_types.cpp node_types.cpp
-    web_types.cpp CoordinatorService.cpp NodeService.cpp)
+    files_types.cpp web_types.cpp CoordinatorService.cpp NodeService.cpp)
 list(TRANSFORM sources PREPEND "${generated}/wire/")
 # Declare the headers as outputs, so that the build that regenerates them also recompiles the files
 # that include them.

@@ -45,6 +45,8 @@ exception Unavailable {
   1: string message,            // A one-line, human-readable explanation.
   2: bool accepted = false,     // True if the change was applied but is not durable yet. Repeat the
                                 // call to continue waiting.
+  4: optional string leader,    // Set only by a standby coordinator: the leader's host:port, or
+                                // empty if the leader is unknown.
   3: bool lacks_memory = false  // True if the server lacked the memory for this call. The condition
                                 // may be permanent.
 }

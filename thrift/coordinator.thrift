@@ -1,6 +1,7 @@
 // The RPC interface that the coordinator provides to clients.
 
 include "common.thrift"
+include "files.thrift"
 
 namespace cpp gradmill.wire
 
@@ -82,6 +83,8 @@ struct SubmitJobRequest {
   4: i32 priority,          // From -100 to 100. Free slots go to jobs with a higher priority first.
   5: i32 weight,            // Fair-share weight, from 1 to 1000. Slot time is divided in proportion
                             // to it.
+  7: list<files.FileRef> inputs,  // The stored files that the data came from, at most 1000. They
+                                  // become the model's lineage and do not affect the result.
   6: common.CallId call_id  // Idempotency key. A retry does not rerun the job, even if the job has
                             // since been deleted.
 }
@@ -447,12 +450,12 @@ struct CollectGarbageRequest {
 
 struct CollectGarbageResponse {
   1: list<string> jobs,   // IDs of the removed jobs, oldest first.
-  2: list<string> files,  // The removed files, relative to the state directory.
+  2: list<string> files,  // The removed blobs, as digests or object keys.
   3: i64 bytes,           // Total size of the removed files.
   4: i64 more_jobs,       // Number of removed jobs that did not fit in `jobs`.
   5: i64 more_files,      // Number of removed files that did not fit in `files`.
   6: bool dry_run,        // True if this was a dry run and nothing was removed.
-  7: i64 folder_bytes,    // Size of the state directory before the collection.
+  7: i64 folder_bytes,    // Total size of the stored blobs before the collection.
   8: bool unfinished      // True if the collection timed out or a removal failed. Call again.
 }
 
@@ -532,6 +535,7 @@ struct ModelDetails {
                                                // independent of their encoding.
   29: string doubt,                            // A warning that explains why the version was not
                                                // promoted to champion automatically.
+  30: list<files.FileRef> inputs,              // The stored files that the training job read.
   22: list<AliasMove> history                  // Alias changes, oldest first.
 }
 
@@ -746,9 +750,8 @@ struct CoordinatorStatus {
   1: string version,         // The gradmill release version.
   2: double uptime_seconds,
   3: string policy,          // Name of the scheduling policy.
-  4: i64 epoch,              // How often a coordinator has started on this state directory.
-  5: i64 folder_bytes,       // Size of the state directory. May be a few seconds out of date if the
-                             // directory has many files.
+  4: i64 epoch,              // How often a coordinator has become the leader of this cluster.
+  5: i64 folder_bytes,       // Total size of the stored blobs.
   6: map<string, i32> jobs,  // Number of jobs in each state.
   7: map<string, i32> nodes  // Number of nodes in each state.
 }
@@ -1023,6 +1026,38 @@ service CoordinatorService {
               3: common.NotFound missing, 4: common.Unavailable unavailable,
               5: common.NotAllowed refused),
   PredictResponse predict(1: PredictRequest request)
+      throws (1: common.InvalidRequest invalid, 2: common.Internal internal,
+              3: common.NotFound missing, 4: common.Unavailable unavailable,
+              5: common.NotAllowed refused),
+  files.PutFileChunkResponse putFileChunk(1: files.PutFileChunkRequest request)
+      throws (1: common.InvalidRequest invalid, 2: common.Internal internal,
+              3: common.NotFound missing, 4: common.Unavailable unavailable,
+              5: common.NotAllowed refused),
+  files.GetFileChunkResponse getFileChunk(1: files.GetFileChunkRequest request)
+      throws (1: common.InvalidRequest invalid, 2: common.Internal internal,
+              3: common.NotFound missing, 4: common.Unavailable unavailable,
+              5: common.NotAllowed refused),
+  files.CommitFilesResponse commitFiles(1: files.CommitFilesRequest request)
+      throws (1: common.InvalidRequest invalid, 2: common.Internal internal,
+              3: common.NotFound missing, 4: common.Unavailable unavailable,
+              5: common.NotAllowed refused),
+  files.GetFilesResponse getFiles(1: files.GetFilesRequest request)
+      throws (1: common.InvalidRequest invalid, 2: common.Internal internal,
+              3: common.NotFound missing, 4: common.Unavailable unavailable,
+              5: common.NotAllowed refused),
+  files.FilePage listFiles(1: files.ListFilesRequest request)
+      throws (1: common.InvalidRequest invalid, 2: common.Internal internal,
+              3: common.NotFound missing, 4: common.Unavailable unavailable,
+              5: common.NotAllowed refused),
+  files.FilePage listFileVersions(1: files.ListFileVersionsRequest request)
+      throws (1: common.InvalidRequest invalid, 2: common.Internal internal,
+              3: common.NotFound missing, 4: common.Unavailable unavailable,
+              5: common.NotAllowed refused),
+  files.DeleteFilesResponse deleteFiles(1: files.DeleteFilesRequest request)
+      throws (1: common.InvalidRequest invalid, 2: common.Internal internal,
+              3: common.NotFound missing, 4: common.Unavailable unavailable,
+              5: common.NotAllowed refused),
+  files.FileLocation locateFile(1: files.FileRef request)
       throws (1: common.InvalidRequest invalid, 2: common.Internal internal,
               3: common.NotFound missing, 4: common.Unavailable unavailable,
               5: common.NotAllowed refused)

@@ -2,7 +2,7 @@
 # cmake -DCOMPILER=… -DWORK=FOLDER -DTO=… -P embed.cmake
 
 # The compiler keeps only the comments that stand before a field, so it reads copies that have them there.
-foreach(name client common coordinator web)
+foreach(name client common coordinator files web)
   file(READ "${CMAKE_CURRENT_LIST_DIR}/${name}.thrift" idl)
   string(REGEX REPLACE "\n       +// " " " idl "${idl}")
   string(REGEX REPLACE "\n  ([0-9]+: [^\n/]*)// ([^\n]*)" "\n  /** \\2 */ \\1" idl "${idl}")

@@ -51,16 +51,16 @@ struct UserPage {
   2: optional string next_cursor    // Cursor of the next page; null on the last page.
 }
 
-/** An uploaded table. */
+/** A table in the file store. */
 struct DataFile {
-  1: string data_id,  // An ID derived from the file's name and content.
+  1: string data_id,  // The stored file, as store:NAME@VERSION.
   2: string name,
   3: i64 bytes,
   4: i64 uploaded (format = "time")
 }
 
 struct DataPage {
-  1: list<DataFile> data,         // Sorted newest first.
+  1: list<DataFile> data,         // The newest version of each file, sorted by name.
   2: optional string next_cursor  // Cursor of the next page; null on the last page.
 }
 
@@ -68,8 +68,13 @@ struct UploadRequest {
   1: string name = "table.csv"  // The file name, from which the default model name is derived.
 }
 
+struct FileChangeRequest {
+  1: string name,    // The file name. In a URL path, write each slash as %2F.
+  2: string call_id  // Optional idempotency key. Requests with the same key are applied once.
+}
+
 struct DataRequest {
-  1: string data_id
+  1: string data_id  // A stored file, as store:NAME or store:NAME@VERSION.
 }
 
 enum LearningTask { UNKNOWN = 0, CLASSIFICATION = 1, REGRESSION = 2 }
@@ -133,9 +138,9 @@ enum Preset { UNKNOWN = 0, AUTO = 1, FAST = 2, ACCURATE = 3 }
 struct TrainDataRequest {
   1: string job_id,         // Chosen by the client, or random if empty. Resubmitting an ID refers
                             // to the existing job.
-  2: string data_id,
+  2: string data_id,        // The table, as store:NAME or store:NAME@VERSION.
   3: ColumnWishes columns,
-  4: string validation_id,  // The ID of another uploaded table to use as the validation set.
+  4: string validation_id,  // Another stored table to use as the validation set.
   5: string model,          // The name under which to register the model. Defaults to the name of
                             // the table.
   6: Preset preset,
@@ -155,7 +160,7 @@ struct TrainDataRequest {
 struct PredictDataRequest {
   1: string job_id,   // Chosen by the client, or random if empty. Resubmitting an ID refers to the
                       // existing job.
-  2: string data_id,
+  2: string data_id,  // The table, as store:NAME or store:NAME@VERSION.
   3: string model,    // A model reference: NAME, NAME@VERSION or NAME@ALIAS.
   4: bool labelled,   // True if the table includes the actual classes, for measuring accuracy.
   5: i32 priority,    // From -100 to 100. Jobs with a higher priority are scheduled first.
@@ -386,7 +391,7 @@ struct AuditPage {
   2: optional string next_cursor  // Cursor of the next page; null on the last page.
 }
 
-/** A user record in the state directory. It is never sent to clients. */
+/** A user record in the database. It is never sent to clients. */
 struct StoredUser {
   1: coordinator.User user,
   2: string password_hash,  // An Argon2id hash in libsodium's string format.
@@ -405,7 +410,7 @@ struct StoredUserChange {
   4: coordinator.User answer
 }
 
-/** All account data in the state directory. It is never sent to clients. */
+/** All account data in the database. It is never sent to clients. */
 struct StoredAccounts {
   1: string signing_key,             // The token signing key, in PEM format.
   2: map<string, StoredUser> users,

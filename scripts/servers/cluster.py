@@ -45,7 +45,7 @@ class Cluster(ServerGroup):
         server = self.add_server(
             f"coordinator-{number}", port,
             [self.programs / "coordinator", port, "load-balancing", "--http", http_port, "--state-dir", "state",
-             *self.store_options],
+             *self.store_options, *self.s3.locator_options()],
             is_listening, env={**os.environ, **self.environment})
         self.http_ports[server] = http_port
         return server

@@ -148,6 +148,10 @@ class SeaweedFS(ServerGroup):
         return {address: volumes or [] for racks in centres.values() for rack in racks.values()
                 for address, volumes in rack.items()}
 
+    def locator_options(self):
+        """Returns the coordinator options that let `gradmill file where` name the volume servers."""
+        return ["--seaweedfs-filer", f"http://{HOST}:{self.filer_port}", "--seaweedfs-master", f"http://{self.master.address}"]
+
     def replicas(self):
         """Maps each volume of the bucket to the running servers that hold a copy."""
         topology = self._topology()

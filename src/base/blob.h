@@ -1,16 +1,29 @@
-// Blobs: immutable bytes that are named by their digest. Shards, weights and deltas are blobs.
+// Blobs: immutable bytes identified by their digest. Shards, weights and weight updates are blobs.
 #pragma once
 
 #include <cstdint>
 #include <memory>
 #include <string>
+#include <string_view>
 #include <utility>
 
 #include "base/digest.h"
 
 namespace gradmill {
 
-/// The name of a blob: what it must hash to, and how long it is.
+/// Immutable bytes with shared ownership. The owner behind the view is a string or a read-only file
+/// mapping, and lives as long as any copy of the pointer.
+using SharedBytes = std::shared_ptr<const std::string_view>;
+
+/// Moves `bytes` into shared ownership.
+[[nodiscard]] inline SharedBytes share_bytes(std::string bytes) {
+  const auto owner = std::make_shared<std::pair<std::string, std::string_view>>();
+  owner->first = std::move(bytes);
+  owner->second = owner->first;
+  return {owner, &owner->second};
+}
+
+/// Identifies a blob by its SHA-256 digest and its size.
 struct BlobRef {
   Digest digest;
   std::uint64_t bytes = 0;
@@ -18,17 +31,17 @@ struct BlobRef {
   friend auto operator<=>(const BlobRef&, const BlobRef&) = default;
 };
 
-/// A blob in memory. The bytes are shared and never change, so copies are cheap and thread-safe.
+/// A blob and its content. Copies share the content, so they are cheap and thread-safe.
 struct Blob {
   BlobRef ref;
-  std::shared_ptr<const std::string> bytes;
+  SharedBytes bytes;
 };
 
-/// Names `bytes` by their SHA-256.
+/// Creates a blob in memory and computes its digest.
 [[nodiscard]] inline Blob make_blob(std::string bytes) {
   Blob blob;
   blob.ref = {sha256(bytes), bytes.size()};
-  blob.bytes = std::make_shared<const std::string>(std::move(bytes));
+  blob.bytes = share_bytes(std::move(bytes));
   return blob;
 }
 

@@ -10,12 +10,13 @@
 
 namespace gradmill {
 
-SpillFile::SpillFile() {
-  // /tmp is often in memory itself.
-  const char* const folder = ::secure_getenv("TMPDIR");
-  file_ = Descriptor(::open(folder == nullptr || *folder == '\0' ? "/var/tmp" : folder,
-                            O_TMPFILE | O_RDWR | O_CLOEXEC,
-                            0600));
+std::string temporary_directory() {
+  const char* const directory = ::secure_getenv("TMPDIR");
+  return directory == nullptr || *directory == '\0' ? "/var/tmp" : directory;
+}
+
+SpillFile::SpillFile()
+    : file_(::open(temporary_directory().c_str(), O_TMPFILE | O_RDWR | O_CLOEXEC, 0600)) {
   if (rlimit limit{}; ::getrlimit(RLIMIT_FSIZE, &limit) == 0) {
     bytes_max_ = limit.rlim_cur;
   }

@@ -5,13 +5,17 @@
 #include <cstdint>
 #include <optional>
 #include <span>
+#include <string>
 #include <string_view>
 
 #include "base/descriptor.h"
 
 namespace gradmill {
 
-/// A file without a name in $TMPDIR, else /var/tmp, which goes with the process however that ends.
+/// Returns $TMPDIR, or else /var/tmp, because /tmp is often a memory file system.
+[[nodiscard]] std::string temporary_directory();
+
+/// A file without a name in temporary_directory(), which goes with the process however that ends.
 /// Thread-safe.
 class SpillFile {
  public:

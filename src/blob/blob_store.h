@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "base/blob.h"
+#include "base/blob_buffer.h"
 #include "base/error.h"
 
 namespace gradmill::blob {
@@ -36,10 +37,15 @@ class BlobStore {
 
   /// Stores the objects durably. After a failure or crash, each object is complete or absent.
   virtual void put(std::span<const Object> objects) = 0;
-  /// Reads an object, or returns nullopt if there is none. Throws CorruptBlob if its size or
-  /// SHA-256 digest differs from `expected`.
-  [[nodiscard]] virtual std::optional<Blob> open(const std::string& key,
-                                                 const BlobRef& expected) = 0;
+  /// Streams an object into the empty `buffer`, or returns nullopt if there is none. Throws
+  /// CorruptBlob if its size or SHA-256 digest differs from `expected`.
+  [[nodiscard]] virtual std::optional<Blob> open_into(const std::string& key,
+                                                      const BlobRef& expected,
+                                                      BlobBuffer buffer) = 0;
+  /// Like open_into(), with a buffer in memory.
+  [[nodiscard]] std::optional<Blob> open(const std::string& key, const BlobRef& expected) {
+    return open_into(key, expected, {});
+  }
   /// Returns whether an object exists, without verifying its content.
   [[nodiscard]] virtual bool has(const std::string& key) = 0;
   /// Deletes an object. Does nothing if there is none.

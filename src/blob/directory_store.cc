@@ -107,20 +107,16 @@ void write_object_file(const fs::path& path, std::string_view content) {
   }
 }
 
-/// Reads `bytes` bytes, or fewer if the file ends first.
-std::string read_object_file(const Descriptor& file, const fs::path& path, std::size_t bytes) {
-  std::string content(bytes, '\0');
-  for (std::size_t filled = 0; filled < content.size();) {
-    const ssize_t count = TEMP_FAILURE_RETRY(::read(file.get(), &content[filled], bytes - filled));
+/// Appends the rest of a file to `buffer`.
+void read_object_file(const Descriptor& file, const fs::path& path, BlobBuffer& buffer) {
+  constexpr std::size_t kBlockBytes = 256U << 10U;
+  std::string block(kBlockBytes, '\0');
+  while (const ssize_t count = TEMP_FAILURE_RETRY(::read(file.get(), block.data(), block.size()))) {
     if (count < 0) {
       throw_file_error("read a file", path);
     }
-    if (count == 0) {
-      content.resize(filled);
-    }
-    filled += static_cast<std::size_t>(count);
+    buffer.append({block.data(), static_cast<std::size_t>(count)});
   }
-  return content;
 }
 
 void remove_if_abandoned(const fs::path& temporary) {
@@ -149,7 +145,9 @@ class DirectoryStore final : public BlobStore {
     }
   }
 
-  std::optional<Blob> open(const std::string& key, const BlobRef& expected) override {
+  std::optional<Blob> open_into(const std::string& key,
+                                const BlobRef& expected,
+                                BlobBuffer buffer) override {
     const fs::path path = path_of(key);
     const Descriptor file(::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK));
     if (file.get() < 0 && errno == ENOENT) {
@@ -162,7 +160,9 @@ class DirectoryStore final : public BlobStore {
     if (!S_ISREG(status.st_mode) || std::cmp_not_equal(status.st_size, expected.bytes)) {
       throw corrupt_object(key);
     }
-    return verified_blob(key, read_object_file(file, path, expected.bytes), expected);
+    buffer.reserve(expected.bytes);
+    read_object_file(file, path, buffer);
+    return verified_blob(key, buffer.finish(), expected);
   }
 
   bool has(const std::string& key) override {

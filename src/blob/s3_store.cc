@@ -74,14 +74,16 @@ class S3Store final : public BlobStore {
     });
   }
 
-  std::optional<Blob> open(const std::string& key, const BlobRef& expected) override {
+  std::optional<Blob> open_into(const std::string& key,
+                                const BlobRef& expected,
+                                BlobBuffer buffer) override {
     check_key(key);
-    std::optional<S3Response> response =
-        client_.call_if_exists({.method = "GET", .key = key, .expected_bytes = expected.bytes});
-    if (!response) {
+    buffer.reserve(expected.bytes);
+    if (!client_.call_if_exists(
+            {.method = "GET", .key = key, .download = &buffer, .expected_bytes = expected.bytes})) {
       return std::nullopt;
     }
-    return verified_blob(key, std::move(response->body), expected);
+    return verified_blob(key, buffer.finish(), expected);
   }
 
   bool has(const std::string& key) override {

@@ -115,13 +115,27 @@ void set_method_and_body(CURL* handle, const S3Request& request) {
   }
 }
 
-/// Collects a response body, and aborts the transfer once it exceeds `bytes_max`.
+/// Collects a response body, and aborts the transfer if it is longer than expected.
 struct BodySink {
+  CURL* handle;
+  const S3Request& request;
   std::string& body;
-  std::size_t bytes_max;
   std::exception_ptr failure{};
 
-  [[nodiscard]] bool is_full() const { return body.size() > bytes_max; }
+  [[nodiscard]] bool is_full() const {
+    return body.size() > kXmlBytesMax ||
+           (request.download != nullptr && request.download->size() > request.expected_bytes);
+  }
+
+  void append(std::string_view bytes) {
+    long status = 0;
+    check_curl(curl_easy_getinfo(handle, CURLINFO_RESPONSE_CODE, &status));
+    if (request.download != nullptr && status == 200) {
+      request.download->append(bytes);
+    } else {
+      body.append(bytes);
+    }
+  }
 
   static std::size_t write(char* data,
                            std::size_t /*size*/,
@@ -129,7 +143,7 @@ struct BodySink {
                            void* context) noexcept {
     BodySink& sink = *static_cast<BodySink*>(context);
     try {
-      sink.body.append(data, bytes);
+      sink.append({data, bytes});
     } catch (...) {
       sink.failure = std::current_exception();
     }
@@ -137,10 +151,12 @@ struct BodySink {
   }
 };
 
-S3Response perform_transfer(CURL* handle, std::size_t expected_bytes) {
+S3Response perform_transfer(CURL* handle, const S3Request& request) {
   S3Response response;
-  response.body.reserve(expected_bytes);
-  BodySink sink{response.body, expected_bytes + kXmlBytesMax};
+  if (request.download != nullptr) {
+    request.download->clear();  // An earlier attempt may have been interrupted.
+  }
+  BodySink sink{handle, request, response.body};
   set_option(handle, CURLOPT_WRITEFUNCTION, &BodySink::write);
   set_option(handle, CURLOPT_WRITEDATA, &sink);
   const CURLcode code = curl_easy_perform(handle);
@@ -171,7 +187,7 @@ S3Response S3Transport::send(const S3Request& request) {
   set_option(handle.get(), CURLOPT_URL, request_url(config_, request).c_str());
   set_option(handle.get(), CURLOPT_HTTPHEADER, headers.get());
   set_method_and_body(handle.get(), request);
-  S3Response response = perform_transfer(handle.get(), request.expected_bytes);
+  S3Response response = perform_transfer(handle.get(), request);
   release_handle(std::move(handle));
   return response;
 }

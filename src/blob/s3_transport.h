@@ -9,6 +9,7 @@
 #include <string_view>
 #include <vector>
 
+#include "base/blob_buffer.h"
 #include "blob/s3_config.h"
 
 namespace gradmill::blob {
@@ -19,6 +20,7 @@ struct S3Request {
   std::string key{};  ///< Relative to the store's prefix; empty addresses the bucket.
   std::map<std::string, std::string> query{};  ///< Not escaped.
   std::string_view body{};
+  BlobBuffer* download = nullptr;  ///< If set, receives the body of a successful response.
   std::size_t expected_bytes = 0;  ///< The size of the object to download, if any.
 };
 

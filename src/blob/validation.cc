@@ -40,12 +40,11 @@ CorruptBlob corrupt_object(const std::string& key) {
   return CorruptBlob("blob " + key + " is corrupt: its content does not match its SHA-256 digest");
 }
 
-Blob verified_blob(const std::string& key, std::string content, const BlobRef& expected) {
-  Blob blob = make_blob(std::move(content));
-  if (blob.ref != expected) {
+Blob verified_blob(const std::string& key, SharedBytes content, const BlobRef& expected) {
+  if (content->size() != expected.bytes || sha256(*content) != expected.digest) {
     throw corrupt_object(key);
   }
-  return blob;
+  return {expected, std::move(content)};
 }
 
 }  // namespace gradmill::blob

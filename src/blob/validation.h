@@ -22,7 +22,7 @@ void check_namespace(std::string_view key_namespace);
 
 /// Returns `content` as a blob. Throws CorruptBlob if it does not match `expected`.
 [[nodiscard]] Blob verified_blob(const std::string& key,
-                                 std::string content,
+                                 SharedBytes content,
                                  const BlobRef& expected);
 
 }  // namespace gradmill::blob

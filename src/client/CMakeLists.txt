@@ -15,6 +15,8 @@ gradmill_sources(gradmill_client
           request/job_request.cc request/model_request.cc request/node_request.cc request/predict_request.cc
           request/preset.cc request/program_name.cc request/schema_options.cc request/submit_request.cc
           request/train_request.cc request/training_options.cc request/training_reader.cc request/command.cc
+          commands/file_commands.cc commands/staging.cc files/catalog.cc files/chunk_plan.cc files/download.cc
+          files/local_file.cc files/upload.cc report/file_tables.cc report/transfer_bar.cc
           commands/backup_commands.cc link/failover_channel.cc adapter/thrift_channel.cc composition.cc)
 gradmill_program(client LINK gradmill_client)
 # `gradmill` is the user-facing name of the client.

@@ -87,14 +87,17 @@ int complete(const program::Completion& request) {
 int run_request(const Request& request) {
   const CommonRequest& common =
       std::visit([](const CommonRequest& one) -> const CommonRequest& { return one; }, request);
-  const std::unique_ptr<CallChannel> channel =
-      make_cluster_channel(common.coordinators, common.tls, common.tls_coordinators);
+  const auto open_channel = [&common] {
+    return make_cluster_channel(common.coordinators, common.tls, common.tls_coordinators);
+  };
+  const std::unique_ptr<CallChannel> channel = open_channel();
   const std::unique_ptr<RetryTimer> timer = make_retry_timer();
   CoordinatorClient link(*channel,
                          *timer,
                          {.timeout = common.reconnect_timeout,
                           .notify = print_notice,
-                          .has_standby = common.coordinators.size() > 1});
+                          .has_standby = common.coordinators.size() > 1,
+                          .open_channel = open_channel});
   // The first signal detaches from the job; a second signal exits immediately (see process.h).
   static std::atomic<bool> interrupted = false;
   const std::stop_source stop;

@@ -17,27 +17,27 @@ gradmill_sources(gradmill_coordinator SOURCES $<TARGET_OBJECTS:gradmill_core>)
 gradmill_sources(gradmill_coordinator
   SOURCES service/batch_rows.cc service/coordinator.cc service/coordinator_actions.cc
           service/coordinator_events.cc service/durable_calls.cc service/event_quota.cc
-          service/explanation_report.cc service/fault_relay.cc service/job_data.cc
+          service/explanation_report.cc service/fault_relay.cc service/blob_repository.cc
           service/job_intake.cc service/job_predictions.cc service/job_removal.cc
           service/job_results.cc service/garbage_collector.cc
-          service/downloads.cc service/job_service.cc service/journal.cc service/membership.cc
+          service/job_service.cc service/journal.cc service/membership.cc
           service/model_building.cc service/model_keeper.cc service/model_report.cc
           service/model_service.cc service/node_report.cc service/node_session.cc
           service/node_sessions.cc service/note_log.cc service/prediction/node_choice.cc
           service/prediction/remote_predictor.cc service/prediction/predictor_nodes.cc
           service/prediction/predictor_trips.cc
-          service/prediction/registered_models.cc service/recent_calls.cc service/result_room.cc
+          service/prediction/registered_models.cc service/recent_calls.cc
           service/server_work.cc service/shared_scheduler.cc service/sliced_work.cc
           service/statistics/duration_sketch.cc service/statistics/job_recorders.cc
           service/statistics/model_recorders.cc service/statistics/query_recorder.cc
           service/statistics/rate_window.cc service/statistics_report.cc service/status_report.cc
-          service/submissions.cc service/task_run.cc
+          service/submissions.cc service/task_run.cc service/file_report.cc service/file_stream.cc
   LINK spdlog::spdlog)
 add_subdirectory(store)
 gradmill_sources(gradmill_coordinator
   SOURCES access/access_list.cc access/accounts.cc access/audit_log.cc access/login_limit.cc access/password.cc
           access/signing_key.cc adapter/checking_processor.cc adapter/coordinator_handler.cc
-          adapter/thrift_node_link.cc
+          adapter/file_handler.cc adapter/thrift_node_link.cc
   LINK PkgConfig::Jwt PkgConfig::Sodium)
 add_subdirectory(web)
 gradmill_sources(gradmill_coordinator

@@ -31,7 +31,6 @@
 #include "ml/kernel/kernels.h"
 #include "program/exit_code.h"
 #include "program/process.h"
-#include "protocol/not_leader.h"
 #include "rpc/listener.h"
 #include "rpc/server.h"
 
@@ -99,6 +98,7 @@ struct Services {
         state(job_store->load()),
         account_store(store.accounts()),
         audit_store(store.audit()),
+        file_store(store.files()),
         accounts(*account_store, request.http && !request.http->is_open_without_users),
         links(make_thrift_node_links({.coordinator = state.coordinator, .epoch = state.epoch},
                                      heartbeat_deadline(request.options.scheduler.detection),
@@ -114,18 +114,19 @@ struct Services {
     predictor.record_in(coordinator.models().recorders());
     coordinator.tell_of_nodes(predictor);
     if (request.http) {
-      site = web::make_site(*request.http, protection.of_page, parts(), store.tables());
+      site = web::make_site(*request.http, protection.of_page, parts());
     }
   }
   // NOLINTNEXTLINE(bugprone-exception-escape): as that of the coordinator
   ~Services() { coordinator.stop(); }  // Before its listeners are destroyed.
 
-  CoordinatorParts parts() { return {coordinator, relay, predictor, accounts, audit}; }
+  CoordinatorParts parts() { return {coordinator, relay, predictor, accounts, audit, *file_store}; }
 
   const std::unique_ptr<JobStore> job_store;
   StoredState state;
   const std::unique_ptr<AccountStore> account_store;
   const std::unique_ptr<AuditStore> audit_store;
+  const std::unique_ptr<FileStore> file_store;
   Accounts accounts;
   AuditLog audit{*audit_store};
   const NodeLinkFactories links;
@@ -227,7 +228,7 @@ class Application {
     if (has_services_ && (!has_election() || election_.holds_lease())) {
       return std::nullopt;
     }
-    return not_leader_message(election_.other_leader());
+    return election_.other_leader();
   }
 
   /// Injects faults, and closes established connections once the lease has expired. Their clients

@@ -4,7 +4,6 @@
 #include <chrono>
 #include <cmath>
 #include <cstddef>
-#include <limits>
 #include <memory>
 #include <mutex>
 #include <utility>
@@ -30,21 +29,23 @@ class LocalTraining {
       : specification_(std::make_shared<const JobSpecification>(std::move(job.specification))),
         plan_(specification_->training()),
         options_(options) {
-    BlobCache all(std::numeric_limits<std::int64_t>::max());
-    for (const Blob& blob : job.blobs) {
-      all.put(blob);
-    }
+    const BlobLoader load = loader_of(job.blobs);
     for (const BlobRef& ref : specification_->shards) {
-      const Blob blob = *all.find(ref.digest);
+      const Blob blob = load(ref);
       shards_.push_back({blob, formats::view_shard(*blob.bytes).rows, std::nullopt});
     }
+    // Only these shards stay loaded, so that the others can be freed once they are decoded.
+    std::vector<Blob> evaluated;
+    evaluated.reserve(plan_.validation.size() + 1);
     for (const BlobRef& ref : plan_.validation) {
-      blobs_.put(*all.find(ref.digest));
+      evaluated.push_back(load(ref));
     }
     if (plan_.is_ensemble()) {
-      blobs_.put(shards_.front().blob);  // Needed for out-of-fold evaluation.
+      evaluated.push_back(shards_.front().blob);  // Needed for out-of-fold evaluation.
     }
-    weights_ = plan_.initial_weights ? *all.find(plan_.initial_weights->digest)->bytes
+    validation_ = std::make_shared<evaluation::ValidationRows>(
+        specification_, loader_of(evaluated), cache_budget_);
+    weights_ = plan_.initial_weights ? std::string(*load(*plan_.initial_weights).bytes)
                                      : ml::initial_parameter_bytes(plan_.rule);
   }
 
@@ -58,7 +59,7 @@ class LocalTraining {
       result_.outcome.metrics = measurement.scores().metrics();
       result_.warning = evaluation::quality_warning(
           plan_, measurement.scores(), result_.outcome.metrics, errors_);
-      result_.weights = make_blob(*result_.weights.bytes);
+      result_.weights.ref = {sha256(*result_.weights.bytes), result_.weights.bytes->size()};
     }
     return std::move(result_);
   }
@@ -160,7 +161,7 @@ class LocalTraining {
   /// Validates the current weights and records them as the result, unless the plan keeps the best
   /// round and an earlier round was better.
   void finish_round() {
-    const Blob weights = {{}, std::make_shared<const std::string>(weights_)};
+    const Blob weights = {{}, share_bytes(weights_)};
     evaluation::Validator validator(rounds_ + 1, weights, validation_);
     while (validator.advance()) {
     }
@@ -193,10 +194,8 @@ class LocalTraining {
   const TrainingPlan& plan_;
   const LocalOptions& options_;
   std::vector<LocalShard> shards_;
-  BlobCache blobs_{std::numeric_limits<std::int64_t>::max()};  // Shards used for validation.
   evaluation::ValidationCacheBudget cache_budget_{kSampleCacheBytes};
-  const std::shared_ptr<evaluation::ValidationRows> validation_ =
-      std::make_shared<evaluation::ValidationRows>(specification_, blobs_, cache_budget_);
+  std::shared_ptr<evaluation::ValidationRows> validation_;
   std::string weights_;
   std::uint32_t rounds_ = 0;  // Number of completed rounds.
   std::chrono::steady_clock::time_point last_round_ = std::chrono::steady_clock::now();

@@ -340,7 +340,7 @@ void Signature::check_encoded_size(std::size_t rows, std::uint64_t bytes_max) co
   if (const std::uint64_t bytes = rows * encoder.features() * sizeof(float); bytes > bytes_max) {
     throw invalid_input("the encoded table needs " + std::to_string(bytes) +
                         " bytes, but the coordinator's limit is " + std::to_string(bytes_max) +
-                        "; increase its --cache-bytes");
+                        "; submit the job with the gradmill command instead");
   }
 }
 

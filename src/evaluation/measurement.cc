@@ -7,7 +7,6 @@
 #include <string>
 #include <utility>
 
-#include "base/error.h"
 #include "evaluation/trained_model.h"
 #include "formats/shard_blob.h"
 
@@ -28,30 +27,28 @@ bool targets_fit_precision(const ml::TrainingRule& rule, std::span<const double>
 }  // namespace
 
 Measurement::Measurement(std::shared_ptr<const JobSpecification> specification,
-                         BlobCache& blobs,
+                         BlobLoader load,
                          std::uint32_t round,
                          Blob weights,
                          std::uint64_t rows_max)
     : specification_(std::move(specification)),
-      blobs_(blobs),
+      load_(std::move(load)),
       round_(round),
       weights_(std::move(weights)),
       rows_max_(rows_max) {}
 
 void Measurement::begin() {
   const TrainingPlan& plan = specification_->training();
+  parts_.clear();
   std::uint64_t all = 0;
   const auto add = [&](const BlobRef& ref,
                        std::string_view parameters,
                        std::uint32_t first,
                        std::uint32_t stride) {
-    const std::optional<Blob> shard = blobs_.find(ref.digest);
-    if (!shard) {
-      throw Error(ErrorCode::kUnavailable, "the shard is no longer available");
-    }
+    shard_ = load_(ref);
     const std::uint32_t rows =
-        (formats::view_shard(*shard->bytes).rows - first + stride - 1) / stride;
-    parts_.push_back({*shard, parameters, first, rows, stride});
+        (formats::view_shard(*shard_.bytes).rows - first + stride - 1) / stride;
+    parts_.push_back({ref, parameters, first, rows, stride});
     all += rows;
   };
   const std::string_view trained = trained_weights(plan, round_, *weights_.bytes);
@@ -87,6 +84,9 @@ bool Measurement::advance() {
     return scores_->advance_auc();
   }
   Part& part = parts_[part_];
+  if (shard_.ref != part.shard) {
+    shard_ = load_(part.shard);
+  }
   const ml::TrainingRule& rule = specification_->training().rule;
   if (!predictor_) {
     predictor_.emplace(
@@ -102,8 +102,7 @@ bool Measurement::advance() {
   const auto chunk_rows =
       static_cast<std::uint32_t>(std::clamp<std::uint64_t>(kBytesAtOnce / cost_per_row, 16, 2048));
   const std::uint32_t rows = std::min(part.rows, chunk_rows);
-  score(
-      formats::decode_rows(formats::view_shard(*part.shard.bytes), part.first, rows, part.stride));
+  score(formats::decode_rows(formats::view_shard(*shard_.bytes), part.first, rows, part.stride));
   part.first += rows * part.stride;
   part.rows -= rows;
   if (part.rows == 0 && ++part_ < parts_.size() &&

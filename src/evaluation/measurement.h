@@ -8,7 +8,7 @@
 #include <string_view>
 #include <vector>
 
-#include "base/blob_cache.h"
+#include "base/blob_loader.h"
 #include "evaluation/scores.h"
 #include "ml/predictor.h"
 #include "protocol/job_specification.h"
@@ -20,16 +20,15 @@ namespace gradmill::evaluation {
 class Measurement {
  public:
   /// Prepares to evaluate the model `weights` from training round `round` on a job's validation
-  /// data, subsampled evenly to about `rows_max` rows. The first advance() throws
-  /// Error(kUnavailable) if the job's data shards are not in the cache `blobs`.
+  /// data, subsampled evenly to about `rows_max` rows. `load` provides the job's shards.
   Measurement(std::shared_ptr<const JobSpecification> specification,
-              BlobCache& blobs,
+              BlobLoader load,
               std::uint32_t round,
               Blob weights,
               std::uint64_t rows_max = UINT64_MAX);
 
   /// Evaluates the model on further rows for about one millisecond. Returns true while work
-  /// remains.
+  /// remains. Errors of the loader propagate, and the call can then be repeated.
   [[nodiscard]] bool advance();
 
   /// Returns the model's evaluation scores. Call only after advance() has returned false, which
@@ -42,7 +41,7 @@ class Measurement {
   /// Evenly spaced rows of one data shard, such as a cross-validation fold, that remain to be
   /// evaluated with the same model weights.
   struct Part {
-    Blob shard;
+    BlobRef shard;
     std::string_view parameters;
     std::uint32_t first = 0;
     std::uint32_t rows = 0;
@@ -53,7 +52,8 @@ class Measurement {
   void score(const ml::Shard& rows);
 
   const std::shared_ptr<const JobSpecification> specification_;
-  BlobCache& blobs_;
+  const BlobLoader load_;
+  Blob shard_;  // The shard that is being evaluated.
   const std::uint32_t round_;
   const Blob weights_;
   const std::uint64_t rows_max_;

@@ -6,7 +6,6 @@
 #include <limits>
 #include <utility>
 
-#include "base/error.h"
 #include "formats/shard_blob.h"
 #include "ml/sample_blocks.h"
 #include "ml/topology.h"
@@ -31,16 +30,15 @@ std::uint32_t rows_per_chunk(const ml::Topology& topology) {
 
 void ValidationRows::split_into_chunks() {
   const std::uint32_t chunk_rows = rows_per_chunk(specification_->training().rule.topology);
+  std::vector<Chunk> chunks;
   for (const BlobRef& ref : specification_->training().validation) {
-    const std::optional<Blob> shard = blobs_.find(ref.digest);
-    if (!shard) {
-      throw Error(ErrorCode::kUnavailable, "the shard is no longer available");
-    }
-    const std::uint32_t rows = formats::view_shard(*shard->bytes).rows;
+    shard_ = load_(ref);
+    const std::uint32_t rows = formats::view_shard(*shard_.bytes).rows;
     for (std::uint32_t first = 0; first < rows; first += std::min(chunk_rows, rows - first)) {
-      chunks_.push_back({*shard, first, std::min(chunk_rows, rows - first), nullptr});
+      chunks.push_back({ref, first, std::min(chunk_rows, rows - first), nullptr});
     }
   }
+  chunks_ = std::move(chunks);
 }
 
 std::shared_ptr<const ml::Samples> ValidationRows::chunk(std::size_t number) {
@@ -48,13 +46,17 @@ std::shared_ptr<const ml::Samples> ValidationRows::chunk(std::size_t number) {
     split_into_chunks();
   }
   if (number >= chunks_.size()) {
+    shard_ = {};
     return nullptr;
   }
   Chunk& chunk = chunks_[number];
   if (chunk.cached != nullptr) {
     return chunk.cached;
   }
-  const formats::ShardView shard = formats::view_shard(*chunk.shard.bytes);
+  if (shard_.ref != chunk.shard) {
+    shard_ = load_(chunk.shard);
+  }
+  const formats::ShardView shard = formats::view_shard(*shard_.bytes);
   auto samples = std::make_shared<const ml::Samples>(ml::prepare_samples(
       formats::decode_rows(shard, chunk.first, chunk.count), specification_->training().rule));
   if (budget_.try_reserve(cached_bytes_, samples->bytes())) {
@@ -65,7 +67,8 @@ std::shared_ptr<const ml::Samples> ValidationRows::chunk(std::size_t number) {
 }
 
 std::vector<ml::EvaluatedRow> ValidationPass::next() {
-  const std::shared_ptr<const ml::Samples> samples = rows_->chunk(chunk_++);
+  const std::shared_ptr<const ml::Samples> samples = rows_->chunk(chunk_);
+  ++chunk_;
   if (samples == nullptr) {
     return {};
   }

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "base/blob.h"
-#include "base/blob_cache.h"
+#include "base/blob_loader.h"
 #include "evaluation/measurement.h"
 #include "ml/evaluator.h"
 #include "ml/samples.h"
@@ -49,12 +49,11 @@ class ValidationCacheBudget {
 /// the memory budget allows and are otherwise rebuilt on each use. Not thread-safe.
 class ValidationRows {
  public:
-  /// Creates a lazy loader for a job's validation data. The job's data shards must be in the cache
-  /// `blobs` by the time the first rows are requested.
+  /// `load` provides the job's shards when their rows are requested.
   ValidationRows(std::shared_ptr<const JobSpecification> specification,
-                 BlobCache& blobs,
+                 BlobLoader load,
                  ValidationCacheBudget& budget)
-      : specification_(std::move(specification)), blobs_(blobs), budget_(budget) {}
+      : specification_(std::move(specification)), load_(std::move(load)), budget_(budget) {}
   ValidationRows(const ValidationRows&) = delete;
   ValidationRows& operator=(const ValidationRows&) = delete;
   ~ValidationRows() { budget_.release(cached_bytes_); }
@@ -63,16 +62,15 @@ class ValidationRows {
   /// Creates an incremental evaluation of all validation metrics for the model `weights` from
   /// training round `round`.
   [[nodiscard]] Measurement measurement(std::uint32_t round, Blob weights) const {
-    return {specification_, blobs_, round, std::move(weights)};
+    return {specification_, load_, round, std::move(weights)};
   }
   /// Returns the chunk of preprocessed validation rows with index `number`, or null past the end.
-  /// Evaluating a chunk takes about a millisecond. Throws Error(kUnavailable) if a validation shard
-  /// is missing.
+  /// Evaluating a chunk takes about a millisecond. Errors of the loader propagate.
   [[nodiscard]] std::shared_ptr<const ml::Samples> chunk(std::size_t number);
 
  private:
   struct Chunk {
-    Blob shard;
+    BlobRef shard;
     std::uint32_t first = 0;
     std::uint32_t count = 0;
     std::shared_ptr<const ml::Samples> cached;
@@ -80,7 +78,8 @@ class ValidationRows {
   void split_into_chunks();
 
   const std::shared_ptr<const JobSpecification> specification_;
-  BlobCache& blobs_;
+  const BlobLoader load_;
+  Blob shard_;  // The shard of the chunk that was built last.
   ValidationCacheBudget& budget_;
   std::vector<Chunk> chunks_;
   std::uint64_t cached_bytes_ = 0;
@@ -109,7 +108,7 @@ class Validator {
   Validator(std::uint32_t round, const Blob& weights, const std::shared_ptr<ValidationRows>& rows);
 
   /// Evaluates the model on validation rows for about one millisecond. Returns true while work
-  /// remains.
+  /// remains. Errors of the loader propagate, and the call can then be repeated.
   [[nodiscard]] bool advance();
   /// Returns a training round's validation result. Call only after advance() has returned false.
   [[nodiscard]] ValidationResult result() const;

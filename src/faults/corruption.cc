@@ -15,7 +15,7 @@ constexpr std::size_t kElementBytesMax = 8;
 
 void replace_delta(TaskAnswer& answer, std::string delta) {
   answer.delta.bytes = delta.size();
-  answer.delta_bytes = std::make_shared<const std::string>(std::move(delta));
+  answer.delta_bytes = share_bytes(std::move(delta));
 }
 
 }  // namespace
@@ -43,7 +43,7 @@ bool corrupt(TaskAnswer& answer, const Corruption& corruption) {
     }
     return corruption.kind == CorruptionKind::kWrongSize;
   }
-  std::string delta = *answer.delta_bytes;
+  std::string delta(*answer.delta_bytes);
   switch (corruption.kind) {
     case CorruptionKind::kNotFinite:
       std::fill(delta.end() - static_cast<std::ptrdiff_t>(std::min(delta.size(), kElementBytesMax)),

@@ -63,7 +63,8 @@ std::string serialize_headers(const Response& response) {
     add("Content-Type", response.type);
   }
   if (!response.stream && response.status != 304) {
-    add("Content-Length", std::to_string(response.body.size()));
+    add("Content-Length",
+        std::to_string(response.source ? response.source->bytes : response.body.size()));
   }
   bool has_tag = false;
   for (const auto& [name, value] : response.headers) {
@@ -403,6 +404,10 @@ class Connection final : public Exchange {
     reservation_.disk().give_back();  // A partly read request body may still hold disk quota.
     const bool has_body = request_.method != "HEAD";
     std::string head = serialize_headers(response);
+    if (response.source && has_body) {
+      send_from_source(head, *response.source);
+      return keep_alive;
+    }
     send(std::move(head), has_body ? std::move(response.body) : std::string());
     if (response.stream && has_body) {
       mark_busy();
@@ -421,6 +426,15 @@ class Connection final : public Exchange {
       begin_chunk();
       write_text(socket_, head);
     }
+    limits_.idle_tracker->mark_idle(Clock::now());
+  }
+
+  void send_from_source(std::string_view head, const BodySource& source) {
+    for (std::string_view part = head; !part.empty(); part = source.read(kTransferChunkBytes)) {
+      begin_chunk();
+      write_text(socket_, part);
+    }
+    reservation_.release();
     limits_.idle_tracker->mark_idle(Clock::now());
   }
 

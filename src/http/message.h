@@ -48,7 +48,15 @@ class EventStream {
   [[nodiscard]] virtual bool keep_alive() = 0;
 };
 
-/// An HTTP response, consisting of either a complete body or an event stream.
+/// A response body of known size that is produced while it is being sent.
+struct BodySource {
+  std::uint64_t bytes = 0;
+  /// Returns up to `bytes_max` further bytes, valid until the next call, or an empty string at the
+  /// end. An exception closes the connection, so the client detects a truncated body.
+  std::function<std::string_view(std::size_t bytes_max)> read;
+};
+
+/// An HTTP response, consisting of a complete body, a body source or an event stream.
 struct Response {
   int status = 200;
   std::string_view type{};  ///< The Content-Type. Must refer to a string with static lifetime.
@@ -58,6 +66,7 @@ struct Response {
   /// connection closes when the callback returns.
   std::function<void(EventStream&)> stream{};
   std::shared_ptr<void> held{};  ///< An arbitrary resource kept alive until the response is sent.
+  std::optional<BodySource> source{};  ///< If set, replaces `body`.
 };
 
 /// An exception that becomes an HTTP error response with a status code and a one-line message.

@@ -18,8 +18,6 @@ constexpr double kAdamEpsilon = 1e-3;
 // Elements per strip, sized to fit in the cache. Each element still sums the shards in order.
 constexpr std::size_t kStrip = 2048;
 using Strip = Eigen::Array<double, Eigen::Dynamic, 1, Eigen::ColMajor, kStrip, 1>;
-// Strips per call to WeightedDelta::read. Smaller reads are slow.
-constexpr std::size_t kStripsRead = 16;
 // The work per call to advance(), in strips summed over all deltas.
 constexpr std::size_t kStripsAtOnce = 512;
 
@@ -129,12 +127,9 @@ ServerStep::ServerStep(std::string_view weights,
   const std::size_t size = weights.size() / element_bytes(precision);
   GRADMILL_CHECK(round >= 1 && weights.size() % element_bytes(precision) == 0);
   for (const WeightedDelta& shard : deltas_) {
-    GRADMILL_CHECK((shard.read || shard.delta.size() == weights.size()) && shard.rows > 0);
+    GRADMILL_CHECK(shard.delta.size() == weights.size() && shard.rows > 0);
     rows_ += static_cast<double>(shard.rows);
   }
-  const bool is_any_read = std::any_of(
-      deltas_.begin(), deltas_.end(), [](const WeightedDelta& shard) { return !!shard.read; });
-  summed_at_once_ = is_any_read ? kStripsRead * kStrip : kStrip;
   GRADMILL_CHECK(rows_ > 0);
   for (const std::vector<double>* values : {&before.first, &before.second}) {
     GRADMILL_CHECK(values->empty() || values->size() == size);
@@ -171,18 +166,15 @@ void ServerStep::make(std::size_t first, std::size_t last) {
   }
   Rule rule(rule_, round_, after_);
   next_.resize(last * sizeof(T));
-  for (; first < last; first += sums_.size()) {
-    sum<T>(first, std::min(summed_at_once_, last - first));
-    for (std::size_t done = 0; done < sums_.size(); done += kStrip) {
-      const std::size_t begin = first + done;
-      const std::size_t size = std::min(kStrip, sums_.size() - done);
-      const Strip delta =
-          Eigen::Map<const Strip>(sums_.data() + done, static_cast<Eigen::Index>(size)) / rows_;
-      const Strip step = rule.step(begin, delta);
-      const Eigen::Array<T, Eigen::Dynamic, 1> next =
-          (elements<T>(weights_, begin, size).template cast<double>() + step).template cast<T>();
-      std::memcpy(next_.data() + begin * sizeof(T), next.data(), size * sizeof(T));
-    }
+  for (std::size_t begin = first; begin < last; begin += kStrip) {
+    const std::size_t size = std::min(kStrip, last - begin);
+    sum<T>(begin, size);
+    const Strip delta =
+        Eigen::Map<const Strip>(sums_.data(), static_cast<Eigen::Index>(size)) / rows_;
+    const Strip step = rule.step(begin, delta);
+    const Eigen::Array<T, Eigen::Dynamic, 1> next =
+        (elements<T>(weights_, begin, size).template cast<double>() + step).template cast<T>();
+    std::memcpy(next_.data() + begin * sizeof(T), next.data(), size * sizeof(T));
   }
 }
 
@@ -191,13 +183,8 @@ void ServerStep::sum(std::size_t first, std::size_t size) {
   sums_.assign(size, 0);
   Eigen::Map<Eigen::ArrayXd> sums(sums_.data(), static_cast<Eigen::Index>(size));
   for (const WeightedDelta& shard : deltas_) {
-    std::string_view part = shard.delta.substr(shard.read ? 0 : first * sizeof(T));
-    if (shard.read) {
-      part_.resize(size * sizeof(T));
-      shard.read(first * sizeof(T), part_);
-      part = part_;
-    }
-    sums += static_cast<double>(shard.rows) * elements<T>(part, 0, size).template cast<double>();
+    sums += static_cast<double>(shard.rows) *
+            elements<T>(shard.delta, first, size).template cast<double>();
   }
 }
 

@@ -4,7 +4,6 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <functional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -42,10 +41,6 @@ struct WeightedDelta {
   std::string_view delta;
   /// The shard's row count, which weights its update in federated averaging; at least 1.
   std::uint64_t rows = 0;
-  /// An optional callback that reads a shard's parameter update when the update is not in memory.
-  /// It must fill `to` with the bytes starting at `offset`. Its exceptions abort the averaging and
-  /// propagate to the caller.
-  std::function<void(std::uint64_t offset, std::span<char> to)> read{};
 };
 
 /// Averages the shards' parameter updates `deltas`, applies the server optimiser, updates `state`
@@ -100,9 +95,7 @@ class ServerStep {
   std::uint32_t round_;
   const ServerState& before_;
   double rows_ = 0;
-  std::size_t summed_at_once_ = 0;  // elements
   std::vector<double> sums_;
-  std::string part_;  // buffer for WeightedDelta::read
   // The weights and optimiser state computed so far.
   std::string next_;
   ServerState after_;

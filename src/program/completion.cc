@@ -22,7 +22,7 @@ bool is_plain(const std::string& word) {
 
 bool is_file_name(const std::string& placeholder) {
   return placeholder == "FILE" || placeholder == "DIR" || placeholder == "<file>" ||
-         placeholder == "<dir>";
+         placeholder == "<dir>" || placeholder == "<local>";
 }
 
 }  // namespace

@@ -2,7 +2,9 @@
 #pragma once
 
 #include <string>
+#include <vector>
 
+#include "protocol/file_name.h"
 #include "protocol/job_priority.h"
 
 namespace gradmill {
@@ -10,6 +12,7 @@ namespace gradmill {
 struct SubmitOptions {
   std::string model{};  ///< As in SubmitJobRequest of the IDL.
   JobPriority priority{};
+  std::vector<FileRef> inputs{};  ///< The stored files that the data came from.
 };
 
 }  // namespace gradmill

@@ -53,7 +53,7 @@ struct TaskAnswer {
   BlobRef delta;
   std::uint64_t delta_checksum = 0;  ///< kDone: of the bytes, if they are inline.
   /// kDone: the bytes of the delta; absent over the wire where it is too large to be inline.
-  std::shared_ptr<const std::string> delta_bytes;
+  SharedBytes delta_bytes;
   double loss = 0;                ///< kDone: summed cross-entropy; see ml::TrainingResult.
   std::uint32_t epochs = 0;       ///< kDone: whole passes over the shard.
   double compute_seconds = 0;     ///< kDone

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <memory>
+#include <tuple>
 #include <utility>
 
 #include "base/error.h"
@@ -26,8 +27,10 @@ std::optional<Blob> BlobReceiver::add(const BlobRef& blob,
     if (offset == 0) {
       blob_ = blob;
       digest_.emplace();
+      if (cache_ != nullptr) {
+        bytes_ = cache_->allocate(blob.bytes);
+      }
     }
-    grow_buffer(chunk.size());
     bytes_.append(chunk);
     digest_->add(chunk);
     if (bytes_.size() < blob.bytes) {
@@ -43,26 +46,7 @@ std::optional<Blob> BlobReceiver::add(const BlobRef& blob,
 void BlobReceiver::reset() noexcept {
   blob_.reset();
   digest_.reset();
-  std::string().swap(bytes_);  // Assignment would keep the capacity.
-  if (budget_ != nullptr && reserved_bytes_ > 0) {
-    budget_->give_room_back(reserved_bytes_);
-  }
-  reserved_bytes_ = 0;
-}
-
-// Grows the buffer geometrically, so that the total cost of copying is linear.
-void BlobReceiver::grow_buffer(std::size_t bytes) {
-  const std::uint64_t need = bytes_.size() + bytes;
-  if (need <= bytes_.capacity()) {
-    return;
-  }
-  const std::uint64_t space =
-      std::min(blob_->bytes, std::max(need, 2 * std::uint64_t{bytes_.size()}));
-  if (budget_ != nullptr && space > reserved_bytes_) {
-    budget_->take_room(space - reserved_bytes_);
-    reserved_bytes_ = space;
-  }
-  bytes_.reserve(space);
+  std::ignore = std::exchange(bytes_, {});  // Assignment would keep the capacity.
 }
 
 void BlobReceiver::check(const BlobRef& blob, std::uint64_t offset, std::string_view chunk) const {
@@ -89,7 +73,7 @@ Blob BlobReceiver::finish() {
   if (digest_->finish() != blob_->digest) {
     throw invalid_input("the bytes of blob " + blob_->digest.hex() + " do not match its digest");
   }
-  Blob blob{*blob_, std::make_shared<const std::string>(std::move(bytes_))};
+  Blob blob{*blob_, bytes_.finish()};
   reset();
   return blob;
 }

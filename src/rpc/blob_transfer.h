@@ -10,49 +10,44 @@
 #include <utility>
 
 #include "base/blob.h"
-#include "base/byte_room.h"
+#include "base/blob_cache.h"
 #include "base/digest.h"
 #include "base/error.h"
 #include "rpc/limits.h"
 
 namespace gradmill::rpc {
 
-/// Reassembles one blob at a time from consecutive chunks. Memory use grows with the bytes received
-/// rather than with the size that the sender declares. Not thread-safe.
+/// Reassembles one blob at a time from consecutive chunks. Not thread-safe.
 class BlobReceiver {
  public:
-  /// Creates a receiver for blobs of up to `blob_bytes_max` bytes. If `budget` is not null, the
-  /// partial blob's memory is reserved from it, and it must outlive the receiver.
-  explicit BlobReceiver(std::uint64_t blob_bytes_max, ByteRoom* budget = nullptr)
-      : blob_bytes_max_(blob_bytes_max), budget_(budget) {}
-  BlobReceiver(const BlobReceiver&) = delete;
-  BlobReceiver& operator=(const BlobReceiver&) = delete;
-  ~BlobReceiver() { reset(); }
+  /// Creates a receiver for blobs of up to `blob_bytes_max` bytes. If `cache` is not null, it
+  /// provides the buffers and must outlive the receiver. Otherwise, blobs are received in memory,
+  /// which grows with the bytes received rather than with the size that the sender declares.
+  explicit BlobReceiver(std::uint64_t blob_bytes_max, BlobCache* cache = nullptr)
+      : blob_bytes_max_(blob_bytes_max), cache_(cache) {}
 
   /// Appends a chunk and returns the blob once it is complete. Offset 0 starts a new transfer. An
   /// empty blob is sent as one empty chunk.
   ///
   /// Throws Error(kInvalidInput) if the chunk is out of order, empty or too large, or if the digest
-  /// does not match. Errors from the memory budget propagate. Any error discards the partial blob.
+  /// does not match. A CacheError propagates. Any error discards the partial blob.
   [[nodiscard]] std::optional<Blob> add(const BlobRef& blob,
                                         std::uint64_t offset,
                                         std::string_view chunk);
 
   /// Returns how many bytes of the blob being transferred have arrived so far.
   [[nodiscard]] std::uint64_t received() const noexcept { return bytes_.size(); }
-  /// Discards the partially received blob and releases its memory reservation.
+  /// Discards the partially received blob and releases its buffer.
   void reset() noexcept;
 
  private:
-  void grow_buffer(std::size_t bytes);
   void check(const BlobRef& blob, std::uint64_t offset, std::string_view chunk) const;
   [[nodiscard]] Blob finish();
 
   const std::uint64_t blob_bytes_max_;
-  ByteRoom* const budget_;
-  std::uint64_t reserved_bytes_ = 0;
+  BlobCache* const cache_;
   std::optional<BlobRef> blob_;   // The blob being received, if any.
-  std::string bytes_;             // The data received so far.
+  BlobBuffer bytes_;              // The data received so far.
   std::optional<Sha256> digest_;  // The running digest of bytes_.
 };
 
@@ -91,7 +86,8 @@ void send_chunks(const Blob& blob, Put&& put) {
     bytes = std::min<std::uint64_t>(bytes, blob.bytes->size() - offset);
     std::uint64_t acknowledged = 0;
     try {
-      acknowledged = static_cast<std::uint64_t>(put(offset, blob.bytes->substr(offset, bytes)));
+      acknowledged =
+          static_cast<std::uint64_t>(put(offset, std::string(blob.bytes->substr(offset, bytes))));
     } catch (const Error& error) {
       internal::check_same_connection(error);
       throw;

@@ -17,6 +17,8 @@ inline constexpr std::int32_t kContainerElementsMax = 65'536;
 inline constexpr std::int32_t kRecursionMax = 32;
 /// The maximum size in bytes of the blob chunk transferred by one call.
 inline constexpr std::int32_t kBlobChunkBytesMax = 4 << 20;
+/// The size of the largest blob that can be transferred.
+inline constexpr std::uint64_t kBlobBytesMax = std::uint64_t{4} << 30U;
 /// The initial chunk size of a blob transfer, in bytes. It is also the minimum on a slow network.
 inline constexpr std::int32_t kBlobChunkBytesMin = 1 << 20;
 /// The maximum size in bytes of a blob embedded in another message instead of being sent in chunks.

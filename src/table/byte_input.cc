@@ -2,9 +2,7 @@
 
 #include <fcntl.h>
 #include <unistd.h>
-#include <zlib.h>
 
-#include <algorithm>
 #include <array>
 #include <cerrno>
 #include <system_error>
@@ -13,6 +11,7 @@
 #include "base/error.h"
 #include "base/plain_text.h"
 #include "base/spill_file.h"
+#include "table/gzip_reader.h"
 
 namespace gradmill::table {
 namespace {
@@ -35,21 +34,43 @@ Descriptor open_input(const std::string& path) {
   return file;
 }
 
+class FileSource final : public ByteSource {
+ public:
+  explicit FileSource(const std::string& path)
+      : name_(name_of_input(path)),
+        file_(open_input(path)),
+        start_(::lseek(file_.get(), 0, SEEK_CUR)) {}
+
+  [[nodiscard]] std::size_t read(std::span<char> buffer) override {
+    const ssize_t count = ::read(file_.get(), buffer.data(), buffer.size());
+    if (count < 0) {
+      throw unreadable(name_, errno);
+    }
+    return static_cast<std::size_t>(count);
+  }
+  [[nodiscard]] bool rewind() override { return ::lseek(file_.get(), start_, SEEK_SET) >= 0; }
+  [[nodiscard]] int descriptor() const override { return file_.get(); }
+
+ private:
+  const std::string name_;
+  const Descriptor file_;
+  const off_t start_;  // Standard input may begin in the middle of a file.
+};
+
 }  // namespace
 
-void ByteInput::Close::operator()(gzFile_s* file) const noexcept { ::gzclose(file); }
+void ByteInput::Close::operator()(GzipReader* reader) const noexcept { delete reader; }
 
 ByteInput::ByteInput(const std::string& path)
-    : ByteInput(open_input(path), name_of_input(path), UINT64_MAX) {}
+    : ByteInput(std::make_unique<FileSource>(path), name_of_input(path), UINT64_MAX) {}
 
-ByteInput::ByteInput(Descriptor file, const std::string& name, std::uint64_t bytes_max)
-    : name_(plain_line(name)), file_(::gzdopen(file.get(), "rb")), bytes_max_(bytes_max) {
-  if (file_ == nullptr) {
-    throw unreadable(name_, ENOMEM);
-  }
-  descriptor_ = file.get();
-  file.release();
-  ::gzbuffer(file_.get(), kReadChunkBytes / 4);
+ByteInput::ByteInput(std::unique_ptr<ByteSource> source,
+                     const std::string& name,
+                     std::uint64_t bytes_max)
+    : name_(plain_line(name)),
+      source_(std::move(source)),
+      reader_(new GzipReader(*source_, name_)),
+      bytes_max_(bytes_max) {
   read(start_);
 }
 
@@ -61,23 +82,15 @@ bool ByteInput::read(std::string& bytes) {
     bytes += std::exchange(start_, {});
     return true;
   }
-  if (file_ == nullptr) {
+  if (source_ == nullptr) {
     return false;
   }
   // Uninitialised, unlike a string, so that a small file touches only a few pages.
   const auto chunk = std::make_unique_for_overwrite<std::array<char, kReadChunkBytes>>();
-  const int count = ::gzread(file_.get(), chunk->data(), kReadChunkBytes);
-  const int saved_errno = errno;
-  int error_code = Z_OK;
-  static_cast<void>(::gzerror(file_.get(), &error_code));
-  bytes.append(chunk->data(), static_cast<std::size_t>(std::max(count, 0)));
-  if (error_code == Z_ERRNO) {
-    throw unreadable(name_, saved_errno);
-  }
-  if (error_code != Z_OK && error_code != Z_STREAM_END) {
-    throw invalid_input(name_ + ": gzip data is corrupt or truncated");
-  }
-  if (static_cast<std::uint64_t>(::gztell(file_.get())) > bytes_max_) {
+  const std::size_t count = reader_->read(*chunk);
+  bytes.append(chunk->data(), count);
+  bytes_read_ += count;
+  if (bytes_read_ > bytes_max_) {
     throw invalid_input(name_ + ": exceeds the limit of " + std::to_string(bytes_max_) +
                         " bytes after decompression");
   }
@@ -94,15 +107,22 @@ bool ByteInput::read_ahead(std::size_t bytes_max) {
 
 bool ByteInput::rewind() {
   start_ = given_;
-  if (file_ == nullptr) {
+  if (source_ == nullptr) {
     return true;
   }
-  return ::gzrewind(file_.get()) == 0 && read(start_);
+  if (!source_->rewind()) {
+    return false;
+  }
+  reader_.reset(new GzipReader(*source_, name_));
+  bytes_read_ = 0;
+  return read(start_);
 }
 
+bool ByteInput::is_compressed() const { return reader_ != nullptr && reader_->is_compressed(); }
+
 Descriptor ByteInput::as_file() {
-  if (file_ != nullptr && ::gzdirect(file_.get()) != 0 && ::lseek(descriptor_, 0, SEEK_SET) == 0) {
-    return Descriptor(::fcntl(descriptor_, F_DUPFD_CLOEXEC, 0));
+  if (source_ != nullptr && !is_compressed() && ::lseek(source_->descriptor(), 0, SEEK_SET) == 0) {
+    return Descriptor(::fcntl(source_->descriptor(), F_DUPFD_CLOEXEC, 0));
   }
   SpillFile copy;
   for (std::string chunk; read(chunk); chunk.clear()) {

@@ -4,14 +4,27 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <span>
 #include <string>
 #include <string_view>
 
 #include "base/descriptor.h"
 
-struct gzFile_s;
-
 namespace gradmill::table {
+
+class GzipReader;
+
+/// A stream of raw bytes, such as a file or a pipe.
+class ByteSource {
+ public:
+  virtual ~ByteSource() = default;
+  /// Reads into `buffer` and returns the number of bytes, which is 0 only at the end.
+  [[nodiscard]] virtual std::size_t read(std::span<char> buffer) = 0;
+  /// Restarts at the first byte. Returns false if that is impossible.
+  [[nodiscard]] virtual bool rewind() = 0;
+  /// Returns the descriptor of the underlying file, or -1.
+  [[nodiscard]] virtual int descriptor() const { return -1; }
+};
 
 /// Reads a file in chunks, decompressing it if it is gzipped. Constructors and methods that read
 /// throw Error(kInvalidInput) on an I/O error or corrupt gzip data. Not thread-safe.
@@ -19,8 +32,8 @@ class ByteInput {
  public:
   /// Opens the file at `path` for reading, or standard input for "-".
   explicit ByteInput(const std::string& path);
-  /// Reads `file` from its current offset. Reading throws after `bytes_max` decompressed bytes.
-  ByteInput(Descriptor file, const std::string& name, std::uint64_t bytes_max);
+  /// Reads from `source`. Reading throws after `bytes_max` decompressed bytes.
+  ByteInput(std::unique_ptr<ByteSource> source, const std::string& name, std::uint64_t bytes_max);
   /// Reads from memory, without decompression. `bytes` must outlive this object.
   ByteInput(std::string_view bytes, const std::string& name);
 
@@ -38,19 +51,22 @@ class ByteInput {
   /// Restarts at the beginning of the input. Returns false if the input is not seekable (a pipe).
   [[nodiscard]] bool rewind();
 
+  /// Returns whether the input is gzipped.
+  [[nodiscard]] bool is_compressed() const;
   /// Returns the file name to use in messages.
   [[nodiscard]] const std::string& name() const noexcept { return name_; }
 
  private:
   struct Close {
-    void operator()(gzFile_s* file) const noexcept;
+    void operator()(GzipReader* reader) const noexcept;
   };
 
   std::string name_;
-  std::unique_ptr<gzFile_s, Close> file_;  // zlib passes uncompressed data through.
-  int descriptor_ = -1;                    // Owned by file_.
-  std::string_view given_;                 // The input when reading from memory.
+  std::unique_ptr<ByteSource> source_;  // Null when reading from memory.
+  std::unique_ptr<GzipReader, Close> reader_;
+  std::string_view given_;  // The input when reading from memory.
   std::string start_;
+  std::uint64_t bytes_read_ = 0;
   std::uint64_t bytes_max_ = UINT64_MAX;
 };
 

@@ -1,6 +1,7 @@
 #include "wire/job_convert.h"
 
 #include "protocol/specification_check.h"
+#include "wire/file_convert.h"
 #include "wire/prediction_convert.h"
 #include "wire/wire_convert.h"
 
@@ -132,6 +133,7 @@ SubmitJobRequest to_wire(const std::string& id,
   to.job_id = id;
   to.specification = to_wire(specification);
   to.model = options.model;
+  to.inputs = to_wire(options.inputs);
   to.priority = options.priority.level;
   to.weight = static_cast<std::int32_t>(options.priority.weight);
   return to;
@@ -140,7 +142,8 @@ SubmitJobRequest to_wire(const std::string& id,
 gradmill::SubmitOptions submit_options_from(const SubmitJobRequest& request) {
   return {.model = request.model,
           .priority = {.level = request.priority,
-                       .weight = unsigned_from<std::uint32_t>(request.weight, "the weight")}};
+                       .weight = unsigned_from<std::uint32_t>(request.weight, "the weight")},
+          .inputs = file_refs_from(request.inputs)};
 }
 
 }  // namespace gradmill::wire

@@ -73,7 +73,8 @@ TaskResponse to_wire(const gradmill::TaskAnswer& answer) {
   response.weights = to_wire(answer.weights);
   response.delta = to_wire(answer.delta);
   if (answer.delta_bytes != nullptr && answer.delta_bytes->size() <= kInlineBytesMax) {
-    response.__set_delta_data(*answer.delta_bytes);
+    response.delta_data = *answer.delta_bytes;
+    response.__isset.delta_data = true;
     response.delta_checksum = static_cast<std::int64_t>(answer.delta_checksum);
   }
   response.loss = answer.loss;
@@ -97,7 +98,7 @@ gradmill::TaskAnswer answer_from(TaskResponse&& response) {
     answer.weights = digest_from(response.weights, "the weights");
     answer.delta = blob_from(response.delta, "the delta");
     if (response.__isset.delta_data) {
-      answer.delta_bytes = std::make_shared<const std::string>(std::move(response.delta_data));
+      answer.delta_bytes = share_bytes(std::move(response.delta_data));
       answer.delta_checksum = static_cast<std::uint64_t>(response.delta_checksum);
     }
     answer.loss = response.loss;

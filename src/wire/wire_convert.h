@@ -18,6 +18,7 @@
 #include "base/error.h"
 #include "ml/training_rule.h"
 #include "protocol/not_durable.h"
+#include "protocol/not_leader.h"
 #include "protocol/task.h"
 
 namespace gradmill::wire {
@@ -165,6 +166,9 @@ auto untranslate(const std::string& peer, const Call& call) {
   } catch (const InvalidRequest& invalid) {
     throw Error(ErrorCode::kInvalidInput, peer + message_from(invalid.message));
   } catch (const Unavailable& unavailable) {
+    if (unavailable.__isset.leader) {
+      throw NotLeader(peer + message_from(unavailable.message), message_from(unavailable.leader));
+    }
     if (unavailable.accepted) {
       throw NotDurableYet(peer + message_from(unavailable.message));
     }

@@ -50,6 +50,16 @@ class Replication(Case):
         self.assertGreater(self.object_count(), objects)
         return name, self.export(name)
 
+    def add_file(self, name):
+        """Stores a file of several chunks, and returns its content."""
+        path = self.cluster.directory / name
+        path.write_bytes(random.Random(name).randbytes(9 << 20))
+        self.client("file", "put", path, name)
+        return path.read_bytes()
+
+    def servers_of(self, name):
+        return {server["address"] for server in self.client("file", "where", name)["servers"]}
+
     def export(self, name):
         with tempfile.TemporaryDirectory() as directory:
             path = pathlib.Path(directory, "model.safetensors")
@@ -72,13 +82,25 @@ class Replication(Case):
 
     def test_writes_survive_one_loss_and_reads_survive_three(self):
         models = [self.add_model(1)]
+        files = {"before": self.add_file("before")}
         wait_until(self.has_all_copies, "four copies")
+        self.assertEqual(self.client("file", "where", "before")["copies"], 4)
+        addresses = self.servers_of("before")
+        for server in self.s3.volume_servers:
+            listing = self.client("file", "ls", "--server", server.address)
+            self.assertEqual(listing["count"], int(server.address in addresses))
         holders = min(self.s3.replicas().items())[1]
         holders[0].kill()
         models.append(self.add_model(2))
+        files["after"] = self.add_file("after")
         holders[1].kill()
         holders[2].kill()
         self.assert_readable(models)
+        running = {server.address for server in self.s3.volume_servers if server.is_running()}
+        for name, content in files.items():
+            self.client("file", "get", name, self.cluster.directory / "copy")
+            self.assertTrue((self.cluster.directory / "copy").read_bytes() == content, name)
+            wait_until(lambda: set() < self.servers_of(name) <= running, "only live servers to be listed")
 
     def test_scheduled_repair_restores_the_copies(self):
         models = [self.add_model(1)]

@@ -108,7 +108,7 @@ TEST(Command, ErrorsNameTheInvalidArgument) {
       {{"serve"},
        "unknown command 'serve'; choose from train, predict, up, describe, gc, backup, restore, "
        "help, job, model, "
-       "node, fault, coordinator, user; see gradmill --help"},
+       "node, fault, coordinator, file, user; see gradmill --help"},
       {{"jobs", "list"}, "unknown command 'jobs'; did you mean 'job'?"},
       {{"models"}, "unknown command 'models'; did you mean 'model'?"},
       {{"jobs", "show", "j"}, "unknown command 'jobs'; did you mean 'job'?"},

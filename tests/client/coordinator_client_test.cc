@@ -163,7 +163,7 @@ TEST_F(CoordinatorClientTest, RetriesSubmissionWhileBlobsAreEvicted) {
   EXPECT_TRUE(messages_.empty());
   inner_.evictions = 50;
   submit();
-  const std::string why = "the coordinator does not have the capacity for all of the job's data";
+  const std::string why = "the coordinator still lacks some of the job's data after the upload";
   EXPECT_EQ(messages_,
             (std::vector<std::string>{why + "; retrying for up to 60 s", "the retry succeeded"}));
   inner_.evictions = 100'000;

@@ -172,11 +172,12 @@ TEST(ModelCache, KeepsTheWorkspacesOfFewModels) {
 
 TEST(ModelCache, RefusesWhatIsNoModel) {
   EXPECT_NE(refusal_of("nonsense"), "taken");
-  EXPECT_NE(refusal_of(*model_file(1, "").bytes).find("does not specify an activation"),
+  EXPECT_NE(
+      refusal_of(std::string(*model_file(1, "").bytes)).find("does not specify an activation"),
+      std::string::npos);
+  EXPECT_NE(refusal_of(std::string(*model_file(1, "swish").bytes)).find("activation 'swish'"),
             std::string::npos);
-  EXPECT_NE(refusal_of(*model_file(1, "swish").bytes).find("activation 'swish'"),
-            std::string::npos);
-  const std::string whole = *model_file(1).bytes;
+  const std::string whole(*model_file(1).bytes);
   EXPECT_NE(refusal_of(whole.substr(0, whole.size() - 1)), "taken");
 }
 
@@ -198,7 +199,7 @@ TEST(ModelCache, ServesManyAtATime) {
 TEST(LongBatch, CanBeStoppedAndHasTheBitsOfOneCall) {
   constexpr std::uint32_t kRows = 2600;  // Two parts.
   SampleCache samples(0);
-  BlobInbox inbox(1, 0, samples);
+  BlobCache blobs;
   ModelCache models(1 << 30);
   const Blob file = model_file(1, "relu", {3, 1000, 1000, 5});
   const std::shared_ptr<LoadedModel> model = models.put(file);
@@ -209,7 +210,7 @@ TEST(LongBatch, CanBeStoppedAndHasTheBitsOfOneCall) {
   TaskRequest request;
   request.weights = file.ref;
   request.batch.emplace().rows = {ElementType::kByte, kRows, 3, values};
-  const std::unique_ptr<TaskWork> work = work_of(request, {inbox, samples, models});
+  const std::unique_ptr<TaskWork> work = work_of(request, {blobs, samples, models});
   ASSERT_TRUE(work->gather().empty());
   ml::Trainer trainer(1);
   TaskAnswer answer;

@@ -40,7 +40,7 @@ class WorkerTest : public testing::Test {
     formats::ModelFile model;
     model.topology = rule_.topology;
     model.metadata["activation"] = "relu";
-    model_ = make_blob(formats::encode_model_header(model) + *weights_.bytes);
+    model_ = make_blob(formats::encode_model_header(model) + std::string(*weights_.bytes));
   }
 
   TaskRequest request(std::uint64_t offer, std::uint32_t round = 1) const {

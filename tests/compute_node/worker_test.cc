@@ -3,6 +3,7 @@
 
 #include <gtest/gtest.h>
 
+#include "base/cache_corruption.h"
 #include "base/error.h"
 #include "compute_node/worker_fixture.h"
 #include "formats/shard_blob.h"
@@ -160,26 +161,26 @@ TEST_F(WorkerTest, WhatWasSentForAnOfferIsThereWhateverElseComesMeanwhile) {
 }
 
 TEST_F(WorkerTest, OffersWhoseBlobsDoNotFitTogetherAreServedOneAfterTheOther) {
-  Worker worker({.cache_bytes = 0}, load(0));
+  Worker worker({.sample_cache_bytes = 0}, load(0));
   TaskRequest one = request(1);
   TaskRequest other = request(1);
   other.task.job = "other";
-  // As much as the smallest cache has, so that neither leaves room for the other.
-  one.shard.bytes = other.shard.bytes = worker.inbox().bytes_max();
+  // As much as the cache has, so that neither leaves room for the other.
+  one.shard.bytes = other.shard.bytes = worker.blobs().disk_capacity();
   ASSERT_EQ(worker.run(kFence, one, seconds(1)).state, TaskState::kMissing);
   EXPECT_EQ(worker.run(kFence, other, seconds(1)).state, TaskState::kBusy);
   worker.put_blob(kFence, shard_);
   EXPECT_EQ(worker.run(kFence, one, seconds(10)).state, TaskState::kDone);
-  worker.inbox().drop(shard_.ref.digest);
+  worker.blobs().erase(shard_.ref.digest);
   EXPECT_EQ(run(worker, other).state, TaskState::kDone);
 }
 
 // One has the room that the other one needs, and the other one is first in turn.
 TEST_F(WorkerTest, CoordinatorsThatNeedTheSameRoomGetItOneAfterTheOther) {
-  Worker worker({.cache_bytes = 0}, load(0));
+  Worker worker({.sample_cache_bytes = 0}, load(0));
   const Fence other{"other", 1};
   TaskRequest large = request(1);
-  large.shard.bytes = worker.inbox().bytes_max();
+  large.shard.bytes = worker.blobs().disk_capacity();
   ASSERT_EQ(worker.run(kFence, large, seconds(1)).state, TaskState::kMissing);
   for (int n = 0; n < 12; ++n) {
     const TaskAnswer answer = worker.run(other, large, seconds(1));
@@ -193,21 +194,21 @@ TEST_F(WorkerTest, CoordinatorsThatNeedTheSameRoomGetItOneAfterTheOther) {
   const TaskAnswer next = worker.run(kFence, large, seconds(1));
   EXPECT_EQ(next.state, TaskState::kBusy) << "it has had its turn";
   EXPECT_TRUE(next.works_for_others);
-  worker.inbox().drop(shard_.ref.digest);
+  worker.blobs().erase(shard_.ref.digest);
   EXPECT_EQ(worker.run(other, large, seconds(1)).state, TaskState::kMissing);
 }
 
 TEST_F(WorkerTest, AnOfferThatWasTurnedAwayAndWentElsewhereLeavesItsRoomToOthers) {
-  Worker worker({.cache_bytes = 0}, load(0));
+  Worker worker({.sample_cache_bytes = 0}, load(0));
   TaskRequest large = request(1);
   large.task.job = "large";
-  large.shard.bytes = worker.inbox().bytes_max();
+  large.shard.bytes = worker.blobs().disk_capacity();
   ASSERT_EQ(worker.run(kFence, large, seconds(1)).state, TaskState::kMissing);
   worker.put_blob(kFence, shard_);
   ASSERT_EQ(worker.run(kFence, endless(2), milliseconds(0)).state, TaskState::kRunning);
   ASSERT_EQ(worker.run(kFence, large, seconds(1)).state, TaskState::kBusy);
   worker.cancel(kFence, endless(2).task);
-  worker.inbox().drop(shard_.ref.digest);
+  worker.blobs().erase(shard_.ref.digest);
   const auto start = std::chrono::steady_clock::now();
   TaskAnswer answer = worker.run({"other", 1}, large, seconds(1));
   EXPECT_EQ(answer.state, TaskState::kBusy) << "it may be asked for again";
@@ -220,9 +221,9 @@ TEST_F(WorkerTest, AnOfferThatWasTurnedAwayAndWentElsewhereLeavesItsRoomToOthers
 }
 
 TEST_F(WorkerTest, AnOfferOfAnEarlierStartLeavesItsRoomToTheLaterOne) {
-  Worker worker({.cache_bytes = 0}, load(0));
+  Worker worker({.sample_cache_bytes = 0}, load(0));
   TaskRequest large = request(1);
-  large.shard.bytes = worker.inbox().bytes_max();
+  large.shard.bytes = worker.blobs().disk_capacity();
   ASSERT_EQ(worker.run(kFence, large, seconds(1)).state, TaskState::kMissing);
   const Fence restarted{kFence.coordinator, kFence.epoch + 1};
   large.task.job = "urgent";
@@ -232,12 +233,12 @@ TEST_F(WorkerTest, AnOfferOfAnEarlierStartLeavesItsRoomToTheLaterOne) {
 }
 
 TEST_F(WorkerTest, AnOfferOfASilentCoordinatorLeavesItsRoomBeforeItsLeaseEnds) {
-  Worker worker({.cache_bytes = 0,
+  Worker worker({.sample_cache_bytes = 0,
                  .lease = std::chrono::hours(1),
                  .orphaned_for_others_after = milliseconds(100)},
                 load(0));
   TaskRequest large = request(1);
-  large.shard.bytes = worker.inbox().bytes_max();
+  large.shard.bytes = worker.blobs().disk_capacity();
   ASSERT_EQ(worker.run(kFence, large, seconds(1)).state, TaskState::kMissing);
   EXPECT_NE(run_until_free(worker, {"other", 1}, large).state, TaskState::kBusy);
 }
@@ -263,10 +264,10 @@ TEST_F(WorkerTest, AResultOfAnEarlierStartLeavesItsRoomToTheLaterOne) {
 }
 
 TEST_F(WorkerTest, AnOfferOfARoundThatIsOverTakesNoRoom) {
-  Worker worker({.cache_bytes = 0}, load(0));
+  Worker worker({.sample_cache_bytes = 0}, load(0));
   for (const std::uint32_t round : {1U, 2U}) {
     TaskRequest large = request(round, round);
-    large.shard.bytes = worker.inbox().bytes_max();
+    large.shard.bytes = worker.blobs().disk_capacity();
     EXPECT_EQ(worker.run(kFence, large, seconds(1)).state, TaskState::kMissing);
   }
 }
@@ -279,31 +280,29 @@ TEST_F(WorkerTest, KeepsWeightsForNoLongerThanTheirRound) {
   worker.put_blob(kFence, shard_);
   worker.put_blob(kFence, weights_);
   ASSERT_EQ(worker.run(kFence, first, seconds(10)).state, TaskState::kDone);
-  EXPECT_TRUE(worker.inbox().find(weights_.ref.digest)) << "for its other shards";
+  EXPECT_TRUE(worker.blobs().find(weights_.ref.digest)) << "for its other shards";
   TaskRequest second = request(2, 2);
   const std::vector<float> zeros(ml::parameter_count(rule_.topology), 0);
   second.weights_blob = make_blob(ml::bytes_from<float>(zeros));
   second.weights = second.weights_blob->ref;
   ASSERT_EQ(worker.run(kFence, second, seconds(10)).state, TaskState::kDone);
-  EXPECT_FALSE(worker.inbox().find(weights_.ref.digest));
+  EXPECT_FALSE(worker.blobs().find(weights_.ref.digest));
 }
 
-TEST_F(WorkerTest, KeepsNoBlobsOfACoordinatorThatIsGoneNorWhatNobodyAsksFor) {
+TEST_F(WorkerTest, ErasesTheWeightsOfACoordinatorThatIsGone) {
   Worker worker({.lease = milliseconds(1)}, load(0));
   static_cast<void>(worker.run(kFence, request(1), milliseconds(0)));  // With its weights.
-  worker.put_blob(kFence, make_blob("nobody asked for it"));
-  while (worker.inbox().find(weights_.ref.digest) ||
-         worker.inbox().find(sha256("nobody asked for it"))) {
+  while (worker.blobs().find(weights_.ref.digest)) {
     std::this_thread::sleep_for(milliseconds(20));  // The watch on leases tells nobody.
   }
 }
 
 TEST_F(WorkerTest, AnOfferThatIsCancelledLeavesItsRoomToOthers) {
-  Worker worker({.cache_bytes = 0}, load(0));
+  Worker worker({.sample_cache_bytes = 0}, load(0));
   TaskRequest one = request(1);
   TaskRequest other = request(1);
   other.task.job = "other";
-  one.shard.bytes = other.shard.bytes = worker.inbox().bytes_max();
+  one.shard.bytes = other.shard.bytes = worker.blobs().disk_capacity();
   ASSERT_EQ(worker.run(kFence, one, seconds(1)).state, TaskState::kMissing);
   worker.cancel(kFence, one.task);
   EXPECT_EQ(worker.run(kFence, other, seconds(1)).state, TaskState::kMissing);
@@ -570,9 +569,23 @@ TEST(SampleCacheTest, KeepsShardsApartThatAreLaidOutDifferently) {
 }
 
 TEST_F(WorkerTest, KeepsNothingWithoutACacheAndStillTrains) {
-  Worker worker({.cache_bytes = 0}, load(0));
+  Worker worker({.cache = {.disk_bytes = 0, .memory_bytes = 0}, .sample_cache_bytes = 0}, load(0));
   EXPECT_EQ(run(worker, request(1)).state, TaskState::kDone);
   EXPECT_EQ(run(worker, request(2, 2)).state, TaskState::kDone);
+}
+
+TEST_F(WorkerTest, DecodesAShardAgainFromDiskWithoutRequestingIt) {
+  Worker worker({.cache = {.memory_bytes = 0}, .sample_cache_bytes = 0}, load(0));
+  ASSERT_EQ(run(worker, request(1)).state, TaskState::kDone);
+  EXPECT_EQ(worker.run(kFence, request(2, 2), seconds(10)).state, TaskState::kDone);
+}
+
+TEST_F(WorkerTest, RequestsACorruptCachedShardAgain) {
+  Worker worker({.cache = {.memory_bytes = 0}}, load(0));
+  corrupt_cache_file(worker.blobs().put(shard_).bytes);
+  EXPECT_NE(worker.run(kFence, request(1), seconds(10)).message.find("is corrupt"),
+            std::string::npos);
+  EXPECT_EQ(worker.run(kFence, request(2), seconds(10)).missing, std::vector{shard_.ref.digest});
 }
 
 TEST_F(WorkerTest, PredictsABatchByAModelThatItIsGivenOnce) {

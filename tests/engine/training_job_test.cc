@@ -47,6 +47,13 @@ TEST(TrainingJob, IsIndependentOfDialectRowOrderFilesAndColumnNames) {
   }
 }
 
+TEST(TrainingJob, RejectsATableWhoseEncodingExceedsTheLimit) {
+  TrainingOptions options = small_recipe();
+  options.feature_bytes_max = 100;
+  EXPECT_THAT([&] { return blobs_of({text_of(tree_rows(100))}, options); },
+              ThrowsMessage<Error>(HasSubstr("the encoded table needs")));
+}
+
 TEST(TrainingJob, CreatesEqualStratifiedShards) {
   const TrainingJob job = job_of({text_of(tree_rows(4500))}, small_rounds());
   ASSERT_EQ(job.specification.shards.size(), 3U);

@@ -45,7 +45,7 @@ class ValidationRowsTest : public testing::Test {
     specification->training().rounds = 1;
     for (const std::uint32_t rows : {500U, 1U, 90U}) {
       const Blob shard = shard_of(rows, rows);
-      blobs_.put(shard);
+      blobs_.push_back(shard);
       specification->training().validation.push_back(shard.ref);
     }
     specification_ = specification;
@@ -53,20 +53,20 @@ class ValidationRowsTest : public testing::Test {
   }
 
   std::shared_ptr<ValidationRows> rows(ValidationCacheBudget& budget) {
-    return std::make_shared<ValidationRows>(specification_, blobs_, budget);
+    return std::make_shared<ValidationRows>(specification_, loader_of(blobs_), budget);
   }
   [[nodiscard]] double errors() {
     const ml::TrainingRule& rule = specification_->training().rule;
     ml::Evaluator evaluator(rule, *weights_.bytes, 1);
     double errors = 0;
     for (const BlobRef& ref : specification_->training().validation) {
-      const ml::Shard shard = formats::decode_shard(*blobs_.find(ref.digest)->bytes);
+      const ml::Shard shard = formats::decode_shard(*loader_of(blobs_)(ref).bytes);
       errors += ml::errors_of(evaluator.evaluate(ml::prepare_samples(shard, rule)));
     }
     return errors;
   }
 
-  BlobCache blobs_{1U << 20U};
+  std::vector<Blob> blobs_;
   std::shared_ptr<const JobSpecification> specification_;
   Blob weights_;
 };
@@ -90,8 +90,7 @@ TEST_F(ValidationRowsTest, ChunkedErrorMatchesASinglePass) {
 
 TEST(ValidatorTest, ResultIsCheapAfterAdvancing) {
   const Blob shard = shard_of(1'000'000, 0);
-  BlobCache blobs(kPlenty);
-  blobs.put(shard);
+  const BlobLoader blobs = loader_of({shard});
   auto job = std::make_shared<JobSpecification>();
   job->training().rule.topology.units = {3, 3};
   job->training().rounds = 1;
@@ -118,8 +117,7 @@ TEST(ValidatorTest, SkipsNonFiniteRegressionRows) {
   shard.values = std::vector<float>{1, 3e38F, 1, 2};
   shard.targets = {5, 0, 1e39, 4};
   const Blob blob = make_blob(formats::encode_shard(shard));
-  BlobCache blobs(1U << 20U);
-  blobs.put(blob);
+  const BlobLoader blobs = loader_of({blob});
   const auto validation_of = [&](const std::vector<float>& weights) {
     auto job = std::make_shared<JobSpecification>();
     job->training().rule.topology.units = {1, 1};
@@ -154,7 +152,7 @@ TEST_F(ValidationRowsTest, ThrowsIfAShardIsMissing) {
   auto lost = std::make_shared<JobSpecification>(*specification_);
   lost->training().validation.push_back({sha256("gone"), 4});
   ValidationCacheBudget budget(kPlenty);
-  ValidationRows rows(lost, blobs_, budget);
+  ValidationRows rows(lost, loader_of(blobs_), budget);
   EXPECT_THROW(static_cast<void>(rows.chunk(0)), Error);
 }
 

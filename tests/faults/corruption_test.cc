@@ -17,7 +17,7 @@ TaskAnswer done(std::size_t bytes = 64) {
   answer.task = {.job = "j", .round = 3, .shard = 1, .offer = 7};
   answer.state = TaskState::kDone;
   answer.delta.bytes = bytes;
-  answer.delta_bytes = std::make_shared<const std::string>(bytes, '\x11');
+  answer.delta_bytes = share_bytes(std::string(bytes, '\x11'));
   answer.delta_checksum = checksum(*answer.delta_bytes);
   return answer;
 }

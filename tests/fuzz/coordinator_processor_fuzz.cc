@@ -12,6 +12,7 @@
 #include "coordinator/service/fault_relay.h"
 #include "coordinator/service/memory_accounts.h"
 #include "coordinator/service/memory_store.h"
+#include "coordinator/service/temporary_file_store.h"
 #include "faults/fault_injector.h"
 #include "fuzz/connection.h"
 #include "fuzz/jobs.h"
@@ -73,7 +74,8 @@ class World {
     coordinator_->start();
   }
   [[nodiscard]] CoordinatorParts parts() {
-    return {*coordinator_, relay_, predictor_, users_.accounts, users_.audit};
+    static const TemporaryFileStore files;  // Too slow to create for each input.
+    return {*coordinator_, relay_, predictor_, users_.accounts, users_.audit, files.get()};
   }
 
  private:

@@ -63,7 +63,7 @@ std::string messages(const std::vector<std::string>& calls) {
 }
 
 /// The weights of a job in double.
-Blob full_weights() { return make_blob(*weights().bytes + *weights().bytes); }
+Blob full_weights() { return make_blob(std::string(*weights().bytes).append(*weights().bytes)); }
 
 wire::BlobRef ref_of(const Blob& blob) {
   wire::BlobRef ref;
@@ -276,7 +276,7 @@ void write_node_calls() {
   run.load_rule = wire::LoadRule::DELAY;
   run.wait_ms = 1;
   const std::string lacking = call<Client>([&](Client& c) { c.send_runTask(run); });
-  run.__set_weights_data(*weights().bytes);
+  run.__set_weights_data(std::string(*weights().bytes));
   wire::PollTaskRequest poll;
   poll.fence = fence;
   poll.task = task;
@@ -299,7 +299,7 @@ void write_node_calls() {
                   call<Client>([&](Client& c) { c.send_cancelTask(cancel); })}));
   run.rule = wire::to_wire(full_specification()).training.rule;
   run.weights = ref_of(full_weights());
-  run.__set_weights_data(*full_weights().bytes);
+  run.__set_weights_data(std::string(*full_weights().bytes));
   run.load_rule = wire::LoadRule::REFUSE_OR_DELAY;
   write(target,
         "train_batches",
@@ -333,7 +333,7 @@ void write_state_files() {
   seed("model", storage::registered("fuzz", 1).version);
   seed("aliases", storage::aliased("fuzz", 1));
   seed("node", coordinator::StoredNode{{"node", 1}});
-  seed("table", coordinator::StoredTable{"id", "fuzz.csv"});
+  seed("file", coordinator::FileVersion{"fuzz.csv", 1});
 }
 
 /// The arrays of `model` as npz_file_fuzz takes them.
@@ -352,7 +352,7 @@ std::string npz_arrays(const formats::ModelFile& model) {
 }
 
 void write_formats() {
-  write("shard_blob", "bytes", *shard().bytes);
+  write("shard_blob", "bytes", std::string(*shard().bytes));
   ml::Shard floats;
   floats.rows = 1;
   floats.features = 2;

@@ -20,7 +20,8 @@ void check_input(std::string_view input) {
   if (worker == nullptr) {
     spdlog::set_level(spdlog::level::off);
     const WorkerOptions options{.load_delay = std::chrono::milliseconds(1),
-                                .cache_bytes = 1 << 20,
+                                .cache = {.disk_bytes = 1 << 20, .memory_bytes = 1 << 20},
+                                .sample_cache_bytes = 1 << 20,
                                 .model_cache_bytes = 1 << 20};
     injector = std::make_unique<faults::FaultInjector>(1, "fuzz");
     worker = std::make_unique<Worker>(options, LoadSimulation(0, 1, "fuzz"));

@@ -29,7 +29,8 @@ void check_input(std::string_view text) {
   check_round_trip<PredictedRange>(text);
   check_round_trip<RoundReport>(text);
   check_round_trip<StoredNode>(text);
-  check_round_trip<StoredTable>(text);
+  check_round_trip<FileVersion>(text);
+  check_round_trip<std::vector<FileExtent>>(text);
   check_round_trip<std::vector<TaskReport>>(text);
 }
 

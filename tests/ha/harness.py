@@ -95,13 +95,13 @@ class Deployment(ServerGroup):
             self.leader()
         return self.coordinators
 
-    def add_node(self, task_delay="40ms", slots=2):
+    def add_node(self, task_delay="40ms", slots=2, options=()):
         """The delay makes jobs last without using the CPU."""
         port = self.reserve_port()
         load = [1, "--load-delay", task_delay] if task_delay else [0]
         self.nodes.append(self.add_server(
             f"node-{len(self.nodes)}", port,
-            [self.programs / "compute_node", port, *load, "--slots", slots, "--join", self.addresses],
+            [self.programs / "compute_node", port, *load, "--slots", slots, "--join", self.addresses, *options],
             lambda server: "joined" in server.log()))
         self.nodes[-1].start()
 

@@ -1,6 +1,7 @@
 """A TCP proxy that simulates a network partition."""
 
 import contextlib
+import math
 import select
 import socket
 import socketserver
@@ -19,6 +20,7 @@ class Proxy(socketserver.ThreadingTCPServer):
         self.port = self.server_address[1]
         self._target = (HOST, target_port)
         self._connected = threading.Event()
+        self._lock = threading.Lock()
         self.heal()
         threading.Thread(target=self.serve_forever, args=(0.05,), daemon=True).start()
 
@@ -30,9 +32,17 @@ class Proxy(socketserver.ThreadingTCPServer):
     def partition(self):
         self._connected.clear()
 
+    def partition_after(self, byte_count):
+        self._bytes_left = byte_count
+
+    def is_partitioned(self):
+        return not self._connected.is_set()
+
     def heal(self):
         """Delivers the delayed bytes, as TCP retransmission would."""
-        self._connected.set()
+        with self._lock:
+            self._bytes_left = math.inf
+            self._connected.set()
 
     def finish_request(self, request, client_address):
         with contextlib.suppress(OSError), socket.create_connection(self._target) as upstream:
@@ -45,3 +55,7 @@ class Proxy(socketserver.ThreadingTCPServer):
                     if not (data := source.recv(1 << 16)):
                         return
                     peers[source].sendall(data)
+                    with self._lock:
+                        self._bytes_left -= len(data)
+                        if self._bytes_left <= 0:
+                            self.partition()

@@ -271,32 +271,6 @@ TYPED_TEST(ServerStepTest, ElementsAreIndependent) {
   }
 }
 
-TYPED_TEST(ServerStepTest, StreamedDeltasGiveBitIdenticalResults) {
-  const std::string weights = bytes_from<TypeParam>(random_values<TypeParam>(100'000, 7));
-  std::vector<std::string> bytes;
-  for (std::uint32_t shard = 0; shard < 5; ++shard) {
-    bytes.push_back(bytes_from<TypeParam>(random_values<TypeParam>(100'000, 8 + shard)));
-  }
-  std::vector<WeightedDelta> all_there;
-  std::vector<WeightedDelta> some_read;
-  for (const std::string& delta : bytes) {
-    all_there.push_back({delta, all_there.size() + 3});
-    some_read.push_back(all_there.back());
-    if (some_read.size() % 2 == 1) {
-      some_read.back().delta = {};
-      some_read.back().read = [&](std::uint64_t offset, std::span<char> to) {
-        delta.copy(to.data(), to.size(), offset);
-      };
-    }
-  }
-  const auto step = [&](const std::vector<WeightedDelta>& deltas) {
-    ServerState state;
-    return server_step(
-        weights, deltas, kPrecisionOf<TypeParam>, {ServerOptimizer::kMomentum, 1, 0.5}, 1, state);
-  };
-  EXPECT_TRUE(step(some_read) == step(all_there));
-}
-
 TYPED_TEST(ServerStepTest, KeepsOnlyTheStateItsRuleNeeds) {
   const auto state_after = [](ServerOptimizer optimizer) {
     Server<TypeParam> server({1, 2, 3}, {optimizer, 1, 0});

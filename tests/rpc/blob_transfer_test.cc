@@ -122,7 +122,7 @@ TEST(SendChunks, RoundTripsWithReceiveChunks) {
     ASSERT_TRUE(sent) << bytes;
     const Blob fetched =
         receive_chunks(blob.ref, bytes, [&](std::uint64_t offset, std::int32_t bytes_max) {
-          return sent->bytes->substr(offset, static_cast<std::size_t>(bytes_max));
+          return std::string(sent->bytes->substr(offset, static_cast<std::size_t>(bytes_max)));
         });
     EXPECT_EQ(*fetched.bytes, *blob.bytes);
   }
@@ -163,36 +163,18 @@ TEST(ReceiveChunks, SkipsDownloadOfOversizedOrEmptyBlob) {
   EXPECT_EQ(calls, 0);
 }
 
-class CountingBudget final : public ByteRoom {
- public:
-  explicit CountingBudget(std::uint64_t bytes) : left(bytes) {}
-  void take_room(std::uint64_t bytes) override {
-    if (bytes > left) {
-      throw Error(ErrorCode::kUnavailable, "full");
-    }
-    left -= bytes;
-  }
-  void give_room_back(std::uint64_t bytes) noexcept override { left += bytes; }
-  std::uint64_t left;
-};
-
-TEST(BlobReceiver, ReservesAndReleasesMemory) {
+TEST(BlobReceiver, WritesChunksToTheDiskCache) {
   const Blob blob = make_blob(pattern(1'000));
-  CountingBudget budget(1'000);
-  {
-    BlobReceiver receiver(1'000, &budget);
-    EXPECT_FALSE(receiver.add(blob.ref, 0, blob.bytes->substr(0, 100)));
-    EXPECT_LT(budget.left, 1'000U);
-    EXPECT_GE(budget.left, 800U);
-    BlobReceiver other(1'000, &budget);
-    EXPECT_THAT([&] { (void)other.add(blob.ref, 0, *blob.bytes); },
-                ThrowsMessage<Error>(HasSubstr("full")));
-    EXPECT_TRUE(receiver.add(blob.ref, 100, blob.bytes->substr(100)));
-    EXPECT_EQ(budget.left, 1'000U);
-    EXPECT_FALSE(other.add(blob.ref, 0, blob.bytes->substr(0, 999)));
-    EXPECT_LT(budget.left, 1'000U);
-  }
-  EXPECT_EQ(budget.left, 1'000U) << "the destructor releases the reservation";
+  BlobCache cache({.memory_bytes = 0});
+  BlobReceiver receiver(1'000, &cache);
+  EXPECT_FALSE(receiver.add(blob.ref, 0, blob.bytes->substr(0, 100)));
+  EXPECT_EQ(cache.disk_bytes(), 1'000U);
+  receiver.reset();
+  EXPECT_EQ(cache.disk_bytes(), 0U);
+  EXPECT_FALSE(receiver.add(blob.ref, 0, blob.bytes->substr(0, 100)));
+  const Blob whole = receiver.add(blob.ref, 100, blob.bytes->substr(100)).value();
+  EXPECT_TRUE(is_file_backed(whole.bytes));
+  EXPECT_EQ(*whole.bytes, *blob.bytes);
 }
 
 TEST(BlobUpload, AdaptsChunkSizeToThroughput) {
@@ -212,7 +194,7 @@ TEST(BlobUpload, AdaptsChunkSizeToThroughput) {
   static_cast<void>(
       receive_chunks(blob.ref, blob.ref.bytes, [&](std::uint64_t offset, std::int32_t bytes) {
         ++calls;
-        return blob.bytes->substr(offset, static_cast<std::size_t>(bytes));
+        return std::string(blob.bytes->substr(offset, static_cast<std::size_t>(bytes)));
       }));
   EXPECT_LT(calls, 10);
 }

@@ -17,7 +17,7 @@ Blob named(std::string bytes) {
   const std::uint64_t name = checksum(bytes);
   std::memcpy(blob.ref.digest.bytes.data(), &name, sizeof name);
   blob.ref.bytes = bytes.size();
-  blob.bytes = std::make_shared<const std::string>(std::move(bytes));
+  blob.bytes = share_bytes(std::move(bytes));
   return blob;
 }
 
@@ -112,7 +112,7 @@ Aggregation step_of(const JobSpecification& job,
                     const ml::ServerState& server) {
   Aggregation step;
   if (job.is_ensemble()) {
-    std::string members = *weights.bytes;
+    std::string members(*weights.bytes);
     members.replace((round - 1) * kNumberBytes, kNumberBytes, *deltas.at(0).bytes);
     step.weights = named(std::move(members));
     step.server = std::make_shared<const ml::ServerState>();

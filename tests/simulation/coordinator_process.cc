@@ -15,9 +15,6 @@ namespace {
 using namespace std::chrono_literals;
 using namespace coordinator;
 
-// For so long the room is kept for a newcomer of whom nothing more is heard.
-constexpr Duration kNewcomerAwaited = 20s;
-
 SchedulerOptions options_of(const Plan& plan, const Disk& disk, std::uint64_t epoch) {
   SchedulerOptions options = plan.options;
   options.scheduling = disk.scheduling();
@@ -63,7 +60,7 @@ void CoordinatorProcess::boot() {
   });
   for (const StoredJob& stored : site_.disk.jobs()) {
     if (stored.state == JobState::kPaused) {
-      without_data_.insert(stored.job);
+      paused_.insert(stored.job);
     }
   }
   for (const StoredNode& stored : site_.disk.nodes()) {
@@ -102,9 +99,7 @@ void CoordinatorProcess::tell(const char* name, const Event& event) {
 void CoordinatorProcess::check(TimePoint now) {
   offers_.after_event(scheduler_);
   members_.after_event(offers_, now);
-  site_.jobs.check_turns(scheduler_, [&](const std::string& job) {
-    return !awaits_newcomer(&site_.rounds.plan_of(job));  // To start it would break room_kept.
-  });
+  site_.jobs.check_turns(scheduler_);
   site_.jobs.after_event(scheduler_);
   ShareMonitor::after_event(scheduler_, now);
   NodeMonitor::check_deaths(scheduler_,
@@ -114,10 +109,7 @@ void CoordinatorProcess::check(TimePoint now) {
 
 void CoordinatorProcess::check_durable() {
   if (scheduler_.tickets().last_settled() == scheduler_.tickets().last()) {
-    // A restart forgets a newcomer, and starts the jobs that waited for it.
-    if (!awaits_newcomer()) {
-      site_.jobs.settled(scheduler_, site_.disk);
-    }
+    site_.jobs.settled(scheduler_, site_.disk);
     NodeMonitor::check_members(scheduler_.nodes(), site_.disk.nodes());
     if (scheduler_.job_nodes().mode() != site_.disk.scheduling()) {
       throw Violation("mode_durable", "a restart would bring another mode of scheduling");
@@ -141,39 +133,10 @@ void CoordinatorProcess::keep_time(TimePoint now) {
   });
 }
 
-bool CoordinatorProcess::awaits_newcomer(const JobPlan* job) const {
-  return std::any_of(newcomers_.begin(), newcomers_.end(), [&](const auto& one) {
-    return site_.around.queue.now() < one.second.until &&
-           (job == nullptr ||
-            (job->priority.level <= one.first.first && !one.second.came_since.contains(job->id)));
-  });
-}
-
-void CoordinatorProcess::note_arrival(const JobPlan& job) {
-  std::erase_if(newcomers_, [&](const auto& one) {
-    return one.first.first <= job.priority.level && one.first.second == job.specification->blobs();
-  });
-  for (auto& [key, newcomer] : newcomers_) {
-    if (key.first == job.priority.level) {
-      newcomer.came_since.insert(job.id);
-    }
-  }
-}
-
-void CoordinatorProcess::ask_for_room(const NewcomerPlan& newcomer) {
-  site_.around.counts.add(Tally::kNewcomers);
-  newcomers_[{newcomer.priority, newcomer.blobs}].until =
-      site_.around.queue.now() + kNewcomerAwaited;
-  tell("newcomer_found_no_room", [&](TimePoint now) {
-    return scheduler_.newcomer_found_no_room(newcomer.blobs, newcomer.priority, now);
-  });
-}
-
 void CoordinatorProcess::submit(const JobPlan& job) {
   if (scheduler_.find(job.id) != nullptr) {
     return;
   }
-  note_arrival(job);
   JobSubmission submission;
   submission.id = job.id;
   submission.specification = job.specification;
@@ -189,7 +152,7 @@ void CoordinatorProcess::control(const std::string& job, JobCommand command) {
     site_.around.counts.add(Tally::kCommands);
     site_.jobs.commanded(job, command);
     if (command == JobCommand::kResume) {
-      without_data_.erase(job);
+      paused_.erase(job);
     }
     tell("control", [&](TimePoint now) { return scheduler_.control(job, command, now); });
   }
@@ -228,7 +191,7 @@ bool CoordinatorProcess::remove(const std::string& id) {
 }
 
 void CoordinatorProcess::forgotten(const std::string& job) {
-  without_data_.erase(job);  // Another one may come by its id.
+  paused_.erase(job);  // Another one may come by its id.
   site_.jobs.removed(job);
   offers_.forgotten(job);
 }
@@ -349,8 +312,9 @@ void CoordinatorProcess::enact(SendOffer& action) {
   if (scheduler_.find(action.offer.id.job)->state == JobState::kPaused) {
     throw Violation("paused_job", text_of(action.offer.id) + " is offered, and its job is paused");
   }
-  if (without_data_.contains(action.offer.id.job)) {
-    throw Violation("data_here", text_of(action.offer.id) + " is offered without the job's data");
+  if (paused_.contains(action.offer.id.job)) {
+    throw Violation("paused_job",
+                    text_of(action.offer.id) + " is offered before its job was resumed");
   }
   site_.rounds.offered(action.offer, site_.disk);
   members_.offered(action.node, now);
@@ -473,9 +437,6 @@ void CoordinatorProcess::enact(Save& action) {
 }
 
 void CoordinatorProcess::enact(const SaveStart& action) {
-  if (awaits_newcomer(&site_.rounds.plan_of(action.job))) {
-    throw Violation("room_kept", action.job + " starts, and takes the room of a newcomer");
-  }
   writer_.add({last_saved_, JobStarted{action.job}});
 }
 

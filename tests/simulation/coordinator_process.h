@@ -55,7 +55,6 @@ class CoordinatorProcess final : private TaskEvents, private HeartEvents {
   /// Whether nobody owes it an answer.
   [[nodiscard]] bool is_quiet() const { return calls_.empty() && !stepping_ && !validating_; }
 
-  void ask_for_room(const NewcomerPlan& newcomer);
   void submit(const JobPlan& job);
   void control(const std::string& job, JobCommand command);
   /// Does nothing to a job that is not there or has ended.
@@ -95,17 +94,13 @@ class CoordinatorProcess final : private TaskEvents, private HeartEvents {
   void enact(const coordinator::WatchNode& action);
   void enact(const coordinator::UnwatchNode& action);
   void enact(const coordinator::MakeVersion& action);
-  void enact(const coordinator::JobPaused& action) { without_data_.insert(action.job); }
+  void enact(const coordinator::JobPaused& action) { paused_.insert(action.job); }
   void enact(const coordinator::ReleaseJob& action);
   void enact(const coordinator::Note& action);
   void forgotten(const std::string& job);
   void check(TimePoint now);
   /// Of the nodes' books and the mode, what is durable; once all of it is.
   void check_durable();
-  /// Whether room is kept for a newcomer from the job; without one, whether any is kept.
-  [[nodiscard]] bool awaits_newcomer(const JobPlan* job = nullptr) const;
-  /// The job comes with its data.
-  void note_arrival(const JobPlan& job);
   void keep_time(TimePoint now);
   /// The oldest round of some job: jobs take turns, and their rounds stay in order.
   template <class Round>
@@ -130,13 +125,7 @@ class CoordinatorProcess final : private TaskEvents, private HeartEvents {
   bool stepping_ = false;
   bool validating_ = false;
   std::optional<TimePoint> wakeup_;
-  struct Newcomer {
-    TimePoint until{};
-    std::set<std::string> came_since{};  // jobs
-  };
-  std::map<std::pair<std::int32_t, std::vector<BlobRef>>, Newcomer>
-      newcomers_;                       // by priority and blobs
-  std::set<std::string> without_data_;  // jobs that were paused, until they are resumed
+  std::set<std::string> paused_;  // jobs that were paused, until they are resumed
   std::map<std::uint64_t, std::string> submissions_;  // by ticket
   std::uint64_t last_saved_ = 0;                      // the last ticket handed to the writer
 };

@@ -121,7 +121,6 @@ enum class Tally {
   kTurns,
   kMembers,
   kMembersAfterBreak,
-  kNewcomers,
 };
 inline constexpr std::array<std::string_view, 30> kTallyNames = {
     "histories",
@@ -153,7 +152,6 @@ inline constexpr std::array<std::string_view, 30> kTallyNames = {
     "turns over",
     "members joined",
     "offers of members left",
-    "newcomers without room",
 };
 inline constexpr std::size_t kTallies = kTallyNames.size();
 

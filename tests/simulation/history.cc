@@ -99,13 +99,6 @@ void History::plan_events() {
       }
     });
   }
-  for (const NewcomerPlan& newcomer : plan_.newcomers) {
-    around_.queue.after(newcomer.at, [this, &newcomer] {
-      if (coordinator_) {
-        coordinator_->life().run([this, &newcomer] { coordinator_->ask_for_room(newcomer); });
-      }
-    });
-  }
   for (const DeletionPlan& deletion : plan_.deletions) {
     ++deletions_to_come_;
     around_.queue.after(deletion.at, [this, &deletion] { try_deletion(deletion); });

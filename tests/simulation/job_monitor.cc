@@ -127,8 +127,7 @@ void JobMonitor::check_command(const Job& job) const {
   }
 }
 
-void JobMonitor::check_turns(const Scheduler& scheduler,
-                             const std::function<bool(const std::string& job)>& may_start) {
+void JobMonitor::check_turns(const Scheduler& scheduler) {
   for (auto turn = turns_.begin(); turn != turns_.end();) {
     std::erase_if(turn->second, [&](const std::string& id) {
       const Job* const other = scheduler.find(id);
@@ -136,9 +135,9 @@ void JobMonitor::check_turns(const Scheduler& scheduler,
     });
     const Job* const job = scheduler.find(turn->first);
     const bool runs = job != nullptr && job->state == JobState::kRunning && !job->move;
-    const auto passed = std::find_if(turn->second.begin(), turn->second.end(), may_start);
-    if (runs && passed != turn->second.end()) {
-      throw Violation("turns_taken", job->id + " had its turn, and runs again before " + *passed);
+    if (runs && !turn->second.empty()) {
+      throw Violation("turns_taken",
+                      job->id + " had its turn, and runs again before " + *turn->second.begin());
     }
     turn = runs || job == nullptr ? turns_.erase(turn) : std::next(turn);
   }

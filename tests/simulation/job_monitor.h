@@ -40,9 +40,8 @@ class JobMonitor {
   void failed(const TaskId& task) { ++failures_[task.job]; }
   void ends(const coordinator::Job& job, const JobPlan& plan);
   void after_event(const coordinator::Scheduler& scheduler);
-  /// No job that gave its place up runs again before those that waited then and `may_start` now.
-  void check_turns(const coordinator::Scheduler& scheduler,
-                   const std::function<bool(const std::string& job)>& may_start);
+  /// No job that gave its place up runs again before those that waited then.
+  void check_turns(const coordinator::Scheduler& scheduler);
   /// Whether a client knows that the job has ended.
   [[nodiscard]] bool has_ended(const std::string& job) const { return ended_.contains(job); }
 

@@ -31,7 +31,7 @@ Blob result_of(const TaskOffer& offer) {
 
 /// A valid result with other bits.
 Blob spoiled(const Blob& result) {
-  std::string bytes = *result.bytes;
+  std::string bytes(*result.bytes);
   bytes.front() = static_cast<char>(bytes.front() ^ 1);
   return named(std::move(bytes));
 }

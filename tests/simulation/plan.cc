@@ -219,25 +219,6 @@ void draw_turns(Plan& plan) {
   }
 }
 
-/// Some jobs ask for room before they are submitted, and a few that ask never come. Dice of its
-/// own, as above.
-void draw_newcomers(Plan& plan) {
-  Dice dice(plan.seed ^ 0x726f6f6dU);
-  for (std::size_t number = 1; number < plan.jobs.size(); ++number) {
-    const JobPlan& job = plan.jobs[number];
-    for (std::uint32_t asks = dice.chance(0.25) ? dice.between(1U, 3U) : 0; asks > 0; --asks) {
-      const Duration before = dice.between(Duration{}, std::min<Duration>(job.submit_at, 500ms));
-      plan.newcomers.push_back(
-          {job.submit_at - before, job.specification->blobs(), job.priority.level});
-    }
-  }
-  if (dice.chance(0.02)) {
-    plan.newcomers.push_back({dice.between(Duration{}, kFaultsUntil),
-                              {number_blob(dice.next()).ref},
-                              static_cast<std::int32_t>(dice.between(0U, 2U))});
-  }
-}
-
 }  // namespace
 
 Plan make_plan(std::uint64_t seed) {
@@ -279,7 +260,6 @@ Plan make_plan(std::uint64_t seed) {
   draw_switches(plan);
   draw_names(plan);
   draw_turns(plan);
-  draw_newcomers(plan);
   plan.storm = dice.chance(0.15) ? 0.05 * dice.between(1U, 5U) : 0;
   plan.has_broken_node = dice.chance(0.02);
   if (plan.has_broken_node) {

@@ -58,13 +58,6 @@ struct DeletionPlan {
   std::optional<Duration> again;  ///< How long after its deletion.
 };
 
-/// Somebody is about to submit a job, and there is no room for its data.
-struct NewcomerPlan {
-  Duration at{};
-  std::vector<BlobRef> blobs;
-  std::int32_t priority = 0;
-};
-
 /// All that is decided before a history begins.
 struct Plan {
   std::uint64_t seed = 0;
@@ -77,7 +70,6 @@ struct Plan {
   std::vector<ResizePlan> resizes;
   std::vector<DeletionPlan> deletions;
   std::vector<SwitchPlan> switches;
-  std::vector<NewcomerPlan> newcomers;
   /// Every message and offer meets a fault with this probability, while faults last.
   double storm = 0;
   bool closes_slowly = false;    ///< Steps and validations of rounds take long.

@@ -215,7 +215,9 @@ TEST(BadInput, ServerArguments) {
                  {"0", "0", "--slots", "4", "--max-clients", "7"},
                  "--max-clients: 7 is too few; one coordinator needs 8 connections for --slots 4");
   expect_refused("compute_node", {"0", "0", "--load-delay", "3"}, "--load-delay: '3'");
-  expect_refused("compute_node", {"0", "0", "--cache-bytes", "-5"}, "--cache-bytes: '-5'");
+  expect_refused("compute_node", {"0", "0", "--cache-size", "5 pages"}, "--cache-size: '5 pages'");
+  expect_refused(
+      "compute_node", {"0", "0", "--cache-dir", "/dev/null"}, "not a writable directory");
   expect_refused("compute_node", {"0", "0", "--log-format", "xml"}, "--log-format: 'xml'");
   expect_refused("compute_node", {"0", "0", "--join", "a:1,a:b"}, "--join: 'a:b'");
   expect_refused("compute_node", {"0", "0", "--join", "a:1,a:1"}, "--join: 'a:1'");

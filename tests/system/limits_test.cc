@@ -233,22 +233,6 @@ TEST(Limits, ATaskThatDoesNotFitFailsAndTheNodeGoesOn) {
   EXPECT_EQ(cluster.standing(0).at("incarnation"), incarnation) << "the same process";
 }
 
-TEST(Limits, ResultsOfManyShardsDoNotStayInMemory) {
-  const Folder data;
-  std::istringstream rows(bytes_in(kValidation));
-  std::string row;
-  for (int shard = 0; shard < 60 && std::getline(rows, row); ++shard) {
-    data.write("train_" + std::to_string(shard) + ".txt", row + '\n');
-  }
-  data.write("validate_letters.txt", row + '\n');
-  Cluster::Options options;
-  options.coordinator_options = {"--cache-bytes", "4000000"};
-  Cluster cluster(options);
-  // Weights of 2 MB.
-  EXPECT_EQ(cluster.train({data.path(), "2", "1", "700,700", "0.0001"}).code, 0);
-  EXPECT_LT(usage_of(cluster.coordinator().pid()).resident_bytes_max, 80'000'000);
-}
-
 TEST(Limits, AddressSpaceComesBack) {
   Cluster::Options options;
   options.coordinator_limits = "ulimit -v 300000";
@@ -303,46 +287,6 @@ TEST(Limits, PredictionsThatDoNotFitInMemoryLeaveTheirFileAsItWas) {
 }
 
 #endif
-
-TEST(Limits, JobsThatDoNotFitAreRefusedInOneLine) {
-  Cluster::Options options;
-  options.coordinator_options = {"--cache-bytes", "10000"};
-  Cluster cluster(options);
-  const Ended refused = cluster.train(short_job());
-  EXPECT_EQ(refused.code, 2);
-  EXPECT_THAT(refused.err,
-              testing::ContainsRegex("need [0-9]+ bytes; .* limit is 10000 \\(its --cache-bytes"));
-}
-
-TEST(Limits, AJobOfLowPriorityMakesRoomForAModelThatIsImported) {
-  const Folder folder;
-  std::string rows;
-  for (int row = 0; row < 50; ++row) {
-    rows += std::to_string(row % 7) + (row % 7 > 3 ? ",1\n" : ",0\n");
-  }
-  folder.write("t.csv", rows);
-  const std::string model = folder.path("m.safetensors");
-  const std::vector<std::string> few_rounds = {"--eta=0.0001", "--rounds=1", "--epochs=1"};
-  ASSERT_EQ(
-      run("gradmill",
-          with({"train", folder.path("t.csv"), "--hidden=350,350", "--output", model}, few_rounds))
-          .code,
-      0);
-  Cluster::Options options;
-  options.coordinator_options = {"--cache-bytes", "600000"};
-  Cluster cluster(options);
-  const std::vector<std::string> low = {
-      GRADMILL_LETTERS, "1000000", "1", "4", "0.0001", "--id=low"};
-  Process follower(command("client", with(cluster.train_words(low), {"--priority=-100"})));
-  ASSERT_TRUE(follower.says("round 2/", seconds(60))) << follower.err();
-  const Ended imported =
-      cluster.client({"model", "import", model, "--model=m", "--reconnect-timeout=20s"});
-  EXPECT_EQ(imported.code, 0) << imported.err;
-  EXPECT_TRUE(cluster.coordinator().says("evicted from memory", seconds(20)));
-  EXPECT_THAT(cluster.client({"job", "show", "low"}).out,
-              testing::AllOf(testing::HasSubstr("low"),
-                             testing::Not(testing::HasSubstr("newly submitted"))));
-}
 
 TEST(Limits, JobsBeyondTheLimitAreRefusedUntilOneEnds) {
   Cluster::Options options;

@@ -139,12 +139,6 @@ Usage usage_of(int pid) {
   std::ifstream statm(folder + "/statm");
   statm >> pages >> pages;
   usage.resident_bytes = pages * ::sysconf(_SC_PAGESIZE);
-  std::ifstream status(folder + "/status");
-  for (std::string line; std::getline(status, line);) {
-    if (line.starts_with("VmHWM:")) {
-      usage.resident_bytes_max = 1024 * std::stoll(line.substr(6));
-    }
-  }
   const auto count = [](const std::string& path) {
     std::error_code ignored;
     return static_cast<int>(std::distance(std::filesystem::directory_iterator(path, ignored), {}));

@@ -51,7 +51,6 @@ class RawPeer {
 /// What a process uses, as /proc has it.
 struct Usage {
   std::int64_t resident_bytes = 0;
-  std::int64_t resident_bytes_max = 0;  ///< Since its start.
   int threads = 0;
   int descriptors = 0;
 };

@@ -1,5 +1,5 @@
 # The HTTP API of real processes, by clients that others wrote. Each class of a file is a ctest.
-set(files api clients hostile users)
+set(files api clients files hostile users)
 if(GRADMILL_SANITIZE STREQUAL "thread")
   set(files crowd)
 elseif(NOT GRADMILL_SANITIZE)

@@ -19,9 +19,10 @@ ROLES = {
     None: "getHealth getKeys getSession signIn",
     "viewer": """addToken changePassword explainJob followEvents followJob getCoordinator getJob getMetrics getModel
         getModelFile getScheduling getTimeline jobLogs jobPredictions jobStatistics listFaults listJobs listModels
-        listNodes listTokens modelStatistics predict revokeToken servedModel signOut""",
+        listFiles listFileVersions listNodes listTokens modelStatistics predict revokeToken servedModel signOut""",
     "operator": """addNode collectGarbage controlJob deleteData deleteJob deleteModel describeData importModel jobResiduals
-        listData promoteModel removeNode rollbackModel setBatchRows setFaults setPolicy setScheduling submitJob uploadData""",
+        listData promoteModel removeNode rollbackModel setBatchRows setFaults setPolicy setScheduling submitJob uploadData
+        commitFiles deleteFiles getFiles locateFile""",
     "admin": "addUser changeUser deleteUser listAudit listUsers",
 }
 
@@ -71,6 +72,7 @@ class Description(Case):
 
     def make(self):
         data = self.known["data_id"] = self.call("uploadData", body=fruit(), name="fruit.csv")["data_id"]
+        self.call("commitFiles", body=b"content", headers=BYTES)
         self.call("describeData", body={"columns": {"label": "price"}})
         for job, more in {"classes": {}, "amounts": {"model": "price", "columns": {"label": "price"}}}.items():
             self.call("submitJob", body={"job_id": job, "data_id": data, "preset": "fast", **more})
@@ -113,12 +115,13 @@ class Description(Case):
             self.call(name, 400, b"{" if kind else None, kind, nonsense=1)
             self.call(name, 403, headers={"Origin": "http://evil.example"})
             if kind:
-                self.call(name, 413, headers={**kind, "Content-Length": str(10 << 30)})
+                self.call(name, 413, headers={**kind, "Content-Length": str(1 << 40)})
                 self.call(name, 415, b"--", {"Content-Type": "multipart/form-data"})
-            if "{" in path:
+            if "{" in path and method != "PUT":
                 self.call(name, 404, bodies.get(name), **{key: value for key, value in unknown.items() if f"{{{key}}}" in path})
         self.call("predict", 404, {"model": "no", "rows": [ROW]})
-        self.call("submitJob", 404, {"data_id": "../identity"})
+        self.call("submitJob", 400, {"data_id": "../identity"})
+        self.call("submitJob", 404, {"data_id": "store:no"})
         self.call("submitJob.prediction", 404, {"data_id": self.known["data_id"], "model": "no"})
         self.call("followEvents", 404, job_id="no")
 
@@ -165,7 +168,7 @@ class Description(Case):
 
     def remove(self):
         self.call("signOut", headers=self.sign_in("eve"))
-        for name in ("deleteJob", "deleteModel", "deleteData", "deleteUser", "revokeToken"):
+        for name in ("deleteJob", "deleteModel", "deleteData", "deleteFiles", "deleteUser", "revokeToken"):
             self.call(name)
             self.call(name, 404)
 
@@ -238,7 +241,7 @@ class Lists(Case):
         self.ok("POST jobs/j3:cancel")
         eventually(lambda: self.ask("DELETE jobs/j3").status == 200)
         self.ok("DELETE data/" + first["data"]["data"][1]["data_id"])
-        self.ok("POST jobs", {"data_id": self.upload(name="new.csv")})
+        self.ok("POST jobs", {"data_id": self.upload(name="0-new.csv")})
         self.crash_and_start()
         for kind, key, wanted in (("jobs", "job_id", [f"j{n}" for n in range(5)]), ("data", "data_id", tables)):
             page, seen = first[kind], list(first[kind][kind])
@@ -249,18 +252,18 @@ class Lists(Case):
 
     def test_a_table_is_kept_whole_or_not_at_all_and_no_other_file_is_touched(self):
         self.start(nodes=0)
-        table = fruit(12000)  # Too large to be stored inline.
+        table = fruit()
         data = self.upload(table)
         self.assertEqual(self.upload(table), data)
         [file] = [self.folder / "state/blobs" / key for key in self.sql("SELECT object_key FROM blobs")]
         foreign = file.with_name("a" * 64)
         foreign.write_text("somebody's own")
-        self.connect(b"POST /api/v1/data HTTP/1.1\r\nHost: localhost\r\nContent-Length: 99999\r\n\r\n" + fruit())
-        eventually(self.temporary_files)
+        self.connect(b"POST /api/v1/data HTTP/1.1\r\nHost: localhost\r\nContent-Length: 9999999\r\n\r\n" + bytes(5 << 20))
+        eventually(lambda: len(self.sql("SELECT digest FROM blobs")) == 2)
         self.crash_and_start()
         self.client("gc")
-        self.refused(404, "no such uploaded table", "DELETE data/" + foreign.name)
-        self.assertEqual(self.sql("SELECT name FROM uploads"), [data])
+        self.refused(404, "no such stored file", "DELETE data/" + foreign.name)
+        self.assertEqual(self.sql("SELECT name FROM files"), ["fruit.csv"])
         self.assertCountEqual(file.parent.iterdir(), [file, foreign])
         self.assertEqual(file.stat().st_mode & 0o77, 0)
         file.write_bytes(file.read_bytes().replace(b"red", b"rid"))

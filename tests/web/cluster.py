@@ -119,14 +119,6 @@ class Case(unittest.TestCase):
             file = self.folder / "state/blobs" / key
             file.write_bytes(bytes(file.stat().st_size))
 
-    def temporary_files(self):
-        """Returns the coordinator's unlinked files, in which it stages uploads."""
-        targets = []
-        for descriptor in pathlib.Path(f"/proc/{self.coordinator.pid}/fd").iterdir():
-            with contextlib.suppress(FileNotFoundError):
-                targets.append(os.readlink(descriptor))
-        return [target for target in targets if target.endswith("(deleted)")]
-
     def client(self, *words, code=0, stdin=""):
         """Its JSON; or what it says on stderr, if it is to fail."""
         done = subprocess.run([BIN / "gradmill", *words, "--format", "json"], cwd=self.folder, input=stdin, text=True,

@@ -57,23 +57,11 @@ class Submissions(Case):
         self.assertIn(b" 200 ", answered[0].recv(20))
         self.assertLess(len(answered), 3)
 
-    def test_an_urgent_one_waits_for_the_room_that_is_made_for_it(self):
-        self.start("--cache-bytes", "8000000")
-        self.ok("POST jobs", {"data_id": self.upload(fruit(22000)), "job_id": "low", "search": 200})
-        eventually(lambda: self.ok("GET jobs/low")["state"] == "running")
-        self.ok("POST jobs", {"data_id": self.upload(fruit(22001)), "priority": 50})
-
-    def test_one_that_waits_for_room_holds_up_no_table_of_its_size(self):
-        self.start("--cache-bytes", "8000000")
-        self.ok("POST jobs", {"data_id": self.upload(fruit(22000)), "job_id": "high", "search": 200, "priority": 1})
-        head, *rows = fruit(22001).splitlines()
-        large = self.upload(b"\n".join([b"note," + head, *(b"x" * 200 + b"," + row for row in rows)]))
-        body = json.dumps({"data_id": large}).encode()
-        peer = self.connect(b"POST /api/v1/jobs HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\n"
-                            b"Content-Length: %d\r\n\r\n" % len(body) + body)
-        for _ in range(3):
-            self.ok(f"POST data/{large}:describe", {})
-        self.assertEqual(select.select([peer], [], [], 0)[0], [], "it still waits")
+    def test_jobs_whose_data_exceeds_the_cache_run_together(self):
+        self.start("--cache-size", "1kB")
+        for job, rows in ("a", 500), ("b", 501):
+            self.ok("POST jobs", {"data_id": self.upload(fruit(rows)), "job_id": job, "preset": "fast"})
+        eventually(lambda: [job["state"] for job in self.ok("GET jobs")["jobs"]] == ["succeeded"] * 2)
 
     def test_a_call_id_means_the_same_change_alone(self):
         self.start(nodes=0)

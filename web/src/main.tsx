@@ -5,6 +5,7 @@ import { api, unwrap } from "./api/client";
 import { connect } from "./api/events";
 import { Session, useAction, useQuery } from "./api/hooks";
 import { DocsPage } from "./pages/docs";
+import { FilePage, FilesPage } from "./pages/files";
 import { JobPage } from "./pages/job";
 import { JobsPage } from "./pages/jobs";
 import { ModelPage, ModelsPage } from "./pages/models";
@@ -28,6 +29,7 @@ function Page({ part, id }: { part: string; id?: string }) {
   if (!useContext(Session).role) return <SignInPage />;
   if (part === "jobs") return id ? <JobPage id={id} /> : <JobsPage />;
   if (part === "models") return id ? <ModelPage id={id} /> : <ModelsPage />;
+  if (part === "files") return id ? <FilePage name={id} /> : <FilesPage />;
   if (part === "nodes") return <NodesPage />;
   if (part === "users") return <UsersPage />;
   return id ? <TrainPage id={id} /> : <UploadPage />;
@@ -41,6 +43,7 @@ function Header({ part }: { part: string }) {
         ...(role !== "viewer" && { train: "Train" }),
         jobs: "Jobs",
         models: "Models",
+        files: "Files",
         nodes: "Nodes",
         users: role === "admin" ? "Users" : "Account",
       }

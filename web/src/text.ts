@@ -27,6 +27,9 @@ const times = new Intl.DateTimeFormat(undefined, { timeStyle: "medium" });
 export const date = (time: string | null) => (time ? dates.format(new Date(time)) : "–");
 export const timeOfDay = (time: string | null) => (time ? times.format(new Date(time)) : "–");
 
+/** Returns the last segment of a stored file's name. */
+export const baseName = (name: string) => name.slice(name.lastIndexOf("/") + 1);
+
 export const words = (code: string) => code.replaceAll("_", " ");
 
 /** Formats the metric of a job or model summary. The map has at most one entry. */

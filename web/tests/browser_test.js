@@ -1,12 +1,14 @@
 // Tests the web UI in Chromium against a real cluster. The tests share state and must run in order.
 import assert from "node:assert/strict";
 import { execSync } from "node:child_process";
-import { readFileSync, writeFileSync } from "node:fs";
+import { randomBytes } from "node:crypto";
+import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { after, afterEach, before, describe, it } from "node:test";
 import axe from "axe-core";
 import { Cluster, launchBrowser, ROOT } from "./cluster.js";
 
 const MODEL = "homes-sold_in_a_month";
+const STORED = "data/Köln #1 + 100%.csv"; // Needs escaping in URLs.
 const WIDE = { width: 1200, height: 800 };
 const cluster = new Cluster();
 const problems = [];
@@ -53,6 +55,9 @@ const card = (name) => page.getByRole("region", { name });
 const expand = (title) => page.locator("summary", { hasText: title }).first().click();
 const download = async (start) =>
   readFileSync(await (await Promise.all([page.waitForEvent("download"), start()]))[0].path());
+const upload = (button, name, content) =>
+  page.getByLabel(button).setInputFiles({ name, mimeType: "application/octet-stream", buffer: Buffer.from(content) });
+const row = (name) => page.getByRole("row", { name });
 
 async function drop(name, text) {
   await page.waitForFunction(() => window.ondrop !== null);
@@ -215,7 +220,78 @@ describe("the web UI", () => {
     assert.ok((await download(() => follow("onnx"))).equals(readFileSync(`${cluster.directory}/homes.onnx`)));
     await expand("Lineage");
     await see("rolled back");
+    await see("homes.csv@1");
     await inspect("model");
+  });
+
+  it("uploads, downloads and locates the versions of a file", async () => {
+    await follow("Files");
+    await see("homes.csv", card("Stored files")); // Uploaded on the Train page.
+    await page.getByLabel("Directory").fill("..");
+    await upload("Upload a file", "homes.csv", homes());
+    await see("..", page.getByRole("alert"));
+    await page.getByLabel("Directory").fill("data/");
+    await upload("Upload a file", STORED.split("/")[1], homes());
+    await see(`Stored ${STORED} as version 1.`);
+    await see("2 files");
+    await inspect("files");
+
+    await follow(STORED, card("Stored files"));
+    const binary = randomBytes(5 << 20); // More than one chunk.
+    await page.route(
+      "**/api/v1/files/*",
+      async (route) => {
+        await page.getByRole("progressbar", { name: "Upload" }).waitFor();
+        await route.continue();
+      },
+      { times: 1 },
+    );
+    await upload("Upload a new version", "other.bin", binary);
+    await see("directory", card("Location of version 2"));
+    assert.ok((await download(() => follow("Download", row(`${STORED}@2`)))).equals(binary));
+    assert.equal(String(await download(() => follow("Download", row(`${STORED}@1`)))), homes());
+    await press("Show", row(`${STORED}@1`));
+    await see("state", card("Location of version 1"));
+    await inspect("file");
+  });
+
+  it("trains on an earlier version of a file and keeps the lineage when the file is deleted", async () => {
+    await follow("Train", row(`${STORED}@1`));
+    await see(`${STORED}, version 1`);
+    await press("Train");
+    await see(/Accuracy: \d/);
+    const followLineage = async () => {
+      await follow("Models");
+      await follow("Köln_1_100-sold_in_a_month");
+      await expand("Lineage");
+      await follow(`${STORED}@1`);
+    };
+    await followLineage();
+    await see(`store:${STORED}@2`);
+    await press("Delete all versions");
+    await see("1 file,");
+    await followLineage();
+    await see(STORED, page.getByRole("alert"));
+  });
+
+  it("filters and pages through files from the command line", async () => {
+    const filter = async (field, text) => {
+      await page.getByLabel(field).fill(text);
+      await press("Filter");
+    };
+    mkdirSync(`${cluster.directory}/logs`);
+    for (let n = 10; n < 35; ++n) writeFileSync(`${cluster.directory}/logs/${n}.txt`, "ok");
+    cluster.client("file", "put", "--recursive", "logs", "logs");
+    await follow("Files");
+    await see("20 files on this page");
+    await press("Next");
+    await see("6 files on this page, 12 B");
+    await filter("Name or pattern", "logs/1?.txt");
+    await see("10 files, 20 B");
+    await filter("Name or pattern", "33");
+    await see("1 file, 2 B");
+    await filter("Name or pattern", "*.png");
+    await see("No files match");
   });
 
   it("shows the output of a prediction job", async () => {
@@ -330,6 +406,12 @@ describe("the web UI", () => {
     await press("Sign in", other);
     await see("alive", other);
     assert.deepEqual(await other.getByRole("button").allTextContents(), ["Sign out"]);
+    await follow("Files", other);
+    await see("homes.csv", other);
+    assert.equal(await other.getByText(/^(Upload a|Download|Train|Storage server)/).count(), 0);
+    await follow("homes.csv", other);
+    await see("store:homes.csv@1", other);
+    assert.equal(await other.getByText(/^(Upload a|Download|Train|Delete|Location)/).count(), 0);
     await press("Delete");
     await other.getByRole("heading", { name: "Sign in", exact: true }).waitFor();
     await other.close();

@@ -3,12 +3,12 @@ import { execFileSync, execSync, spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { join, resolve as resolvePath } from "node:path";
 import { fileURLToPath } from "node:url";
 import { chromium } from "playwright-core";
 
 export const ROOT = fileURLToPath(new URL("../..", import.meta.url));
-const BIN = join(ROOT, "build/release/bin");
+const BIN = resolvePath(ROOT, process.env.GRADMILL_BIN ?? "build/release/bin");
 
 export const launchBrowser = () =>
   chromium.launch({

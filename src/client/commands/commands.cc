@@ -5,6 +5,7 @@
 #include <cctype>
 #include <cstddef>
 #include <cstdint>
+#include <iterator>
 #include <span>
 #include <string_view>
 #include <utility>
@@ -12,9 +13,11 @@
 
 #include "base/error.h"
 #include "base/number.h"
+#include "base/overload.h"
 #include "client/commands/backup_commands.h"
 #include "client/commands/describe_command.h"
 #include "client/commands/fault_commands.h"
+#include "client/commands/file_commands.h"
 #include "client/commands/garbage_command.h"
 #include "client/commands/job_commands.h"
 #include "client/commands/job_control.h"
@@ -26,6 +29,7 @@
 #include "client/commands/predict_command.h"
 #include "client/commands/prediction_job.h"
 #include "client/commands/query_commands.h"
+#include "client/commands/staging.h"
 #include "client/commands/training_command.h"
 #include "client/commands/up_command.h"
 #include "client/commands/user_commands.h"
@@ -73,6 +77,7 @@ std::vector<CommandGroup> command_groups() {
   }
   for (const auto& [group, commands] : {std::pair("job", job_subcommands()),
                                         std::pair("model", model_subcommands()),
+                                        std::pair("file", file_subcommands()),
                                         std::pair("node", node_subcommands()),
                                         std::pair("fault", fault_subcommands()),
                                         std::pair("user", user_verbs())}) {
@@ -133,7 +138,9 @@ std::string command_overview() {
   for (const CommandGroup& group : command_groups()) {
     text += format_command_list(std::string(group.name), group.commands) + '\n';
   }
-  return text + "Use 'latest' as the ID of the most recent job.\n";
+  return text +
+         "Use 'latest' as the ID of the most recent job.\n"
+         "Use store:NAME[@VERSION] in place of a local path to read or write a stored file.\n";
 }
 
 CommandLine positional_command_line() {
@@ -231,6 +238,29 @@ int run(const QueryRequest& request, CoordinatorClient& link, const Console& con
   return program::kSucceeded;
 }
 
+/// Returns the members of a request that name input files.
+std::vector<std::string*> input_paths(Request& request) {
+  using Paths = std::vector<std::string*>;
+  const auto all = [](Words& tables, Paths paths) {
+    std::transform(
+        tables.begin(), tables.end(), std::inserter(paths, paths.begin()), [](std::string& table) {
+          return &table;
+        });
+    return paths;
+  };
+  return std::visit(Overload{[&](TrainRequest& one) {
+                               return all(one.tables, {&one.validation, &one.init_from});
+                             },
+                             [&](PredictRequest& one) { return all(one.tables, {&one.model}); },
+                             [&](DescribeRequest& one) { return all(one.tables, {}); },
+                             [](PredictFileRequest& one) { return Paths{&one.file}; },
+                             [](ExportModelRequest& one) { return Paths{&one.model}; },
+                             [](ImportModelRequest& one) { return Paths{&one.file}; },
+                             [](PromoteModelRequest& one) { return Paths{&one.validation}; },
+                             [](CommonRequest&) { return Paths(); }},
+                    request);
+}
+
 }  // namespace
 
 std::optional<Request> parse_request(const Words& given, InvokedAs invoked_as) {
@@ -260,7 +290,16 @@ std::optional<Request> parse_request(const Words& given, InvokedAs invoked_as) {
 }
 
 int run(const Request& request, CoordinatorClient& link, const Console& console) {
-  return std::visit([&](const auto& one) { return run(one, link, console); }, request);
+  Request staged = request;
+  int code = program::kSucceeded;
+  const auto execute = [&](const Console& labelled, const std::vector<FileRef>& inputs) {
+    if (auto* const training = std::get_if<TrainRequest>(&staged)) {
+      training->stored_inputs = inputs;
+    }
+    code = std::visit([&](const auto& one) { return run(one, link, labelled); }, staged);
+  };
+  with_staged_inputs(input_paths(staged), link, console, execute);
+  return code;
 }
 
 }  // namespace gradmill::client

@@ -5,7 +5,9 @@
 #include <string_view>
 #include <utility>
 
+#include "client/files/catalog.h"
 #include "client/link/lookups.h"
+#include "client/request/store_path.h"
 
 namespace gradmill::client {
 namespace {
@@ -68,18 +70,32 @@ Values users(const program::Completion& /*asked*/, CoordinatorClient& link) {
   return names;
 }
 
+Values stored_files(const program::Completion& completion, CoordinatorClient& link) {
+  const std::string scheme(is_store_path(completion.typed) ? kStoreScheme : "");
+  Values names;
+  for (const auto& file : list_files(link, {.prefix = completion.typed.substr(scheme.size())})) {
+    names.push_back(scheme + file.name);
+  }
+  return names;
+}
+
 using Source = Values (*)(const program::Completion&, CoordinatorClient&);
 
-constexpr std::array<std::pair<std::string_view, Source>, 6> kSources = {{
+constexpr std::array<std::pair<std::string_view, Source>, 8> kSources = {{
     {"<id>", jobs},
     {"<model>", models},
     {"--model", models},
     {"--alias", aliases},
+    {"<name>", stored_files},
+    {"<glob>", stored_files},
     {"<node>", nodes},
     {"<user>", users},
 }};
 
 Source source_of(const program::Completion& completion) {
+  if (is_store_path(completion.typed)) {
+    return stored_files;
+  }
   for (const auto& [argument, source] : kSources) {
     if (argument == completion.argument) {
       return source;

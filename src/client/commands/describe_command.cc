@@ -10,7 +10,9 @@ namespace gradmill::client {
 int run(const DescribeRequest& request, CoordinatorClient& /*link*/, const Console& console) {
   const table::Table table =
       table::read_table(engine::find_data_files(request.tables, "").training);
-  write_schema(console.out, table::infer_schema(table, request.columns), request.format);
+  table::Schema schema = table::infer_schema(table, request.columns);
+  label_paths(schema, console);
+  write_schema(console.out, schema, request.format);
   return program::kSucceeded;
 }
 

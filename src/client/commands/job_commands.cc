@@ -13,6 +13,7 @@
 #include "client/commands/job_following.h"
 #include "client/commands/job_reference.h"
 #include "client/commands/prediction_fetching.h"
+#include "client/commands/staging.h"
 #include "client/link/lookups.h"
 #include "client/report/json_output.h"
 #include "client/report/model_output.h"
@@ -85,9 +86,11 @@ int run(const JobOutputRequest& request, CoordinatorClient& link, const Console&
   }
   const Blob weights = fetch_weights(link, job->status);
   const bool is_complete = job->status.state == wire::JobState::SUCCEEDED;
-  const std::string path =
+  const std::string target =
       is_complete ? request.output : partial_model_path(request.output).string();
-  write_model(path, wire::specification_from(details.specification), *job, weights);
+  const std::string path = save_output(target, link, console, [&](const std::string& local) {
+    write_model(local, wire::specification_from(details.specification), *job, weights);
+  });
   acknowledge_weights(link, weights.ref);
   if (!is_complete) {
     console.notify("job ", id, ' ', wire::word_of(job->status.state), ": ", job->status.message);

@@ -2,13 +2,12 @@
 
 #include <cstdint>
 #include <iterator>
-#include <string_view>
 #include <utility>
 #include <vector>
 
-#include "base/durable_file.h"
 #include "base/error.h"
 #include "client/commands/job_reference.h"
+#include "client/commands/staging.h"
 #include "client/link/lookups.h"
 #include "client/report/output_file.h"
 #include "client/report/profile.h"
@@ -52,9 +51,7 @@ void show_profile(const ProfileOptions& options,
       throw invalid_input("--plot: job " + id + " has not completed a round yet");
     }
     const std::string svg = run_gnuplot(plot_script(profile, "job " + id));
-    const std::string_view all = svg;
-    write_file_durably(options.plot, {&all, 1});
-    console.notify("plot saved to ", options.plot);
+    console.notify("plot saved to ", save_output(options.plot, link, console, svg));
   }
   write_profile(console.out, job, profile, format);
 }

@@ -17,6 +17,7 @@
 #include "base/plain_text.h"
 #include "client/commands/model_source.h"
 #include "client/commands/reevaluation.h"
+#include "client/commands/staging.h"
 #include "client/link/lookups.h"
 #include "client/report/json_output.h"
 #include "client/report/model_output.h"
@@ -102,22 +103,27 @@ int run(const ExportModelRequest& request, CoordinatorClient& link, const Consol
       request.is_local ? local_model_file(request.model) : resolve_model_file(link, request.model);
   if (file) {
     check_distinct_file("--output", request.output, *file, "the model");
-    exchange::write_model_file(request.output, exchange::read_model_file(*file));
-    model.model = *file;
+    model.model = console.label_paths(*file);
   } else {
     model = resolve_model(link, request.model, console);
-    write_in_format(request.output, link.get_blob(file_of(model)));
   }
+  std::uintmax_t bytes = 0;
+  const std::string path =
+      save_output(request.output, link, console, [&](const std::string& local) {
+        file ? exchange::write_model_file(local, exchange::read_model_file(*file))
+             : write_in_format(local, link.get_blob(file_of(model)));
+        bytes = std::filesystem::file_size(local);
+      });
   if (request.format == Format::kJson) {
     wire::ModelWritten shown;
     shown.model = model.model;
     shown.version = model.version;
-    shown.output = request.output;
-    shown.bytes = static_cast<std::int64_t>(std::filesystem::file_size(request.output));
+    shown.output = path;
+    shown.bytes = static_cast<std::int64_t>(bytes);
     write_json(console.out, wire::to_json(shown));
   } else {
-    console.out << plain_line(file.value_or(version_reference(model.model, model.version)))
-                << ": written to " << plain_line(request.output) << '\n'
+    console.out << plain_line(file ? model.model : version_reference(model.model, model.version))
+                << ": written to " << plain_line(path) << '\n'
                 << std::flush;
   }
   return program::kSucceeded;
@@ -194,7 +200,7 @@ void show_model_file(const std::string& path, Format format, const Console& cons
   const engine::Signature signature = engine::Signature::of(file, path);
   const BlobRef whole = make_blob(read_file(path, kModelBytesMax)).ref;
   wire::ModelDetails model;
-  model.model = path;
+  model.model = console.label_paths(path);
   if (const std::optional<double> error =
           parse_real<double>(file.metadata_value("validation_error"))) {
     model.__set_validation_error(*error);

@@ -6,17 +6,16 @@
 #include <optional>
 #include <sstream>
 #include <string>
-#include <string_view>
 #include <utility>
 #include <vector>
 
 #include <wire/client_types.h>
 
-#include "base/durable_file.h"
 #include "base/error.h"
 #include "base/processors.h"
 #include "client/commands/model_source.h"
 #include "client/commands/prediction_fetching.h"
+#include "client/commands/staging.h"
 #include "client/report/formatting.h"
 #include "client/report/json_output.h"
 #include "client/report/metric_output.h"
@@ -42,7 +41,7 @@ class ModelRunner {
                                                     ? local_model_file(request.model)
                                                     : resolve_model_file(link, request.model)) {
       check_distinct_file("--output", request.output, *file, "the model");
-      model_.model = *file;
+      model_.model = console.label_paths(*file);
       load(exchange::read_model_file(*file));
       return;
     }
@@ -190,24 +189,23 @@ std::size_t class_of(const Threshold& threshold, const std::vector<std::string>&
                                  : engine::find_class_index(labels, threshold.label, "--threshold");
 }
 
-void save_predictions(const PredictRequest& request,
-                      const ServedModel& model,
-                      std::string_view csv,
-                      std::size_t rows,
-                      const Metrics& metrics,
-                      const Console& console) {
-  write_file_durably(request.output, {&csv, 1});
+void show_saved_predictions(const PredictRequest& request,
+                            const ServedModel& model,
+                            const std::string& path,
+                            std::size_t rows,
+                            const Metrics& metrics,
+                            const Console& console) {
   if (request.format == Format::kJson) {
     wire::PredictionsWritten shown;
     shown.model = model.model;
     shown.version = model.version;
-    shown.output = request.output;
+    shown.output = path;
     shown.rows = static_cast<std::int64_t>(rows);
     nlohmann::ordered_json json = wire::to_json(shown);
     json["metrics"] = metrics_to_json(metrics);
     write_json(console.out, json);
   } else {
-    console.print_line(rows, " predictions by ", reference_of(model), " saved to ", request.output);
+    console.print_line(rows, " predictions by ", reference_of(model), " saved to ", path);
   }
 }
 
@@ -255,7 +253,8 @@ int run(const PredictRequest& request, CoordinatorClient& link, const Console& c
   }
   output.end(metrics);
   if (!request.output.empty()) {
-    save_predictions(request, model, csv.view(), table.rows(), metrics, console);
+    const std::string path = save_output(request.output, link, console, csv.view());
+    show_saved_predictions(request, model, path, table.rows(), metrics, console);
   }
   if (output.errors() > 0) {
     console.notify(output.errors_notice());

@@ -1,21 +1,19 @@
 #include "client/commands/prediction_fetching.h"
 
-#include <array>
 #include <chrono>
 #include <cstdint>
 #include <optional>
 #include <ostream>
 #include <sstream>
-#include <string_view>
 
 #include <nlohmann/json.hpp>
 #include <wire/client_types.h>
 
-#include "base/durable_file.h"
 #include "base/error.h"
 #include "base/plain_text.h"
 #include "client/commands/job_following.h"
 #include "client/commands/job_reference.h"
+#include "client/commands/staging.h"
 #include "client/link/lookups.h"
 #include "client/report/formatting.h"
 #include "client/report/json_output.h"
@@ -91,17 +89,18 @@ std::optional<Fetched> fetch(const wire::JobStatus& job,
   return Fetched{row, accuracy, output.errors(), output.errors_notice()};
 }
 
-void show_saved(const JobOutputRequest& request,
+void show_saved(Format format,
+                const std::string& path,
                 const std::string& job,
                 const ServedModel& model,
                 const Fetched& fetched,
                 const Console& console) {
   const std::string accuracy =
       fetched.accuracy ? string_printf(", accuracy %.6f", *fetched.accuracy) : "";
-  if (request.format == Format::kJson) {
+  if (format == Format::kJson) {
     wire::JobPredictionsWritten shown;
     shown.job_id = job;
-    shown.output = request.output;
+    shown.output = path;
     shown.rows = static_cast<std::int64_t>(fetched.rows);
     shown.errors = static_cast<std::int64_t>(fetched.errors);
     if (fetched.accuracy) {
@@ -111,8 +110,7 @@ void show_saved(const JobOutputRequest& request,
     shown.version = model.version;
     write_json(console.out, wire::to_json(shown));
   } else {
-    console.out << fetched.rows << " predictions saved to " << plain_line(request.output)
-                << accuracy << '\n'
+    console.out << fetched.rows << " predictions saved to " << plain_line(path) << accuracy << '\n'
                 << std::flush;
   }
 }
@@ -189,9 +187,8 @@ int write_predictions(const JobOutputRequest& request,
     return show_incomplete(id, fetched->rows, request.output, link, console);
   }
   if (!request.output.empty()) {
-    const std::array<std::string_view, 1> parts = {file.view()};
-    write_file_durably(request.output, parts);
-    show_saved(request, id, model, *fetched, console);
+    const std::string path = save_output(request.output, link, console, file.view());
+    show_saved(request.format, path, id, model, *fetched, console);
   } else if (fetched->accuracy) {
     console.err << string_printf("accuracy %.6f\n", *fetched->accuracy) << std::flush;
   }

@@ -16,6 +16,7 @@
 #include "client/commands/job_reference.h"
 #include "client/commands/model_commands.h"
 #include "client/commands/model_source.h"
+#include "client/commands/staging.h"
 #include "client/link/lookups.h"
 #include "client/report/console.h"
 #include "client/report/explanation_table.h"
@@ -118,9 +119,12 @@ Query list_models(const Arguments& given) {
 Query show_model(const Arguments& given) {
   return [model = given.text(kModel), local = is_local(given)](
              auto& link, auto& console, Format format) {
-    const std::optional<std::string> file =
-        local ? local_model_file(model) : resolve_model_file(link, model);
-    file ? show_model_file(*file, format, console) : show_version(model, format, link, console);
+    std::string name = model;
+    with_staged_inputs({&name}, link, console, [&](const Console& labelled, const auto&) {
+      const std::optional<std::string> file =
+          local ? local_model_file(name) : resolve_model_file(link, name);
+      file ? show_model_file(*file, format, labelled) : show_version(name, format, link, labelled);
+    });
   };
 }
 

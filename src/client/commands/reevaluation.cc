@@ -333,9 +333,11 @@ std::optional<wire::Remeasurement> reevaluate(const wire::ModelDetails& candidat
   const std::string older = version_reference(incumbent.model, incumbent.version);
   const auto report = [&](const std::string& metric) {
     console.err << "re-evaluated on "
-                << (file.empty() ? "the validation rows of " + newer : plain_line(file)) << ": "
-                << metric << ' ' << error_text(found->of_newer.at(metric)) << " for " << newer
-                << ", " << error_text(found->of_older.at(metric)) << " for " << older << '\n';
+                << (file.empty() ? "the validation rows of " + newer
+                                 : plain_line(console.label_paths(file)))
+                << ": " << metric << ' ' << error_text(found->of_newer.at(metric)) << " for "
+                << newer << ", " << error_text(found->of_older.at(metric)) << " for " << older
+                << '\n';
   };
   report(candidate.metric);
   console.err << found->notes << std::flush;

@@ -3,13 +3,12 @@
 #include <filesystem>
 #include <optional>
 #include <string>
-#include <string_view>
 #include <utility>
 
-#include "base/durable_file.h"
 #include "base/error.h"
 #include "base/processors.h"
 #include "client/commands/job_following.h"
+#include "client/commands/staging.h"
 #include "client/commands/submission.h"
 #include "client/link/lookups.h"
 #include "client/report/candidate_table.h"
@@ -42,10 +41,12 @@ void save_last_good_weights(const std::string& path,
     console.notify("no round was completed; ", path, " was not written");
     return;
   }
-  std::string outcome = " were saved to " + path;
+  std::string outcome;
   try {
     const Blob weights = fetch_weights(link, job.status);
-    write_model(path, specification, job, weights);
+    outcome = " were saved to " + save_output(path, link, console, [&](const std::string& local) {
+                write_model(local, specification, job, weights);
+              });
     acknowledge_weights(link, weights.ref);
   } catch (const Error& error) {
     outcome = std::string(" could not be saved: ") + error.what();
@@ -81,6 +82,16 @@ std::string model_of(const TrainRequest& request) {
                         " is not a valid model name; choose one with --model");
   }
   return name;
+}
+
+SubmitOptions submit_options_of(const TrainRequest& request, const Console& console) {
+  SubmitOptions options = {
+      .model = model_of(request), .priority = request.priority, .inputs = request.stored_inputs};
+  if (options.inputs.size() > kFilesPerCallMax) {
+    console.print_line("warning: the lineage records only the first ", kFilesPerCallMax, " files");
+    options.inputs.resize(kFilesPerCallMax);
+  }
+  return options;
 }
 
 int threads_of(const TrainRequest& request) {
@@ -267,8 +278,10 @@ std::string fetch_model(const TrainRequest& request,
   const Blob weights = fetch_weights(link, job.status);
   Descriptor lock = lock_parent_directory(request.output);
   check_output(request);
-  std::string path = final_output(request, before, console);
-  write_model(path, specification, job, weights);
+  std::string path = save_output(
+      final_output(request, before, console), link, console, [&](const std::string& local) {
+        write_model(local, specification, job, weights);
+      });
   lock.close();
   acknowledge_weights(link, weights.ref);
   return path;
@@ -279,9 +292,8 @@ int train_on_cluster(const TrainRequest& request,
                      const engine::TrainingJob& prepared,
                      CoordinatorClient& link,
                      const Console& console) {
-  const Submission submission = {prepared.specification,
-                                 prepared.blobs,
-                                 {.model = model_of(request), .priority = request.priority}};
+  const Submission submission = {
+      prepared.specification, prepared.blobs, submit_options_of(request, console)};
   submit(link, request.job, submission);
   write_summary(console.err, prepared.schema);
   if (!request.wait) {
@@ -306,12 +318,8 @@ int train_on_cluster(const TrainRequest& request,
   add_submission_details(*job, prepared);
   bool is_written = true;
   if (!request.timing.empty()) {
-    const std::string csv = timing_csv(job->rounds);
-    const std::string_view part = csv;
     is_written = try_write_output(
-        [&] {
-          write_file_durably(request.timing, {&part, 1});
-        },
+        [&] { save_output(request.timing, link, console, timing_csv(job->rounds)); },
         "the job's result is not affected",
         console);
   }
@@ -362,6 +370,7 @@ int run(const TrainRequest& request, CoordinatorClient& link, const Console& con
         "the model in " + request.output +
         " will be replaced when training completes; choose another --output to keep it");
   }
+  label_paths(job.schema, console);
   return request.is_local ? train_in_process(request, before, job, console)
                           : train_on_cluster(request, before, job, link, console);
 }

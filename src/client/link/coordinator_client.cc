@@ -1,5 +1,7 @@
 #include "client/link/coordinator_client.h"
 
+#include <future>
+
 #include "rpc/blob_transfer.h"
 #include "rpc/closed_by_server.h"
 #include "rpc/deadline_exceeded.h"
@@ -15,7 +17,8 @@ constexpr int kSilentReconnects = 4;
 constexpr std::chrono::milliseconds kHelloDeadline{2000};
 // The factor by which the timeout grows on each retry while the coordinator is alive but slow.
 constexpr int kDeadlineGrowth = 4;
-constexpr std::uint64_t kBlobBytesMax = std::uint64_t{4} << 30U;
+// Enough to overlap hashing on both sides with the network and the object store.
+constexpr std::size_t kParallelConnections = 4;
 
 std::string seconds_text(std::chrono::milliseconds duration) {
   return duration.count() % 1000 == 0 ? std::to_string(duration.count() / 1000) + " s"
@@ -42,7 +45,7 @@ void CoordinatorClient::submit(wire::SubmitJobRequest job,
       }
       if (has_uploaded) {
         throw Error(ErrorCode::kUnavailable,
-                    "the coordinator does not have the capacity for all of the job's data");
+                    "the coordinator still lacks some of the job's data after the upload");
       }
       for (const std::string& digest : missing) {
         upload(blob_of(digest));
@@ -70,7 +73,7 @@ Blob CoordinatorClient::get_blob(const BlobRef& blob) {
   return with_retries(
       [&](RetryState&) {
         return rpc::receive_chunks(
-            blob, kBlobBytesMax, [&](std::uint64_t offset, std::int32_t bytes_max) {
+            blob, rpc::kBlobBytesMax, [&](std::uint64_t offset, std::int32_t bytes_max) {
               wire::GetBlobRequest request;
               request.blob = wire::to_wire(blob);
               request.offset = static_cast<std::int64_t>(offset);
@@ -81,6 +84,38 @@ Blob CoordinatorClient::get_blob(const BlobRef& blob) {
       "");
 }
 
+void CoordinatorClient::parallel_for(
+    std::size_t count, const std::function<void(CoordinatorClient&, std::size_t)>& task) {
+  std::atomic<std::size_t> next = 0;
+  const auto run_tasks = [&](CoordinatorClient& client) {
+    try {
+      for (std::size_t n = next++; n < count; n = next++) {
+        task(client, n);
+      }
+    } catch (...) {
+      next = count;
+      throw;
+    }
+  };
+  const auto run_worker = [&, reached = reached_] {
+    const std::unique_ptr<CallChannel> channel = options_.open_channel();
+    const std::unique_ptr<RetryTimer> timer = make_retry_timer();
+    // An outage affects all connections, so only the calling thread reports it.
+    CoordinatorClient client(*channel, *timer, {options_.timeout, [](const std::string&) {}});
+    client.reached_ = reached;
+    const std::stop_callback on_stop(stop_workers_.get_token(), [&] { client.interrupt(); });
+    run_tasks(client);
+  };
+  std::vector<std::future<void>> workers;  // Their destructors join the threads.
+  while (options_.open_channel && workers.size() + 1 < std::min(count, kParallelConnections)) {
+    workers.push_back(std::async(std::launch::async, run_worker));
+  }
+  run_tasks(*this);
+  for (std::future<void>& worker : workers) {
+    worker.get();
+  }
+}
+
 std::chrono::milliseconds CoordinatorClient::deadline_min() const {
   return std::min(deadline_min_,
                   std::chrono::ceil<std::chrono::milliseconds>(retry_until_ - timer_.now()));
@@ -89,7 +124,7 @@ std::chrono::milliseconds CoordinatorClient::deadline_min() const {
 void CoordinatorClient::check_echo(const std::string& got, const std::string& sent) {
   if (got != sent) {
     channel_.drop();
-    throw Error(ErrorCode::kUnreachable, "the coordinator's response does not match the request");
+    throw mismatched_response();
   }
 }
 
@@ -225,6 +260,7 @@ void CoordinatorClient::interrupt() {
   interrupted_ = true;
   timer_.interrupt();
   channel_.interrupt();
+  stop_workers_.request_stop();
 }
 
 }  // namespace gradmill::client

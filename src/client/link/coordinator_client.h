@@ -7,8 +7,10 @@
 #include <cstdint>
 #include <functional>
 #include <iterator>
+#include <memory>
 #include <optional>
 #include <set>
+#include <stop_token>
 #include <string>
 #include <string_view>
 #include <type_traits>
@@ -30,6 +32,11 @@ namespace gradmill::client {
 using Service = wire::CoordinatorServiceIf;
 template <class Response, class Request>
 using Method = void (Service::*)(Response&, const Request&);
+
+/// Returns the error for a response that cannot belong to its request.
+[[nodiscard]] inline Error mismatched_response() {
+  return {ErrorCode::kUnreachable, "the coordinator's response does not match the request"};
+}
 
 /// The RPC timeout for a request type. A long poll's `wait_ms` is added to it.
 template <class Request>
@@ -54,6 +61,15 @@ template <>
 inline constexpr std::chrono::milliseconds kDeadline<wire::PutBlobRequest>{10'000};
 template <>
 inline constexpr std::chrono::milliseconds kDeadline<wire::GetBlobRequest>{10'000};
+// These calls wait for the object store, or run a large transaction.
+template <>
+inline constexpr std::chrono::milliseconds kDeadline<wire::PutFileChunkRequest>{15'000};
+template <>
+inline constexpr std::chrono::milliseconds kDeadline<wire::GetFileChunkRequest>{15'000};
+template <>
+inline constexpr std::chrono::milliseconds kDeadline<wire::CommitFilesRequest>{15'000};
+template <>
+inline constexpr std::chrono::milliseconds kDeadline<wire::DeleteFilesRequest>{15'000};
 
 /// Replaces kDeadline for following a job if there is a standby, so that the client abandons a
 /// frozen leader about when the standby takes over.
@@ -77,6 +93,9 @@ struct ReconnectOptions {
   std::function<void(const std::string&)> notify;
   /// Whether the user listed several coordinators, so that a standby may take over.
   bool has_standby = false;
+  /// Creates another channel to the same cluster, on any thread. If empty, parallel_for() is
+  /// sequential.
+  std::function<std::unique_ptr<CallChannel>()> open_channel{};
 };
 
 /// Makes RPCs to the coordinator, retrying while it is unreachable or busy.
@@ -168,7 +187,7 @@ class CoordinatorClient {
   using BlobSource = std::function<const Blob&(const std::string& digest)>;
   /// Submits a job and uploads the blobs that the coordinator is missing.
   ///
-  /// Blobs can be evicted until the job is accepted, so upload and submission are retried together,
+  /// Only the connection pins uploaded blobs, so upload and submission are retried together,
   /// and each newly uploaded blob extends the retry timeout. `unknown_outcome_hint` is appended to
   /// the message of any error after which the job may nevertheless have been accepted.
   void submit(wire::SubmitJobRequest job,
@@ -176,6 +195,12 @@ class CoordinatorClient {
               std::string_view unknown_outcome_hint);
   /// Downloads a blob and verifies its SHA-256 digest.
   [[nodiscard]] Blob get_blob(const BlobRef& blob);
+
+  /// Runs `task(client, n)` for each n below `count`, on a few threads that each have their own
+  /// client and connection. The first exception stops further tasks, and is rethrown once the
+  /// running tasks have ended. interrupt() reaches all of these clients.
+  void parallel_for(std::size_t count,
+                    const std::function<void(CoordinatorClient&, std::size_t)>& task);
 
   /// Returns whether the last successful RPC was a retry of an attempt that the coordinator may
   /// also have executed.
@@ -300,6 +325,7 @@ class CoordinatorClient {
   std::chrono::milliseconds deadline_min_{};  // The minimum timeout of the next attempt.
   std::chrono::steady_clock::time_point retry_until_{};
   std::atomic<bool> interrupted_ = false;
+  std::stop_source stop_workers_;  // Interrupts the clients of parallel_for().
 };
 
 }  // namespace gradmill::client

@@ -5,7 +5,6 @@
 #include <mutex>
 #include <optional>
 #include <string>
-#include <string_view>
 #include <utility>
 
 #include "base/error.h"
@@ -18,11 +17,6 @@ namespace {
 constexpr std::chrono::milliseconds kLeaderProbeDeadline{2000};
 // Referrals are ignored once this many coordinators are known.
 constexpr std::size_t kKnownCoordinatorsMax = 32;
-
-bool is_referral(const Error& error) {
-  return error.code() == ErrorCode::kUnavailable &&
-         std::string_view(error.what()).starts_with(kNotLeader);
-}
 
 class FailoverChannel final : public CallChannel {
  public:
@@ -44,10 +38,7 @@ class FailoverChannel final : public CallChannel {
     }
     try {
       call_leader(deadline, call);
-    } catch (const Error& error) {
-      if (!is_referral(error)) {
-        throw;
-      }
+    } catch (const NotLeader&) {
       find_leader();
       call_leader(deadline, call);
     }
@@ -123,8 +114,10 @@ class FailoverChannel final : public CallChannel {
           throw;
         }
         failures += failures.empty() ? "" : "; ";
-        failures += is_referral(error) ? peer->address.text() + ": " + error.what() : error.what();
-        if (const std::optional<Address> leader = leader_named_in(error.what())) {
+        const auto* const referral = dynamic_cast<const NotLeader*>(&error);
+        failures += referral != nullptr ? peer->address.text() + ": " + error.what() : error.what();
+        if (const std::optional<Address> leader =
+                referral != nullptr ? referral->leader() : std::nullopt) {
           add_peer(*leader);
         }
       }

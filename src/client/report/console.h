@@ -5,6 +5,9 @@
 #include <ostream>
 #include <sstream>
 #include <stop_token>
+#include <string>
+#include <utility>
+#include <vector>
 
 #include "base/plain_text.h"
 #include "client/request/program_name.h"
@@ -19,6 +22,19 @@ struct Console {
   const std::atomic<bool>& interrupted;  ///< Set once the user presses Ctrl-C.
   /// A token that cancels in-process work when the user presses Ctrl-C.
   std::stop_token stop{};
+  /// The temporary copies of stored files, each with the `store:` name that the user should see.
+  std::vector<std::pair<std::string, std::string>> path_labels{};
+
+  /// Replaces the paths of temporary copies in `text` with their `store:` names.
+  [[nodiscard]] std::string label_paths(std::string text) const {
+    for (const auto& [path, label] : path_labels) {
+      for (auto at = text.find(path); at != std::string::npos;
+           at = text.find(path, at + label.size())) {
+        text.replace(at, path.size(), label);
+      }
+    }
+    return text;
+  }
 
   /// Writes `parts` to stderr as one line. Control characters are escaped, so untrusted text is
   /// safe.
@@ -26,7 +42,7 @@ struct Console {
   void print_line(const Parts&... parts) const {
     std::ostringstream line;
     (line << ... << parts);
-    err << plain_line(line.str()) << '\n' << std::flush;
+    err << plain_line(label_paths(line.str())) << '\n' << std::flush;
   }
 
   /// Writes `parts` to stderr as one line, prefixed with the program name and with control

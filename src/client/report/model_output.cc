@@ -17,6 +17,7 @@
 
 #include "base/error.h"
 #include "client/report/output_file.h"
+#include "client/request/store_path.h"
 #include "evaluation/trained_model.h"
 #include "exchange/model_format.h"
 #include "wire/wire_convert.h"
@@ -77,7 +78,8 @@ Descriptor lock_parent_directory(const std::filesystem::path& output) {
 
 std::filesystem::path partial_model_path(const std::filesystem::path& output) {
   std::error_code failure;
-  if (std::filesystem::file_size(output, failure) == 0 || failure) {
+  if (!is_store_path(output.native()) &&
+      (std::filesystem::file_size(output, failure) == 0 || failure)) {
     return output;
   }
   return unused_sibling_path(

@@ -15,6 +15,7 @@
 #include "client/report/metric_output.h"
 #include "client/report/table.h"
 #include "ml/hyperparameters.h"
+#include "protocol/file_name.h"
 #include "protocol/model_metadata.h"
 #include "protocol/model_name.h"
 #include "wire/json.h"
@@ -93,6 +94,10 @@ Properties properties_of(const wire::ModelDetails& model) {
       {"seed", std::to_string(static_cast<std::uint64_t>(model.seed))}};
   for (const wire::NamedValue& setting : model.rule) {
     all.emplace_back(ml::option_name(setting.name).substr(2), setting.value);
+  }
+  for (const wire::FileRef& input : model.inputs) {
+    all.emplace_back("input",
+                     std::string(kStoreScheme) + FileRef{input.name, input.version}.text());
   }
   all.emplace_back("data sha256", model.__isset.data_sha256 ? hex(model.data_sha256) : "unknown");
   all.emplace_back("parameters sha256", hex(model.parameters_sha256));

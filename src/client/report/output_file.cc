@@ -7,6 +7,7 @@
 
 #include "base/durable_file.h"
 #include "base/error.h"
+#include "client/request/store_path.h"
 #include "table/array_table.h"
 #include "table/read_table.h"
 
@@ -41,6 +42,10 @@ std::string unwritable_reason(const std::string& path) {
 
 void check_writable(const std::string& option, const std::string& path) {
   if (path.empty()) {
+    return;
+  }
+  if (is_store_path(path)) {
+    static_cast<void>(parse_store_destination(path));
     return;
   }
   const std::string fault = unwritable_reason(path);

@@ -7,7 +7,7 @@
 namespace gradmill::client {
 
 /// Checks that `path` is writable, so that a command can fail before doing any work. An empty path
-/// is accepted. Throws Error(kInvalidInput) naming `option` and the path.
+/// or a valid `store:NAME` is accepted. Throws Error(kInvalidInput) naming the path.
 void check_writable(const std::string& option, const std::string& path);
 
 /// Creates a stream that buffers a file's contents. It throws std::bad_alloc when memory runs out,

@@ -118,4 +118,12 @@ ordered_json schema_to_json(const table::Schema& schema) {
   return wire::to_json(wire::to_wire(schema));
 }
 
+void label_paths(table::Schema& schema, const Console& console) {
+  for (auto* const lines : {&schema.notes, &schema.warnings}) {
+    for (std::string& line : *lines) {
+      line = console.label_paths(line);
+    }
+  }
+}
+
 }  // namespace gradmill::client

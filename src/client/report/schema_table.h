@@ -5,6 +5,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include "client/report/console.h"
 #include "client/request/request.h"
 #include "table/schema.h"
 
@@ -18,5 +19,8 @@ void write_schema(std::ostream& to, const table::Schema& schema, Format format);
 
 /// Converts a table's schema to the JSON object that `describe --format json` prints.
 [[nodiscard]] nlohmann::ordered_json schema_to_json(const table::Schema& schema);
+
+/// Makes the notes and warnings of `schema` name stored files instead of their temporary copies.
+void label_paths(table::Schema& schema, const Console& console);
 
 }  // namespace gradmill::client

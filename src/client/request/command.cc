@@ -13,7 +13,7 @@ namespace gradmill::client {
 namespace {
 
 // Options without a value. Every other option consumes the next word unless it contains '='.
-constexpr std::array<std::string_view, 13> kFlags = {"--help",
+constexpr std::array<std::string_view, 14> kFlags = {"--help",
                                                      "--version",
                                                      "--no-wait",
                                                      "--no-open",
@@ -22,6 +22,7 @@ constexpr std::array<std::string_view, 13> kFlags = {"--help",
                                                      "--follow",
                                                      "--force",
                                                      "--yes",
+                                                     "--recursive",
                                                      "--labelled",
                                                      "--profile",
                                                      "--explain",

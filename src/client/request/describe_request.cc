@@ -15,7 +15,7 @@ std::optional<Request> parse_describe(const std::vector<std::string>& words) {
   add_schema_options(line);
   line.option("--weight", "COLUMN", "", kRowWeightHelp);
 
-  line.epilogue("This command runs locally and does not need a coordinator.\n");
+  line.epilogue("This command runs locally. It needs a coordinator only for store:NAME.\n");
   DescribeRequest request;
   std::vector<std::string> rest = words;
   request.tables = take_extra_positionals(rest, 1);

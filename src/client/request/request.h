@@ -15,6 +15,7 @@
 #include "engine/training_options.h"
 #include "ml/training_rule.h"
 #include "protocol/fault_settings.h"
+#include "protocol/file_name.h"
 #include "protocol/job_priority.h"
 #include "protocol/job_status.h"
 #include "protocol/retention.h"
@@ -58,7 +59,8 @@ struct TrainRequest : CommonRequest, engine::TrainingOptions {
   JobPriority priority;  ///< The scheduling priority and fair-share weight.
   bool wait = true;      ///< Whether to wait until the job finishes.
   int threads = 0;       ///< The number of threads for local training; 0 uses all cores.
-  std::chrono::milliseconds time{0};  ///< The hyperparameter search's time budget; 0 if unset.
+  std::chrono::milliseconds time{0};   ///< The hyperparameter search's time budget; 0 if unset.
+  std::vector<FileRef> stored_inputs;  ///< The versions that the `store:` inputs resolved to.
 };
 
 /// The arguments of `gradmill job submit predict`, which runs batch prediction on the cluster.

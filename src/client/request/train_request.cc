@@ -7,6 +7,7 @@
 #include "client/request/common_options.h"
 #include "client/request/program_name.h"
 #include "client/request/schema_options.h"
+#include "client/request/store_path.h"
 #include "client/request/training_options.h"
 #include "client/request/training_reader.h"
 #include "engine/data_set.h"
@@ -58,15 +59,19 @@ std::optional<Request> parse_train(const std::vector<std::string>& words) {
       throw invalid_input(std::string(option) + " requires --coordinator");
     }
   }
+  if (request.is_local && is_store_path(request.output)) {
+    throw invalid_input("--output " + request.output + " requires --coordinator");
+  }
   request.tables = extra_files;
   request.tables.insert(request.tables.begin(), arguments->text("<file>"));
   request.columns.weight = arguments->text("--weight");
   request.output_is_guarded = true;
   request.output_is_default = request.output.empty();
   if (request.output_is_default) {
-    request.output = (request.model.empty() ? engine::default_model_name(request.tables.front())
-                                            : request.model) +
-                     ".safetensors";
+    const std::string& table = request.tables.front();
+    const std::string name = is_store_path(table) ? parse_store_path(table).name : table;
+    request.output =
+        (request.model.empty() ? engine::default_model_name(name) : request.model) + ".safetensors";
   }
   request.threads = program::read_threads_option(*arguments).value_or(0);
   return request;

@@ -63,8 +63,8 @@ class NodeHandler final : public wire::NodeServiceIf {
         models_(parts.worker.models()),
         faults_(parts.faults),
         refusal_(std::move(refusal)),
-        blob_receiver_(parts.worker.inbox().bytes_max(), &parts.worker.inbox()),
-        model_receiver_(models_.bytes_max(), &models_) {}
+        blob_receiver_(rpc::kBlobBytesMax, &parts.worker.blobs()),
+        model_receiver_(models_.bytes_max(), &parts.worker.blobs()) {}
 
   void hello(wire::HelloResponse& response, const wire::HelloRequest& request) override {
     if (refusal_) {

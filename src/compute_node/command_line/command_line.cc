@@ -5,6 +5,7 @@
 #include "base/error.h"
 #include "base/processors.h"
 #include "program/arguments.h"
+#include "program/cache_options.h"
 #include "program/log_options.h"
 #include "program/thread_options.h"
 #include "program/tls_options.h"
@@ -30,9 +31,10 @@ program::CommandLine command_line() {
               "maximum concurrent tasks (default: cores divided by --threads)")
       .option("--load-delay", "TIME", "3s", "how long simulated load delays a task")
       .option("--seed", "N", "1", "random seed for simulated load and injected faults")
-      .option("--cache-bytes", "N", "1073741824", "memory budget for cached and incoming shards")
+      .option("--sample-cache-size", "SIZE", "128MiB", "memory budget for decoded shards")
       .option("--model-cache-bytes", "N", "1073741824", "memory budget for cached models")
       .option("--max-clients", "N", "256", "maximum concurrent connections");
+  program::add_cache_options(line);
   line.option("--join",
               "LIST",
               std::nullopt,
@@ -118,7 +120,8 @@ std::optional<ServeRequest> parse_command_line(const std::vector<std::string>& w
   request.options.threads = program::read_threads_option(*arguments).value_or(1);
   request.options.slots = read_slots(*arguments, request.options.threads);
   request.options.load_delay = arguments->duration("--load-delay");
-  request.options.cache_bytes = arguments->integer("--cache-bytes", 0, INT64_MAX);
+  request.options.cache = program::read_cache_options(*arguments);
+  request.options.sample_cache_bytes = program::read_size_option(*arguments, "--sample-cache-size");
   request.options.model_cache_bytes = arguments->integer("--model-cache-bytes", 0, INT64_MAX);
   request.join = join_request(*arguments);
   request.seed = arguments->integer("--seed", 0, UINT64_MAX);

@@ -75,22 +75,6 @@ void ModelCache::check_size(std::uint64_t bytes) const {
   }
 }
 
-void ModelCache::take_room(std::uint64_t bytes) {
-  const std::lock_guard lock(mutex_);
-  if (bytes > bytes_max_ - unfinished_) {
-    throw Error(ErrorCode::kUnavailable,
-                "not enough cache space for the model: of " + std::to_string(bytes_max_) +
-                    " bytes (the node's --model-cache-bytes), incomplete uploads use " +
-                    std::to_string(unfinished_));
-  }
-  unfinished_ += bytes;
-}
-
-void ModelCache::give_room_back(std::uint64_t bytes) noexcept {
-  const std::lock_guard lock(mutex_);
-  unfinished_ -= bytes;
-}
-
 std::shared_ptr<LoadedModel> ModelCache::put(const Blob& file) {
   if (std::shared_ptr<LoadedModel> known = find(file.ref.digest)) {
     return known;

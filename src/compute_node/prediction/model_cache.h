@@ -11,7 +11,6 @@
 #include <vector>
 
 #include "base/blob.h"
-#include "base/byte_room.h"
 #include "base/error.h"
 #include "ml/predictor.h"
 #include "protocol/prediction.h"
@@ -58,9 +57,9 @@ class LoadedModel {
 /// turn with a large one leaves that where it is. Its sendings count all the same: the large one
 /// goes in the end if nobody asks for it.
 ///
-/// A model that is larger than the bound would be sent for each call, so it is refused. Files on
-/// their way in may take as many bytes again, and push out nothing. Thread-safe.
-class ModelCache final : public ByteRoom {
+/// A model that is larger than the bound would be sent for each call, so it is refused.
+/// Thread-safe.
+class ModelCache {
  public:
   explicit ModelCache(std::uint64_t bytes_max) : bytes_max_(bytes_max) {}
 
@@ -72,9 +71,6 @@ class ModelCache final : public ByteRoom {
   /// Null if it is not here.
   [[nodiscard]] std::shared_ptr<LoadedModel> find(const Digest& model);
   [[nodiscard]] std::uint64_t bytes_max() const noexcept { return bytes_max_; }
-
-  void take_room(std::uint64_t bytes) override;
-  void give_room_back(std::uint64_t bytes) noexcept override;
 
  private:
   struct Kept {
@@ -94,8 +90,7 @@ class ModelCache final : public ByteRoom {
   // Guarded by mutex_.
   Models models_;
   std::uint64_t bytes_ = 0;
-  std::uint64_t unfinished_ = 0;  // bytes
-  std::uint64_t sent_ = 0;        // the price of all that was ever put
+  std::uint64_t sent_ = 0;  // the price of all that was ever put
 };
 
 }  // namespace gradmill::node

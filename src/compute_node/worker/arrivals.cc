@@ -71,16 +71,12 @@ void Arrivals::drop(const TaskKey& key, std::uint64_t offer) {
   }
 }
 
-BlobUser Arrivals::note(const std::string& coordinator, const Digest& blob, TimePoint now) {
-  BlobUser user{coordinator, {}};
+void Arrivals::note(const std::string& coordinator, const Digest& blob, TimePoint now) {
   for (const auto& [key, task] : tasks_) {
     if (std::get<0>(key) == coordinator && needs(task->request, blob)) {
       task->asked_at = now;
-      user.job = std::get<1>(key);
-      user.is_weights = task->request.weights.digest == blob;
     }
   }
-  return user;
 }
 
 void Arrivals::gather() {

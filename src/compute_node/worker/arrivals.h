@@ -8,7 +8,6 @@
 #include <string>
 
 #include "base/blob.h"
-#include "compute_node/worker/blob_inbox.h"
 #include "compute_node/worker/node_task.h"
 
 namespace gradmill::node {
@@ -32,8 +31,8 @@ class Arrivals {
   [[nodiscard]] bool add(const std::shared_ptr<NodeTask>& task);
   /// The offer, if it is here under this number, is no longer wanted.
   void drop(const TaskKey& key, std::uint64_t offer);
-  /// A piece of the blob has come from the coordinator. Returns whom it is for.
-  BlobUser note(const std::string& coordinator, const Digest& blob, TimePoint now);
+  /// Records that a chunk of the blob has arrived, which keeps the offers that need it alive.
+  void note(const std::string& coordinator, const Digest& blob, TimePoint now);
   /// Lets the offers take what they need from where it is kept.
   void gather();
   [[nodiscard]] Tasks& tasks() noexcept { return tasks_; }

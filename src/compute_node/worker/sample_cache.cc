@@ -1,6 +1,5 @@
 #include "compute_node/worker/sample_cache.h"
 
-#include <algorithm>
 #include <utility>
 
 #include "base/error.h"
@@ -22,59 +21,27 @@ std::shared_ptr<const PreparedShard> SampleCache::find(const Digest& shard,
   if (found == entries_.end()) {
     return nullptr;
   }
-  found->used = std::chrono::steady_clock::now();
   entries_.splice(entries_.begin(), entries_, found);
   return entries_.front().prepared;
 }
 
-bool SampleCache::put(const Digest& shard,
+void SampleCache::put(const Digest& shard,
                       const ml::TrainingRule& rule,
                       std::shared_ptr<const PreparedShard> prepared) {
   std::string key = ml::samples_key(rule);
   const std::lock_guard lock(mutex_);
-  if (locate(shard, key) != entries_.end()) {
-    return true;
+  if (prepared->bytes > bytes_max_ || locate(shard, key) != entries_.end()) {
+    return;
   }
-  const TimePoint now = std::chrono::steady_clock::now();
-  if (prepared->bytes > bytes_free_of_others()) {
-    last_use_of_lost_ = prepared->bytes <= bytes_max_ ? now : last_use_of_lost_;
-    return false;
-  }
-  std::list<Entry> entry = {{shard, std::move(key), std::move(prepared), now}};
+  std::list<Entry> entry = {{shard, std::move(key), std::move(prepared)}};
   index_[{shard, entry.front().key}] = entry.begin();
   bytes_ += entry.front().prepared->bytes;
   entries_.splice(entries_.begin(), entry);
-  shrink();
-  return true;
-}
-
-void SampleCache::leave_room_for(std::uint64_t others) {
-  const std::lock_guard lock(mutex_);
-  others_ = others;
-  shrink();
-}
-
-std::uint64_t SampleCache::bytes_free_of_others() const {
-  return bytes_max_ - std::min(bytes_max_, others_);
-}
-
-void SampleCache::shrink() {
-  while (bytes_ > bytes_free_of_others()) {
-    last_use_of_lost_ = std::max(last_use_of_lost_, entries_.back().used);
+  while (bytes_ > bytes_max_) {
     bytes_ -= entries_.back().prepared->bytes;
     index_.erase({entries_.back().shard, entries_.back().key});
     entries_.pop_back();
   }
-}
-
-std::uint64_t SampleCache::bytes() const {
-  const std::lock_guard lock(mutex_);
-  return bytes_;
-}
-
-SampleCache::TimePoint SampleCache::last_use_of_lost() const {
-  const std::lock_guard lock(mutex_);
-  return last_use_of_lost_;
 }
 
 std::shared_ptr<const PreparedShard> prepare_shard(std::string_view blob,

@@ -1,7 +1,6 @@
 // Shards that a node keeps, ready for the kernels.
 #pragma once
 
-#include <chrono>
 #include <cstdint>
 #include <list>
 #include <map>
@@ -29,43 +28,30 @@ struct PreparedShard {
 /// on beyond that. Thread-safe.
 class SampleCache {
  public:
-  using TimePoint = std::chrono::steady_clock::time_point;
-
   explicit SampleCache(std::uint64_t bytes_max) : bytes_max_(bytes_max) {}
 
   /// The shard, prepared for rules like this one, or null.
   [[nodiscard]] std::shared_ptr<const PreparedShard> find(const Digest& shard,
                                                           const ml::TrainingRule& rule);
-  /// Whether it is here from now on: one that does not fit is not kept.
-  bool put(const Digest& shard,
+  /// Caches a shard unless it is larger than the capacity.
+  void put(const Digest& shard,
            const ml::TrainingRule& rule,
            std::shared_ptr<const PreparedShard> prepared);
-  /// Keeps so much less than the bound from now on.
-  void leave_room_for(std::uint64_t others);
-  [[nodiscard]] std::uint64_t bytes() const;
-  /// The latest use of a shard that it has had no room for, though the bound would hold it.
-  [[nodiscard]] TimePoint last_use_of_lost() const;
 
  private:
   struct Entry {
     Digest shard;
     std::string key;  // samples_key() of the rules that it suits
     std::shared_ptr<const PreparedShard> prepared;
-    TimePoint used{};
   };
   [[nodiscard]] std::list<Entry>::iterator locate(const Digest& shard, std::string_view key);
 
-  void shrink();
-  [[nodiscard]] std::uint64_t bytes_free_of_others() const;
-
   const std::uint64_t bytes_max_;
-  std::uint64_t others_ = 0;  // bytes
   mutable std::mutex mutex_;
   std::list<Entry> entries_;  // most recently used first
   // A job may have tens of thousands of shards. The views are of the entries' keys.
   std::map<std::pair<Digest, std::string_view>, std::list<Entry>::iterator> index_;
   std::uint64_t bytes_ = 0;
-  TimePoint last_use_of_lost_ = TimePoint::min();
 };
 
 /// Decodes a shard blob and lays it out for `rule`. Throws Error(kInvalidInput).

@@ -13,6 +13,14 @@ namespace {
 constexpr std::uint64_t kPartWeightBytes = 10'000'000'000;
 constexpr std::uint64_t kPartRowsMin = 256;
 
+/// Fails the task if the disk has corrupted a blob. The next attempt requests the blob again.
+void verify_input(BlobCache& cache, const Blob& blob) {
+  if (!cache.verify(blob)) {
+    throw Error(ErrorCode::kFailed,
+                "a cached blob is corrupt; check the disk of the node's --cache-dir");
+  }
+}
+
 /// A shard's part of a round.
 class Training final : public TaskWork {
  public:
@@ -25,13 +33,13 @@ class Training final : public TaskWork {
       prepared_ = stores_.samples.find(request_.shard.digest, request_.rule);
     }
     if (prepared_ == nullptr && !shard_) {
-      shard_ = stores_.inbox.find(request_.shard.digest);
+      shard_ = stores_.blobs.find(request_.shard.digest);
     }
     if (prepared_ == nullptr && !shard_) {
       missing.push_back(request_.shard.digest);
     }
     if (!weights_) {
-      weights_ = stores_.inbox.find(request_.weights.digest);
+      weights_ = stores_.blobs.find(request_.weights.digest);
     }
     if (!weights_) {
       missing.push_back(request_.weights.digest);
@@ -58,11 +66,11 @@ class Training final : public TaskWork {
 
  private:
   void prepare() {
+    verify_input(stores_.blobs, *weights_);
     if (prepared_ == nullptr) {
+      verify_input(stores_.blobs, *shard_);
       prepared_ = prepare_shard(*shard_->bytes, request_.rule);
-      if (stores_.samples.put(request_.shard.digest, request_.rule, prepared_)) {
-        stores_.inbox.drop(request_.shard.digest);
-      }
+      stores_.samples.put(request_.shard.digest, request_.rule, prepared_);
       shard_.reset();
     }
     const ml::Topology& topology = request_.rule.topology;
@@ -91,7 +99,7 @@ class Prediction final : public TaskWork {
       model_ = stores_.models.find(request_.weights.digest);
     }
     if (model_ == nullptr && !file_) {
-      file_ = stores_.inbox.find(request_.weights.digest);
+      file_ = stores_.blobs.find(request_.weights.digest);
     }
     return model_ == nullptr && !file_ ? std::vector<Digest>{request_.weights.digest}
                                        : std::vector<Digest>{};
@@ -101,6 +109,7 @@ class Prediction final : public TaskWork {
                                      const std::stop_token& stop,
                                      TaskAnswer& answer) override {
     if (model_ == nullptr) {
+      verify_input(stores_.blobs, *file_);
       try {
         model_ = stores_.models.put(*file_);
       } catch (const ModelTooLarge& error) {

@@ -9,8 +9,8 @@
 #include <vector>
 
 #include "base/blob.h"
+#include "base/blob_cache.h"
 #include "compute_node/prediction/model_cache.h"
-#include "compute_node/worker/blob_inbox.h"
 #include "compute_node/worker/sample_cache.h"
 #include "ml/trainer.h"
 #include "ml/training_rule.h"
@@ -44,7 +44,7 @@ struct TaskRequest {
 
 /// What the node keeps from task to task. Each part is thread-safe.
 struct TaskStores {
-  BlobInbox& inbox;
+  BlobCache& blobs;
   SampleCache& samples;
   ModelCache& models;
 };

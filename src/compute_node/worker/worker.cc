@@ -33,11 +33,10 @@ Worker::Worker(const WorkerOptions& options, LoadSimulation load)
     : options_(options),
       load_(std::move(load)),
       incarnation_(random_id(16)),
-      samples_(options.cache_bytes),
-      // A task needs two blobs, and each slot may have one offer on its way.
-      inbox_(2 * std::size_t{options.slots} + 2, options.cache_bytes, samples_),
+      samples_(options.sample_cache_bytes),
+      blobs_(options.cache),
       models_(options.model_cache_bytes),
-      arrivals_(inbox_.bytes_max()) {
+      arrivals_(blobs_.disk_capacity()) {
   std::vector<ThreadPlan> plans(
       options_.slots,
       {.prepare = [this] { ml::start_workers(options_.threads); }, .run = [this] { work(); }});
@@ -66,12 +65,16 @@ NodeHello Worker::hello() const {
 }
 
 TaskAnswer Worker::run(const Fence& fence, TaskRequest request, std::chrono::milliseconds wait) {
+  if (request.weights_blob) {  // Before the lock, because it may write to disk.
+    request.weights_blob->bytes = blobs_.hold(request.weights_blob->bytes);
+  }
   std::unique_lock lock(mutex_);
   fences_.admit(fence, Clock::now());
   const TaskId id = request.task;
   const TaskKey key = key_of(fence, id);
+  replace_weights({fence.coordinator, id.job}, request.weights.digest);
   if (request.weights_blob) {
-    inbox_.put({fence.coordinator, id.job, true}, *request.weights_blob);
+    blobs_.put(*request.weights_blob);
   }
   if (const std::shared_ptr<NodeTask> known = take_over(key, request)) {
     known->epoch = fence.epoch;
@@ -118,7 +121,7 @@ std::shared_ptr<NodeTask> Worker::begin(const TaskKey& key, TaskRequest request)
     task->key = key;
     task->request = std::move(request);
     task->request.weights_blob.reset();
-    task->work = work_of(task->request, {inbox_, samples_, models_});
+    task->work = work_of(task->request, {blobs_, samples_, models_});
   }
   task->request.task = id;
   task->accepted_as = id;
@@ -238,7 +241,10 @@ std::uint32_t Worker::heartbeat(const Fence& fence, const std::vector<std::strin
   }
   drop_unlisted(tasks_, fence, live_jobs);
   drop_unlisted(arrivals_.tasks(), fence, live_jobs);
-  inbox_.keep_jobs(fence.coordinator, live_jobs);
+  erase_weights_if([&](const JobKey& job) {
+    return job.first == fence.coordinator &&
+           std::ranges::find(live_jobs, job.second) == live_jobs.end();
+  });
   return busy_;
 }
 
@@ -267,9 +273,11 @@ void Worker::expect_blob(const Fence& fence, const Digest& blob, std::uint64_t p
 }
 
 void Worker::put_blob(const Fence& fence, const Blob& blob) {
+  const Blob held{blob.ref, blobs_.hold(blob.bytes)};  // Before the lock, as in run().
   const std::lock_guard lock(mutex_);
   fences_.admit(fence, Clock::now());
-  inbox_.put(arrivals_.note(fence.coordinator, blob.ref.digest, Clock::now()), blob);
+  const Blob pinned = blobs_.put(held);
+  arrivals_.note(fence.coordinator, pinned.ref.digest, Clock::now());
   arrivals_.gather();
 }
 
@@ -399,9 +407,8 @@ void Worker::execute(NodeTask& task, ml::Trainer& trainer) {
   }
   answer.compute_seconds = std::chrono::duration<double>(Clock::now() - start).count();
   const bool is_inline = bytes->size() <= kInlineBytesMax;
-  const Blob result =
-      is_inline ? Blob{{{}, bytes->size()}, std::make_shared<const std::string>(*std::move(bytes))}
-                : make_blob(*std::move(bytes));
+  const Blob result = is_inline ? Blob{{{}, bytes->size()}, share_bytes(*std::move(bytes))}
+                                : make_blob(*std::move(bytes));
   answer.delta = result.ref;
   answer.delta_checksum = is_inline ? checksum(*result.bytes) : 0;
   answer.delta_bytes = result.bytes;

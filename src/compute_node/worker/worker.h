@@ -6,18 +6,20 @@
 #include <cstdint>
 #include <deque>
 #include <functional>
+#include <map>
 #include <memory>
 #include <mutex>
 #include <optional>
 #include <stop_token>
 #include <string>
 #include <thread>
+#include <utility>
 #include <vector>
 
 #include "base/blob.h"
+#include "base/blob_cache.h"
 #include "compute_node/prediction/model_cache.h"
 #include "compute_node/worker/arrivals.h"
-#include "compute_node/worker/blob_inbox.h"
 #include "compute_node/worker/fence_table.h"
 #include "compute_node/worker/load_simulation.h"
 #include "compute_node/worker/node_task.h"
@@ -40,8 +42,9 @@ struct WorkerOptions {
   std::uint32_t slots = 1;  ///< Tasks at a time.
   int threads = 1;          ///< Threads of one task.
   std::chrono::milliseconds load_delay{3000};
-  std::uint64_t cache_bytes = std::uint64_t{1} << 30U;        ///< Bound on the shards kept.
-  std::uint64_t model_cache_bytes = std::uint64_t{1} << 30U;  ///< Bound on the models kept.
+  CacheOptions cache{};
+  std::uint64_t sample_cache_bytes = std::uint64_t{128} << 20U;  ///< Bound on decoded shards.
+  std::uint64_t model_cache_bytes = std::uint64_t{1} << 30U;     ///< Bound on the models kept.
   /// While results that nobody has fetched take so much, and are as many as the slots, offers are
   /// turned away.
   std::uint64_t result_bytes_max = std::uint64_t{1} << 28U;
@@ -89,8 +92,8 @@ class Worker {
   [[nodiscard]] std::uint32_t slots_of_others(const std::string& coordinator);
   /// Notes that the coordinator asked for something that is no task.
   void admit(const Fence& fence);
-  /// For blobs on their way in.
-  [[nodiscard]] BlobInbox& inbox() noexcept { return inbox_; }
+  /// The cache of shards and weights, which also buffers incoming blobs.
+  [[nodiscard]] BlobCache& blobs() noexcept { return blobs_; }
   /// What it predicts by.
   [[nodiscard]] ModelCache& models() noexcept { return models_; }
   /// Notes that a piece of the blob came: offers that wait for it are not forgotten. Throws
@@ -117,6 +120,7 @@ class Worker {
 
  private:
   using Tasks = Arrivals::Tasks;
+  using JobKey = std::pair<std::string, std::string>;  // Coordinator and job.
 
   [[nodiscard]] TaskAnswer wait_for(std::unique_lock<std::mutex>& lock,
                                     const std::shared_ptr<NodeTask>& task,
@@ -136,6 +140,10 @@ class Worker {
   /// If all slots are taken, ends a task that its coordinator has forgotten. Until a slot is wanted
   /// such a task runs on, since an offer may still take it over.
   void free_slot_of_orphan(const Fence& offering);
+  /// Erases the weights of the job's previous round, which would otherwise push shards out of the
+  /// cache.
+  void replace_weights(const JobKey& job, const Digest& weights);
+  void erase_weights_if(const std::function<bool(const JobKey&)>& is_over);
   void work();
   void execute(NodeTask& task, ml::Trainer& trainer);
   void watch_leases();
@@ -145,7 +153,7 @@ class Worker {
   const std::string incarnation_;
   const TimePoint started_ = std::chrono::steady_clock::now();
   SampleCache samples_;
-  BlobInbox inbox_;
+  BlobCache blobs_;
   ModelCache models_;
 
   mutable std::mutex mutex_;
@@ -155,6 +163,7 @@ class Worker {
   FenceTable fences_;                    // guarded by mutex_, as all below
   SlotTurns turns_;
   Arrivals arrivals_;
+  std::map<JobKey, Digest> latest_weights_;
   Tasks tasks_;                                  // accepted
   std::deque<std::shared_ptr<NodeTask>> queue_;  // those not begun
   std::uint32_t busy_ = 0;                       // those not ended

@@ -64,6 +64,22 @@ void Worker::forget_rounds_before(const std::string& coordinator, const TaskId& 
   std::erase_if(tasks_, [&](const auto& one) { return one.second->ended && is_older(one.first); });
 }
 
+void Worker::replace_weights(const JobKey& job, const Digest& weights) {
+  if (const Digest previous = std::exchange(latest_weights_[job], weights); previous != weights) {
+    blobs_.erase(previous);
+  }
+}
+
+void Worker::erase_weights_if(const std::function<bool(const JobKey&)>& is_over) {
+  std::erase_if(latest_weights_, [&](const auto& one) {
+    if (!is_over(one.first)) {
+      return false;
+    }
+    blobs_.erase(one.second);
+    return true;
+  });
+}
+
 void Worker::free_slot_of_orphan(const Fence& offering) {
   if (busy_ < options_.slots) {
     return;
@@ -136,16 +152,14 @@ void Worker::watch_leases() {
         changed_.notify_all();
       }
     }
-    // What has come for them stays in the inbox as long as there is room.
+    // What has come for them stays in the cache.
     std::erase_if(arrivals_.tasks(), [&](const auto& one) {
       const auto silence = now - fences_.last_heard(std::get<0>(one.first));
       return now - one.second->asked_at > options_.lease ||
              silence > options_.orphaned_for_others_after;
     });
-    inbox_.drop_if([&](const BlobUser& user, TimePoint used) {
-      const TimePoint wanted = user.job.empty() ? used : fences_.last_heard(user.coordinator);
-      return now - wanted > options_.lease;
-    });
+    erase_weights_if(
+        [&](const JobKey& job) { return now - fences_.last_heard(job.first) > options_.lease; });
   }
 }
 

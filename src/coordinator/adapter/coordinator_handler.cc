@@ -8,6 +8,7 @@
 
 #include "base/fair_places.h"
 #include "coordinator/adapter/checking_processor.h"
+#include "coordinator/adapter/file_handler.h"
 #include "rpc/blob_transfer.h"
 #include "rpc/server.h"
 #include "wire/answer_room.h"
@@ -61,7 +62,7 @@ struct Caller {
   std::shared_ptr<const AccessList> access;
   std::optional<std::string> address;  ///< None: what he does is audited elsewhere.
   std::function<bool()> has_left{};    ///< Empty: there is no connection to look at.
-  /// Has no certificate, and is not the account that owns the state directory.
+  /// Has no certificate, and is not the account that runs the coordinator.
   bool is_anonymous = false;
 
   /// By whom shares go: the name. Without one a host may be many people, who are told apart by what
@@ -72,18 +73,18 @@ struct Caller {
 };
 
 /// One connection of one client: decodes, asks the coordinator, encodes.
-class CoordinatorHandler final : public CheckedHandler {
+class CoordinatorHandler final : public CheckedHandler, public FileHandler {
  public:
   CoordinatorHandler(const CoordinatorParts& parts, WaitPlaces& waits, Caller caller)
-      : coordinator_(parts.coordinator),
+      : FileHandler(parts.files),
+        coordinator_(parts.coordinator),
         faults_(parts.faults),
         predictor_(parts.predictor),
         accounts_(parts.accounts),
         audit_(parts.audit),
         waits_(waits),
         caller_(std::move(caller)),
-        receiver_(parts.coordinator.data().bytes_max(), &parts.coordinator.data()),
-        held_(parts.coordinator.data().held_blobs()) {}
+        receiver_(rpc::kBlobBytesMax, &parts.coordinator.blobs().cache()) {}
 
   [[nodiscard]] std::string party_of(const std::string& call) const override {
     return caller_.party_of(call);
@@ -103,17 +104,15 @@ class CoordinatorHandler final : public CheckedHandler {
                  const wire::SubmitJobRequest& request) override {
     const std::vector<Digest> missing = wire::translate([&] {
       const JobSpecification specification = wire::specification_from(request.specification);
+      job_pin_ = coordinator_.blobs().pin(specification.blobs());
       std::vector<Digest> digests =
           coordinator_.submissions().submit(request.job_id,
                                             specification,
                                             wire::submit_options_from(request),
                                             wire::call_from(request.call_id));
-      puts_for_job_ = !digests.empty();
       if (digests.empty()) {
-        held_.release();
+        release_uploads();
         audit("submitJob", request);
-      } else {
-        held_.hold(specification.blobs());
       }
       return digests;
     });
@@ -276,22 +275,10 @@ class CoordinatorHandler final : public CheckedHandler {
     response.model = request.model;
     response.version = wire::translate([&] {
       const BlobRef file = wire::blob_from(request.file, "the model file");
-      // Jobs that have made room go on only once it is free again.
-      const auto free_room = [&] {
-        held_.release();
-        coordinator_.data().forget_expected(file);
-      };
-      try {
-        const std::uint32_t version =
-            coordinator_.models()
-                .import_version(request.model, file, wire::call_from(request.call_id))
-                .version;
-        free_room();
-        return version;
-      } catch (const Error&) {
-        free_room();
-        throw;
-      }
+      const BlobPin pin = std::exchange(upload_pin_, nullptr);
+      return coordinator_.models()
+          .import_version(request.model, file, wire::call_from(request.call_id))
+          .version;
     });
     audit("importModel", request);
   }
@@ -441,17 +428,15 @@ class CoordinatorHandler final : public CheckedHandler {
       response.digest = request.blob.digest;
       try {
         if (const std::optional<Blob> blob = receiver_.add(ref, offset, request.data)) {
-          coordinator_.data().put_blob(*blob);
-          held_.hold({&ref, 1});
+          upload_pin_ = coordinator_.blobs().put(*blob);
           response.received = request.blob.bytes;
         } else {
           response.received = static_cast<std::int64_t>(receiver_.received());
         }
-        coordinator_.data().expect_blob(ref);
       } catch (const Error& error) {
-        held_.release();  // Two who wait for each other's room would both get nowhere.
-        if (error.code() == ErrorCode::kUnavailable && !puts_for_job_) {
-          coordinator_.data().prepare_room({ref}, {});
+        if (error.code() == ErrorCode::kFailed) {  // The job's data may have filled the disk.
+          release_uploads();
+          coordinator_.collector().request();
         }
         throw;
       }
@@ -476,7 +461,7 @@ class CoordinatorHandler final : public CheckedHandler {
       }
       if (!wanted_ || wanted_->ref != ref) {
         wanted_.reset();
-        wanted_ = coordinator_.results().lend_blob(ref, caller_.party_of("getBlob"));
+        wanted_ = coordinator_.results().get_blob(ref);
       }
       wire::fill_piece(response, request, *wanted_);
       if (static_cast<std::uint64_t>(response.offset) + response.data.size() >= ref.bytes) {
@@ -490,12 +475,16 @@ class CoordinatorHandler final : public CheckedHandler {
   /// Thrift port.
   template <class Request>
   void audit(const char* action, const Request& request) const {
+    record_change(action, subject_of(request));
+  }
+
+  void record_change(const char* action, const std::string& subject) const override {
     if (caller_.address && (!caller_.name.empty() || accounts_.key() != nullptr)) {
       wire::AuditEntry entry;
       entry.user = caller_.name;
       entry.address = *caller_.address;
       entry.action = action;
-      entry.subject = subject_of(request);
+      entry.subject = subject;
       audit_.add(std::move(entry));
     }
   }
@@ -506,13 +495,18 @@ class CoordinatorHandler final : public CheckedHandler {
       wire::translate([] {
         throw Error(ErrorCode::kNotAllowed,
                     "the coordinator requires authentication; without TLS, this port accepts only "
-                    "the local account that owns the state directory; use that account or the HTTP "
+                    "the local account that runs the coordinator; use that account or the HTTP "
                     "API, or set up TLS (--tls-cert)");
       });
     }
     if (caller_.access != nullptr) {
       wire::translate([&] { caller_.access->check(caller_.name, right); });
     }
+  }
+
+  void release_uploads() {
+    job_pin_.reset();
+    upload_pin_.reset();
   }
 
   /// Whoever may only look has submitted nothing: what he reads, its owner may still lack.
@@ -530,8 +524,9 @@ class CoordinatorHandler final : public CheckedHandler {
   wire::HelloGate gate_;
   rpc::BlobReceiver receiver_;
   std::optional<Blob> wanted_;  // in pieces: it may have been read from disk, and checked
-  HeldBlobs held_;              // what this client has put, until it has submitted what that is for
-  bool puts_for_job_ = false;   // which has asked for room by its own priority
+  // Uploads are unreferenced until their job or model is accepted, so the connection pins them.
+  BlobPin job_pin_;     // All blobs of the job that is being submitted.
+  BlobPin upload_pin_;  // The latest upload.
 };
 
 class ProcessorFactory final : public apache::thrift::TProcessorFactory {

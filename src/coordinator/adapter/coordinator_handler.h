@@ -11,6 +11,7 @@
 #include "coordinator/access/access_list.h"
 #include "coordinator/access/accounts.h"
 #include "coordinator/access/audit_log.h"
+#include "coordinator/ports/file_store.h"
 #include "coordinator/service/coordinator.h"
 #include "coordinator/service/fault_relay.h"
 #include "coordinator/service/prediction/remote_predictor.h"
@@ -28,6 +29,7 @@ struct CoordinatorParts {
   RemotePredictor& predictor;
   Accounts& accounts;
   AuditLog& audit;
+  FileStore& files;
 };
 
 /// Places of calls that wait for news.

@@ -96,7 +96,8 @@ class ThriftNodeLink final : public NodeLink {
     request.load_rule = wire::to_wire(offer.load_rule);
     request.wait_ms = static_cast<std::int32_t>(wait.count());
     if (enclosed.weights) {
-      request.__set_weights_data(*offer.weights.bytes);
+      request.weights_data = *offer.weights.bytes;
+      request.__isset.weights_data = true;
     }
     wire::TaskResponse response;
     call(wait + kCallMargin, [&](auto& client) { client.runTask(response, request); });

@@ -5,6 +5,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include "base/error.h"
 #include "base/event_log.h"
 #include "coordinator/command_line/store_location.h"
 #include "coordinator/store/backup.h"
@@ -34,9 +35,16 @@ int run_backup_command(const std::vector<std::string>& words) {
   log_event(
       {.message = (is_backup ? "backing up the " : "restoring into the ") + store, .plain = true});
 
-  program::unblock_stop_signals();  // Both operations are atomic.
+  if (!is_backup) {
+    program::unblock_stop_signals();  // A restore is atomic and has no temporary file to delete.
+  }
+  const auto check_cancelled = [] {
+    if (program::poll_stop_signal({}, {})) {
+      throw Error(ErrorCode::kCancelled, "the backup was interrupted; no file was written");
+    }
+  };
   const BackupSummary summary =
-      is_backup ? write_backup(location, file) : restore_backup(file, location);
+      is_backup ? write_backup(location, file, check_cancelled) : restore_backup(file, location);
   if (arguments->flag("--json")) {
     const nlohmann::ordered_json result = {{"file", file},
                                            {"store", store},

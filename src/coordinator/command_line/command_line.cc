@@ -12,6 +12,7 @@
 #include "base/number.h"
 #include "coordinator/command_line/store_location.h"
 #include "program/arguments.h"
+#include "program/cache_options.h"
 #include "program/log_options.h"
 #include "program/store_options.h"
 #include "program/tls_options.h"
@@ -52,6 +53,15 @@ program::CommandLine command_line() {
       .option(
           "--nodes", "FILE", "compute_nodes.txt", "list of compute nodes, one host,port per line");
   program::add_store_options(line);
+  program::add_cache_options(line);
+  line.option("--seaweedfs-filer",
+              "URL",
+              std::nullopt,
+              "SeaweedFS filer behind --blobs, for gradmill file where")
+      .option("--seaweedfs-master",
+              "URL",
+              std::nullopt,
+              "SeaweedFS master; required with --seaweedfs-filer");
   line.option("--advertise",
               "HOST[:PORT]",
               std::nullopt,
@@ -76,7 +86,6 @@ program::CommandLine command_line() {
       .option("--max-jobs", "N", "1000", "maximum running, queued and paused jobs")
       .option(
           "--max-running-jobs", "N", "16", "maximum running jobs per priority; others are queued")
-      .option("--cache-bytes", "N", "4294967296", "memory budget for shards, weights and uploads")
       .option("--max-batch-size", "ROWS", "4096", "maximum rows per batch of online predictions")
       .option("--max-batch-delay",
               "TIME",
@@ -126,7 +135,7 @@ CoordinatorOptions read_options(const program::Arguments& arguments) {
   options.scheduler.capacity_timeout = arguments.duration("--capacity-timeout");
   options.jobs_max = static_cast<std::uint32_t>(arguments.integer("--max-jobs", 1, kJobsMax));
   options.scheduler.running_jobs_max = arguments.integer("--max-running-jobs", 1, 1'000'000);
-  options.blob_bytes_max = arguments.integer("--cache-bytes", 1, INT64_MAX);
+  options.cache = program::read_cache_options(arguments);
   read_detection(arguments, options);
   return options;
 }
@@ -239,6 +248,7 @@ std::optional<ServeRequest> parse_command_line(const std::vector<std::string>& w
     request.keep_jobs = static_cast<std::uint32_t>(arguments->integer("--keep-jobs", 1, 1'000'000));
   }
   request.store = read_store_location(*arguments);
+  read_seaweedfs_urls(*arguments, request.store);
   request.advertised = read_advertised_address(*arguments);
   return request;
 }

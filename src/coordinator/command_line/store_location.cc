@@ -53,6 +53,24 @@ StoreLocation read_store_location(const program::Arguments& arguments) {
   return location;
 }
 
+void read_seaweedfs_urls(const program::Arguments& arguments, StoreLocation& location) {
+  if (!arguments.given("--seaweedfs-filer") && !arguments.given("--seaweedfs-master")) {
+    return;
+  }
+  const auto read_url = [&](const char* option) {
+    const std::string url = arguments.given(option) ? arguments.text(option) : std::string();
+    if (!location.blobs.starts_with("s3://") ||
+        !(url.starts_with("http://") || url.starts_with("https://"))) {
+      throw invalid_input(
+          "--seaweedfs-filer and --seaweedfs-master must both be given as http[s]://HOST:PORT, "
+          "together with --blobs s3://BUCKET");
+    }
+    return url.substr(0, url.find_last_not_of('/') + 1);
+  };
+  location.seaweedfs_filer = read_url("--seaweedfs-filer");
+  location.seaweedfs_master = read_url("--seaweedfs-master");
+}
+
 StoreLocation with_default_directory(StoreLocation location) {
   if (location.state_directory.empty() && location.database.empty()) {
     const std::string home = state_home();

@@ -45,9 +45,7 @@ struct AggregateRound {
   std::uint32_t round = 0;
   std::shared_ptr<const JobSpecification> specification;
   Blob weights;
-  std::vector<Blob> deltas;  ///< In shard order, of the shards that are in.
-  /// Of the same shards: where the delta is, if it is not in memory.
-  std::vector<std::shared_ptr<const StoredBytes>> stored;
+  std::vector<Blob> deltas;                       ///< In shard order, of the shards that are in.
   std::vector<std::uint64_t> rows;                ///< Of the same shards.
   std::shared_ptr<const ml::ServerState> server;  ///< Before the step.
 };
@@ -90,11 +88,9 @@ struct MakeVersion {
   std::string job;
 };
 
-/// The job is paused, durably; its blobs may go until a client resumes it, and are here again when
-/// the scheduler hears of that.
+/// The job is durably paused, so its cached validation rows can be freed.
 struct JobPaused {
   std::string job;
-  std::shared_ptr<const JobSpecification> specification;
   JobNumber number = 0;
 };
 

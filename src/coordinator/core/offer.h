@@ -45,23 +45,10 @@ struct TaskOffer {
   bool prompt = false;
 };
 
-/// Bytes that are not in memory. They never change, and last as long as this. Thread-safe.
-class StoredBytes {
- public:
-  StoredBytes() = default;
-  StoredBytes(const StoredBytes&) = delete;
-  StoredBytes& operator=(const StoredBytes&) = delete;
-  virtual ~StoredBytes() = default;
-  /// Fills `to` with those from `offset` on. Throws Error(kFailed) if they cannot be read.
-  virtual void read(std::uint64_t offset, std::span<char> to) const = 0;
-};
-
 /// What a node returned for a task, once it has been checked. Seconds as the node measured them.
 struct TaskResult {
   /// New weights minus old, as long as the weights; of a prediction task as in PredictedRange.
   Blob delta;
-  /// Where the bytes of a delta are that is not in memory; it has its digest then.
-  std::shared_ptr<const StoredBytes> stored{};
   std::uint32_t wrong = 0;       ///< Predictions that are not as their rows are labelled.
   std::uint32_t unlabelled = 0;  ///< Those that are neither right nor wrong.
   double loss = 0;

@@ -85,14 +85,15 @@ struct JobAdded {
   std::shared_ptr<const JobSpecification> specification;
   std::vector<std::uint64_t> shard_rows;
   Blob weights;             ///< Where the first round starts from.
-  std::vector<Blob> blobs;  ///< The stored_blobs() of the specification.
+  std::vector<Blob> blobs;  ///< Inputs to store with the job. All others are already stored.
   std::int64_t submitted_ms = 0;
   JobPriority priority{};
   /// The name to register its result by, or the reference by which a prediction job was asked for;
   /// may be empty.
   std::string model{};
   std::uint64_t place = 0;  ///< In line, among jobs of its priority: the lowest is the next.
-  std::shared_ptr<void> blob_pin{};  ///< Protects `blobs` from garbage collection until the commit.
+  std::shared_ptr<void> blob_pin{};  ///< Keeps the inputs in the store until the commit.
+  std::vector<FileRef> inputs{};     ///< The stored files that the data came from.
 };
 
 /// A job runs, and after a restart it goes on before those that wait. May be lost as JobLogged:
@@ -287,8 +288,8 @@ struct StoredJob {
   std::uint32_t batch_rows = 0;                 ///< As it was changed last; 0: as it was submitted.
   std::optional<QueryStatistics> statistics{};  ///< As in StateChanged.
   bool result_taken = false;                    ///< As ResultTaken says.
-  bool has_data = true;             ///< As Job::has_data: for whoever restores it to say.
   std::vector<FinishedFit> fits{};  ///< Of an ensemble that goes on: those beyond its checkpoint.
+  std::vector<FileRef> inputs{};    ///< The stored files that the data came from.
 };
 
 /// A member as it was found.

@@ -78,9 +78,11 @@ void LeaderElection::attempt() {
     }
   } catch (const std::exception& error) {
     if (!std::exchange(is_failing_, true)) {
+      const auto* const detailed = dynamic_cast<const Error*>(&error);
       log_event({.level = LogLevel::kWarning,
                  .event = "lease_unavailable",
-                 .message = std::string(error.what()) + "; retrying"});
+                 .message = (detailed != nullptr ? detailed->log_message() : error.what()) +
+                            "; retrying"});
     }
   }
 }

@@ -11,10 +11,16 @@
 namespace gradmill::coordinator {
 namespace {
 
+std::string not_leader_message(const std::string& leader) {
+  return "this coordinator is not the leader; " +
+         (leader.empty() ? "an election is in progress, or its database is unreachable"
+                         : "the leader is " + leader);
+}
+
 /// Responds to `hello` with Unavailable and closes the connection.
 class StandbyProcessor final : public apache::thrift::TDispatchProcessor {
  public:
-  explicit StandbyProcessor(std::string message) : message_(std::move(message)) {}
+  explicit StandbyProcessor(std::string leader) : leader_(std::move(leader)) {}
 
  private:
   bool dispatchCall(apache::thrift::protocol::TProtocol* in,
@@ -29,7 +35,8 @@ class StandbyProcessor final : public apache::thrift::TDispatchProcessor {
     in->readMessageEnd();
     in->getTransport()->readEnd();
     wire::CoordinatorService_hello_result result;
-    result.unavailable.message = message_;
+    result.unavailable.message = not_leader_message(leader_);
+    result.unavailable.__set_leader(leader_.substr(0, leader_.find(' ')));
     result.__isset.unavailable = true;
     out->writeMessageBegin(method, apache::thrift::protocol::T_REPLY, sequence);
     result.write(out);
@@ -39,7 +46,7 @@ class StandbyProcessor final : public apache::thrift::TDispatchProcessor {
     return false;
   }
 
-  const std::string message_;
+  const std::string leader_;
 };
 
 class ReferringProcessorFactory final : public apache::thrift::TProcessorFactory {
@@ -49,8 +56,8 @@ class ReferringProcessorFactory final : public apache::thrift::TProcessorFactory
 
   std::shared_ptr<apache::thrift::TProcessor> getProcessor(
       const apache::thrift::TConnectionInfo& connection) override {
-    if (const std::optional<std::string> message = referral_()) {
-      return std::make_shared<StandbyProcessor>(*message);
+    if (const std::optional<std::string> other = referral_()) {
+      return std::make_shared<StandbyProcessor>(*other);
     }
     return leader_->getProcessor(connection);
   }
@@ -66,8 +73,8 @@ class ReferringHttpHandler final : public http::Handler {
       : referral_(std::move(referral)), leader_(std::move(leader)) {}
 
   http::Response handle(http::Exchange& exchange) override {
-    const std::optional<std::string> message = referral_();
-    if (!message) {
+    const std::optional<std::string> other = referral_();
+    if (!other) {
       return leader_().handle(exchange);
     }
     if (exchange.request().path == "/livez") {
@@ -76,7 +83,7 @@ class ReferringHttpHandler final : public http::Handler {
     if (exchange.request().path == "/v2/health/live") {
       return {.type = "application/json", .body = R"({"live":true})"};
     }
-    throw http::HttpError(503, *message);
+    throw http::HttpError(503, not_leader_message(*other));
   }
 
   [[nodiscard]] http::Response error_response(const http::Request& request,

@@ -12,8 +12,9 @@
 
 namespace gradmill::coordinator {
 
-/// Returns nullopt while this coordinator may serve requests, and otherwise the error message that
-/// refers callers to the leader. Must be thread-safe.
+/// Returns nullopt while this coordinator may serve requests, and otherwise the leader's HOST:PORT,
+/// optionally followed by a space and further text, or an empty string if the leader is unknown.
+/// Must be thread-safe.
 using Referral = std::function<std::optional<std::string>()>;
 
 /// Passes new RPC connections to `leader`, or rejects their `hello` with the referral.

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "base/blob.h"
+#include "base/blob_cache.h"
 #include "coordinator/core/job_event.h"
 #include "coordinator/core/offer.h"
 #include "coordinator/core/record.h"
@@ -60,9 +61,16 @@ class JobStore {
   virtual void commit(std::span<const Record> records) = 0;
   /// Stores blobs ahead of the commit that references them, which keeps that commit short.
   [[nodiscard]] virtual BlobPin put_blobs(std::span<const Blob> blobs) = 0;
+  /// Protects blobs from garbage collection, including those that are stored later. Does no I/O.
+  [[nodiscard]] virtual BlobPin pin_blobs(std::span<const BlobRef> refs) = 0;
+  /// Returns the blobs that are not stored, without reading the others. Pin the blobs first.
+  [[nodiscard]] virtual std::vector<Digest> missing_blobs(std::span<const BlobRef> refs) = 0;
 
-  /// Reads any stored blob: a shard, weights or a model file.
-  [[nodiscard]] virtual std::optional<Blob> blob(const BlobRef& ref) = 0;
+  /// Reads any stored blob: a shard, weights or a model file. If `cache` is not null, a large blob
+  /// is streamed into one of its buffers, which may throw CacheError.
+  [[nodiscard]] virtual std::optional<Blob> read_blob(const BlobRef& ref, BlobCache* cache) = 0;
+  /// Reads a stored blob into memory.
+  [[nodiscard]] std::optional<Blob> blob(const BlobRef& ref) { return read_blob(ref, nullptr); }
   /// Reads the packed predictions of the job's row range that starts at `first_row`.
   [[nodiscard]] virtual std::optional<Blob> predictions(const std::string& job,
                                                         std::uint64_t first_row) = 0;

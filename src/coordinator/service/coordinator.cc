@@ -10,16 +10,13 @@ namespace {
 
 using Clock = std::chrono::steady_clock;
 
-// Results whose round is not complete, and validation rows that stay laid out, take up to one part
-// in so many of what blobs may take, each.
-constexpr std::uint64_t kPartForResults = 4;
-constexpr std::uint64_t kPartForRows = 4;
+// The memory for decoded validation rows of all jobs.
+constexpr std::uint64_t kValidationCacheBytes = std::uint64_t{128} << 20U;
 
 SchedulerOptions scheduler_options(const CoordinatorOptions& options, const StoredState& state) {
   SchedulerOptions all = options.scheduler;
   all.epoch = state.epoch;
   all.scheduling = state.scheduling;
-  all.data_bytes_max = options.blob_bytes_max;
   return all;
 }
 
@@ -34,12 +31,10 @@ Coordinator::Coordinator(const CoordinatorOptions& options,
     : options_(options),
       store_(store),
       stored_(std::move(state)),
-      blobs_(options.blob_bytes_max),
-      result_room_(options.blob_bytes_max / kPartForResults),
-      model_keeper_(store),
+      blobs_(store, options.cache),
+      model_keeper_(blobs_),
       models_(model_keeper_,
               blobs_,
-              store,
               [this](const CallMade& call, const auto& edit, const auto& again) {
                 change_models(call, edit, again);
               }),
@@ -51,11 +46,10 @@ Coordinator::Coordinator(const CoordinatorOptions& options,
       calls_(scheduler_, journal_, stored_.calls),
       notes_(journal_, stored_.epoch),
       sessions_(scheduler_, *this, std::move(make_link), options.heartbeat_interval),
-      work_(options.blob_bytes_max / kPartForRows, blobs_, model_keeper_, hooks_of_work()),
-      data_(scheduler_, calls_, blobs_, store, work_),
-      submissions_(scheduler_, calls_, data_, collector_, model_keeper_, options.jobs_max),
-      jobs_(scheduler_, calls_, data_, store, models_, job_recorders_),
-      results_(scheduler_, journal_, blobs_, store, model_keeper_),
+      work_(kValidationCacheBytes, model_keeper_, hooks_of_work()),
+      submissions_(scheduler_, calls_, blobs_, model_keeper_, options.jobs_max),
+      jobs_(scheduler_, calls_, store, models_, job_recorders_),
+      results_(scheduler_, journal_, blobs_, model_keeper_),
       removal_(scheduler_, calls_, store, collector_, job_recorders_, options.scheduler.retention),
       membership_(scheduler_, calls_, sessions_, stored_.coordinator) {
   std::vector<StoredNode> members;
@@ -76,7 +70,6 @@ void Coordinator::start() {
   restore();
   clock_ = std::thread([this] { keep_time(); });
   work_.start();
-  data_.start();
   collector_.start();
 }
 
@@ -105,7 +98,9 @@ ServerWork::Hooks Coordinator::hooks_of_work() {
                   [&](TimePoint now) { return scheduler_->version_dropped(job, now); });
             }
             return is_unwanted;
-          }};
+          },
+      .load_input = [this](const std::string& job,
+                           const BlobRef& ref) { return load_input(job, ref); }};
 }
 
 Journal::Hooks Coordinator::hooks_of_journal() {
@@ -121,29 +116,14 @@ Journal::Hooks Coordinator::hooks_of_journal() {
 }
 
 void Coordinator::restore() {
-  for (StoredJob& job : stored_.jobs) {
-    if (has_ended(job.state)) {
-      if (job.statistics) {
-        job_recorders_.restore(job.job, *job.statistics);
-      }
-      continue;
+  for (const StoredJob& job : stored_.jobs) {
+    if (has_ended(job.state) && job.statistics) {
+      job_recorders_.restore(job.job, *job.statistics);
     }
-    if (job.state == JobState::kPaused) {
-      continue;  // Until it is resumed.
-    }
-    try {
-      data_.check_size(job.specification->blobs());
-    } catch (const Error& error) {
-      throw invalid_input("job '" + job.job + "' in the store does not fit in memory: " +
-                          error.what() + "; restart with a larger --cache-bytes");
-    }
-    job.has_data = false;  // It is read beside all else, once the job runs.
   }
   StoredState state = std::exchange(stored_, {});
   scheduler_.handle(
       [&](TimePoint now) { return scheduler_->restore(std::move(state.jobs), state.nodes, now); });
-  const std::unique_lock lock = scheduler_.lock();
-  data_.bring_missing_data();
 }
 
 void Coordinator::stop() {
@@ -154,7 +134,6 @@ void Coordinator::stop() {
     clock_.join();
   }
   work_.stop();
-  data_.stop();
   journal_.stop();
   {
     const std::unique_lock lock = scheduler_.lock();
@@ -170,10 +149,7 @@ void Coordinator::keep_time() {
     scheduler_.tick(
         lock,
         [this](TimePoint now) { sessions_.watch_again(now); },
-        [this] {
-          sessions_.tell_of_changed_nodes();
-          data_.bring_missing_data();
-        });
+        [this] { sessions_.tell_of_changed_nodes(); });
     sessions_.stop_retired(lock);
   }
 }

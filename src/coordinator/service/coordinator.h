@@ -11,11 +11,10 @@
 
 #include <wire/coordinator_types.h>
 
-#include "base/blob_cache.h"
 #include "coordinator/ports/job_store.h"
+#include "coordinator/service/blob_repository.h"
 #include "coordinator/service/durable_calls.h"
 #include "coordinator/service/garbage_collector.h"
-#include "coordinator/service/job_data.h"
 #include "coordinator/service/job_removal.h"
 #include "coordinator/service/job_results.h"
 #include "coordinator/service/job_service.h"
@@ -25,7 +24,6 @@
 #include "coordinator/service/model_service.h"
 #include "coordinator/service/node_sessions.h"
 #include "coordinator/service/note_log.h"
-#include "coordinator/service/result_room.h"
 #include "coordinator/service/server_work.h"
 #include "coordinator/service/shared_scheduler.h"
 #include "coordinator/service/statistics/job_recorders.h"
@@ -37,8 +35,7 @@ namespace gradmill::coordinator {
 struct CoordinatorOptions {
   SchedulerOptions scheduler;  ///< Its epoch and clock are set here.
   std::chrono::milliseconds heartbeat_interval{1000};
-  /// Shards and weights kept in memory, unfinished uploads among them.
-  std::uint64_t blob_bytes_max = std::uint64_t{4} << 30U;
+  CacheOptions cache{};
   std::uint32_t jobs_max = 1000;  ///< That have not ended.
 };
 
@@ -70,7 +67,8 @@ class Coordinator final : private NodeEvents {
   void stop();
 
   // What clients ask for.
-  [[nodiscard]] JobData& data() noexcept { return data_; }
+  [[nodiscard]] BlobRepository& blobs() noexcept { return blobs_; }
+  [[nodiscard]] GarbageCollector& collector() noexcept { return collector_; }
   [[nodiscard]] Submissions& submissions() noexcept { return submissions_; }
   [[nodiscard]] JobService& jobs() noexcept { return jobs_; }
   [[nodiscard]] JobResults& results() noexcept { return results_; }
@@ -114,10 +112,10 @@ class Coordinator final : private NodeEvents {
   void found_no_node(NodeId node, const std::string& what, Duration took) override;
   void task_taken(const TaskId& task) override;
   void task_accepted(const TaskId& task) override;
-  void keep(TaskResult& result) override { result_room_.keep(result); }
+  void keep(TaskResult& result) override;
   void task_ended(NodeId node, const TaskId& task, TaskOutcome outcome) override;
   [[nodiscard]] std::vector<std::string> live_jobs() override;
-  [[nodiscard]] std::optional<Blob> blob(const Digest& digest) override;
+  [[nodiscard]] Blob load_input(const std::string& job, const BlobRef& ref) override;
   /// The result of a task, which the statistics count if the scheduler does.
   [[nodiscard]] Actions task_done(NodeId node,
                                   const TaskId& task,
@@ -146,7 +144,7 @@ class Coordinator final : private NodeEvents {
   void enact(const MakeVersion& action) { work_.add_version(scheduler_.job_at(action.job)); }
   void enact(Save action);
   void enact(SaveStart action);
-  void enact(const JobPaused& action);
+  void enact(const JobPaused& action) { work_.forget_rows(action.number); }
   void enact(const ReleaseJob& action);
   void enact(Note action) { notes_.add(std::move(action)); }
   /// What the store is to know of a job that ends, or to forget with it.
@@ -158,8 +156,7 @@ class Coordinator final : private NodeEvents {
   std::atomic<std::uint64_t> store_bytes_ = 0;
   StoredState stored_;  // until it is restored
   std::vector<WorkListener*> work_listeners_;
-  BlobCache blobs_;
-  ResultRoom result_room_;
+  BlobRepository blobs_;
   ModelKeeper model_keeper_;
   ModelService models_;
   GarbageCollector collector_;
@@ -171,7 +168,6 @@ class Coordinator final : private NodeEvents {
   NoteLog notes_;
   NodeSessions sessions_;
   ServerWork work_;
-  JobData data_;
   std::thread clock_;
 
   Submissions submissions_;

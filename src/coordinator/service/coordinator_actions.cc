@@ -2,7 +2,6 @@
 #include <chrono>
 #include <utility>
 
-#include "base/error.h"
 #include "base/overload.h"
 #include "coordinator/service/coordinator.h"
 
@@ -63,31 +62,16 @@ void Coordinator::complete(Record& record) {
              record);
 }
 
-void Coordinator::enact(SaveStart action) {
-  journal_.add(0, JobStarted{std::move(action.job)});
-  data_.bring_missing_data();
-}
-
-void Coordinator::enact(const JobPaused& action) {
-  work_.forget_rows(action.number);
-  data_.release(action.job, *action.specification);
-}
+void Coordinator::enact(SaveStart action) { journal_.add(0, JobStarted{std::move(action.job)}); }
 
 void Coordinator::enact(const ReleaseJob& action) {
   notes_.forget(action.job);
   work_.forget(action.number);
   calls_.forget(action.job);
-  data_.release(action.job, *action.specification);
   const Job* const job = scheduler_->find(action.job);  // Perhaps it is forgotten already.
   if (job != nullptr && !models_.registered(*job).empty()) {
     scheduler_->result_taken(action.job);  // The registry has it.
   }
-  try {
-    blobs_.put(action.weights);
-  } catch (const Error&) {
-    // They are in the store as well.
-  }
-  data_.bring_missing_data();  // There may be room now.
 }
 
 }  // namespace gradmill::coordinator

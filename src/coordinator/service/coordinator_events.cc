@@ -111,6 +111,30 @@ std::vector<std::string> Coordinator::live_jobs() {
   return scheduler_->jobs().live();
 }
 
-std::optional<Blob> Coordinator::blob(const Digest& digest) { return blobs_.find(digest); }
+void Coordinator::keep(TaskResult& result) {
+  try {
+    result.delta.bytes = blobs_.cache().hold(result.delta.bytes);
+  } catch (const CacheError&) {  // The weight update stays in memory.
+  }
+}
+
+Blob Coordinator::load_input(const std::string& job, const BlobRef& ref) {
+  if (const std::unique_lock lock = scheduler_.lock(); scheduler_.is_stopping()) {
+    throw Error(ErrorCode::kCancelled, "the coordinator is stopping");
+  }
+  std::optional<Blob> found;
+  try {
+    found = blobs_.find(ref);
+  } catch (const Error& error) {  // The data is not lost, so the job waits for the store.
+    throw Error(ErrorCode::kUnavailable, error.what());
+  }
+  if (!found) {
+    const EndReason why{"data_lost", "its data is missing or corrupt in the store"};
+    scheduler_.handle(
+        [&](TimePoint now) { return scheduler_->end(job, JobState::kFailed, why, now); });
+    throw Error(ErrorCode::kNotFound, why.message);
+  }
+  return *std::move(found);
+}
 
 }  // namespace gradmill::coordinator

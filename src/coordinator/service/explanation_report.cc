@@ -138,9 +138,6 @@ class Look {
           "the job is " + std::string(name_of(job_.state)) +
               (ahead > 0 ? ", with " + std::to_string(ahead) + " ahead of it in the queue" : "")};
     }
-    if (!job_.round && !job_.has_data) {
-      return Reason{"nothing_waits", "the job " + scheduler_.why_waiting(job_, now_)};
-    }
     return job_.round
                ? std::nullopt
                : Finding({"nothing_waits", "the job is waiting for its progress to be saved"});

@@ -1,9 +1,7 @@
 #include "coordinator/service/job_intake.h"
 
 #include <algorithm>
-#include <set>
 #include <utility>
-#include <variant>
 
 #include "base/error.h"
 #include "formats/model_file.h"
@@ -17,19 +15,25 @@
 namespace gradmill::coordinator {
 namespace {
 
-/// Decodes a shard of the job and checks it against the topology; `what` names it. Its labels are
+/// Validates a shard without copying its features. `what` names the shard in errors.
+formats::ShardView validated_shard(const std::string& what, const Blob& content) {
+  try {
+    static_cast<void>(formats::borrow_shard(*content.bytes));
+  } catch (const Error& error) {
+    throw invalid_input(what + ": " + error.what());
+  }
+  return formats::view_shard(*content.bytes);
+}
+
+/// Loads a shard of the job and checks it against the topology; `what` names it. Its labels are
 /// below `labels`.
 std::uint64_t checked_rows(const std::string& what,
                            const BlobRef& ref,
                            const ml::TrainingRule& rule,
                            std::uint32_t labels,
-                           BlobCache& blobs) {
-  ml::Shard shard;
-  try {
-    shard = pinned_shard(ref, blobs);
-  } catch (const Error& error) {
-    throw invalid_input(what + ": " + error.what());
-  }
+                           const BlobLoader& load) {
+  const Blob content = load(ref);
+  const formats::ShardView shard = validated_shard(what, content);
   if (shard.features != rule.topology.features()) {
     throw invalid_input(what + " has " + std::to_string(shard.features) +
                         " features; the job has " + std::to_string(rule.topology.features()));
@@ -49,17 +53,13 @@ std::uint64_t checked_rows(const std::string& what,
 /// Counts the rows of each shard, and checks that the model can take them.
 std::vector<std::uint64_t> checked_rows(const PredictionPlan& plan,
                                         const std::vector<BlobRef>& shards,
-                                        BlobCache& blobs) {
+                                        const BlobLoader& load) {
   std::vector<std::uint64_t> rows;
   const auto labels = static_cast<std::uint32_t>(plan.model.labels.size());
   for (std::size_t n = 0; n < shards.size(); ++n) {
     const std::string what = "shard " + std::to_string(n + 1);
-    ml::Shard shard;
-    try {
-      shard = pinned_shard(shards[n], blobs);
-    } catch (const Error& error) {
-      throw invalid_input(what + ": " + error.what());
-    }
+    const Blob content = load(shards[n]);
+    const formats::ShardView shard = validated_shard(what, content);
     if (shard.features != plan.model.features) {
       throw invalid_input(what + " has " + std::to_string(shard.features) +
                           " features; the model has " + std::to_string(plan.model.features));
@@ -72,8 +72,7 @@ std::vector<std::uint64_t> checked_rows(const PredictionPlan& plan,
       throw invalid_input(what + " has label " + std::to_string(shard.classes - 1) +
                           "; the model has " + std::to_string(labels) + " classes");
     }
-    const std::uint64_t element =
-        std::holds_alternative<std::vector<float>>(shard.values) ? sizeof(float) : 1;
+    const std::uint64_t element = shard.has_floats ? sizeof(float) : 1;
     check_batch_bytes(std::min(plan.batch_rows, shard.rows),
                       std::max(shard.features * element, plan.model.layout.output_bytes()));
     rows.push_back(shard.rows);
@@ -95,54 +94,22 @@ Blob checked_model(const PredictionPlan& plan, const Blob& file) {
   return file;
 }
 
-std::vector<Blob> found_blobs(const JobSpecification& specification, BlobCache& blobs) {
-  std::vector<Blob> found;
-  for (const BlobRef& ref : specification.blobs()) {
-    if (std::optional<Blob> blob = blobs.find(ref.digest)) {
-      found.push_back(*std::move(blob));
-    }
-  }
-  return found;
-}
-
-Blob first_weights(const TrainingPlan& plan, BlobCache& blobs) {
+Blob first_weights(const TrainingPlan& plan, const BlobLoader& load) {
   if (!plan.initial_weights) {
     return make_blob(ml::initial_parameter_bytes(plan.rule));
   }
-  const std::optional<Blob> weights = blobs.find(plan.initial_weights->digest);
-  if (!weights || !ml::all_finite(*weights->bytes, plan.rule.precision)) {
+  Blob weights = load(*plan.initial_weights);
+  if (!ml::all_finite(*weights.bytes, plan.rule.precision)) {
     throw invalid_input("the initial weights are not finite");
   }
-  return *weights;
+  return weights;
 }
-
-/// Room for blobs on their way from the store, which others cannot take meanwhile.
-class RoomAhead {
- public:
-  RoomAhead(BlobCache& cache, std::uint64_t bytes) : cache_(cache), bytes_(bytes) {
-    cache_.take_room(bytes_);
-  }
-  RoomAhead(const RoomAhead&) = delete;
-  RoomAhead& operator=(const RoomAhead&) = delete;
-  ~RoomAhead() { cache_.give_room_back(bytes_); }
-
-  void put(const Blob& blob) {
-    const std::uint64_t bytes = std::min(blob.ref.bytes, bytes_);
-    bytes_ -= bytes;
-    cache_.give_room_back(bytes);
-    cache_.put(blob);
-  }
-
- private:
-  BlobCache& cache_;
-  std::uint64_t bytes_;
-};
 
 }  // namespace
 
 JobSubmission admit_job(const std::string& id,
                         std::shared_ptr<const JobSpecification> specification,
-                        BlobCache& blobs) {
+                        const BlobLoader& load) {
   check_job_id(id);
   const TrainingPlan& plan = specification->training();
   JobSubmission submission;
@@ -154,7 +121,7 @@ JobSubmission admit_job(const std::string& id,
     rows.push_back(
         n > 0 && shards[n] == shards[n - 1]
             ? rows.back()
-            : checked_rows("shard " + std::to_string(n + 1), shards[n], plan.rule, classes, blobs));
+            : checked_rows("shard " + std::to_string(n + 1), shards[n], plan.rule, classes, load));
     if (rows.back() < plan.rule.members) {
       throw invalid_input("an ensemble needs at least one row per member");
     }
@@ -165,10 +132,9 @@ JobSubmission admit_job(const std::string& id,
                                    plan.validation[n],
                                    plan.rule,
                                    classes + 1,
-                                   blobs));
+                                   load));
   }
-  submission.weights = first_weights(plan, blobs);
-  submission.blobs = found_blobs(*specification, blobs);
+  submission.weights = first_weights(plan, load);
   submission.specification = std::move(specification);
   return submission;
 }
@@ -176,49 +142,16 @@ JobSubmission admit_job(const std::string& id,
 JobSubmission admit_prediction(const std::string& id,
                                std::shared_ptr<const JobSpecification> specification,
                                const Blob& model_file,
-                               BlobCache& blobs) {
+                               const BlobLoader& load) {
   check_job_id(id);
   const PredictionPlan& plan = *specification->prediction();
   JobSubmission submission;
   submission.id = id;
-  submission.shard_rows = checked_rows(plan, specification->shards, blobs);
+  submission.shard_rows = checked_rows(plan, specification->shards, load);
   submission.weights = checked_model(plan, model_file);
-  submission.blobs = found_blobs(*specification, blobs);
   submission.blobs.push_back(model_file);
   submission.specification = std::move(specification);
   return submission;
-}
-
-bool pin_stored_blobs(const JobSpecification& specification,
-                      BlobCache& blobs,
-                      JobStore& store,
-                      const std::function<void()>& check_running) {
-  const std::vector<BlobRef> refs = specification.blobs();
-  HeldBlobs held(blobs);  // Else uploads may push out the first while we read the last.
-  std::set<BlobRef> missing;
-  std::uint64_t bytes = 0;
-  for (const BlobRef& ref : refs) {
-    if (!held.hold({&ref, 1}) && missing.insert(ref).second) {
-      bytes += ref.bytes;
-    }
-  }
-  RoomAhead room(blobs, bytes);  // Throws before anything is read in vain.
-  for (const BlobRef& ref : missing) {
-    while (!held.hold({&ref, 1})) {
-      check_running();
-      std::optional<Blob> blob;
-      try {
-        blob = store.blob(ref);
-      } catch (const Error& error) {
-        throw StoreReadError(error);
-      }
-      if (!blob) {
-        return false;
-      }
-      room.put(*blob);
-    }
-  }
-  return blobs.pin(refs).empty();
 }
 
 void check_batch_bytes(std::uint32_t rows, std::uint64_t row_bytes) {
@@ -228,14 +161,6 @@ void check_batch_bytes(std::uint32_t rows, std::uint64_t row_bytes) {
                         std::to_string(std::max<std::uint64_t>(1, kBatchBytesMax / row_bytes)) +
                         " rows of this size fit in a batch");
   }
-}
-
-ml::Shard pinned_shard(const BlobRef& ref, BlobCache& blobs) {
-  const std::optional<Blob> blob = blobs.find(ref.digest);
-  if (!blob) {
-    throw Error(ErrorCode::kUnavailable, "the shard is no longer available");
-  }
-  return formats::decode_shard(*blob->bytes);
 }
 
 }  // namespace gradmill::coordinator

@@ -9,26 +9,10 @@
 namespace gradmill::coordinator {
 
 Blob JobResults::get_blob(const BlobRef& ref) {
-  if (const std::optional<Blob> blob = blobs_.find(ref.digest); blob && blob->ref == ref) {
-    return *blob;
-  }
   if (std::optional<Blob> file = model_keeper_.file(ref)) {
     return *std::move(file);
   }
-  const std::optional<Blob> weights = read_.find(ref, [&] { return store_.blob(ref); });
-  if (!weights) {
-    throw Error(ErrorCode::kNotFound, "the blob " + ref.digest.hex() + " was not found");
-  }
-  return *weights;
-}
-
-Blob JobResults::lend_blob(const BlobRef& ref, const std::string& caller) {
-  // What goes in a piece or two is not held for long, and shall not wait for what is.
-  constexpr std::uint64_t kSmall = 2U << 20U;
-  if (ref.bytes <= kSmall || blobs_.find(ref.digest)) {
-    return get_blob(ref);
-  }
-  return downloads_.lend(ref, caller, [&] { return get_blob(ref); });
+  return blobs_.get(ref);
 }
 
 bool JobResults::is_result(const BlobRef& ref) {

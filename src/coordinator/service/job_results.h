@@ -1,15 +1,10 @@
 // Blobs that clients fetch, and the results of jobs that they have taken.
 #pragma once
 
-#include <chrono>
-#include <cstdint>
 #include <string>
 
-#include "base/blob_cache.h"
-#include "coordinator/ports/job_store.h"
-#include "coordinator/service/downloads.h"
+#include "coordinator/service/blob_repository.h"
 #include "coordinator/service/journal.h"
-#include "coordinator/service/lent_blobs.h"
 #include "coordinator/service/model_keeper.h"
 #include "coordinator/service/shared_scheduler.h"
 
@@ -21,19 +16,12 @@ class JobResults {
   /// All must outlive it.
   JobResults(SharedScheduler& scheduler,
              Journal& journal,
-             BlobCache& blobs,
-             JobStore& store,
+             BlobRepository& blobs,
              ModelKeeper& models)
-      : scheduler_(scheduler),
-        journal_(journal),
-        blobs_(blobs),
-        store_(store),
-        model_keeper_(models) {}
+      : scheduler_(scheduler), journal_(journal), blobs_(blobs), model_keeper_(models) {}
 
   /// Whatever is here of that name, data too. Throws Error(kNotFound).
   [[nodiscard]] Blob get_blob(const BlobRef& ref);
-  /// As get_blob(), for a client who may hold it for as long as he likes. Also throws as Downloads.
-  [[nodiscard]] Blob lend_blob(const BlobRef& ref, const std::string& caller);
   /// Whether the blob is a registered model, or what a job has for a result now.
   [[nodiscard]] bool is_result(const BlobRef& ref);
   /// Somebody has all of the blob: if it is the result of an ended job, that need not be kept for
@@ -49,11 +37,8 @@ class JobResults {
 
   SharedScheduler& scheduler_;
   Journal& journal_;
-  BlobCache& blobs_;
-  JobStore& store_;
+  BlobRepository& blobs_;
   ModelKeeper& model_keeper_;
-  LentBlobs read_;  // weights and data from the store
-  Downloads downloads_{std::uint64_t{1} << 30U, std::chrono::seconds(2)};
 };
 
 }  // namespace gradmill::coordinator

@@ -94,25 +94,12 @@ wire::ControlJobResponse JobService::control(const std::string& id,
                                              std::chrono::milliseconds wait,
                                              const std::string& call) {
   std::unique_lock lock = scheduler_.lock_running();
-  if (command == JobCommand::kResume && scheduler_.job_at(id).state == JobState::kPaused) {
-    if (!calls_.made(call)) {
-      const std::vector<BlobRef> blobs = scheduler_.job_at(id).specification->blobs();
-      const JobPriority priority = scheduler_.job_at(id).priority;
-      lock.unlock();
-      data_.prepare_room(blobs, priority);
-      lock = scheduler_.lock_running();
-    }
-    data_.bring_back_blobs(lock, id, call);
-  }
   if (const std::optional<std::int64_t> made_ms = calls_.made(call)) {
     if (scheduler_.job_at(id).submitted_ms > *made_ms) {
       throw Error(ErrorCode::kNotFound,
                   "job '" + id + "' was deleted, and its id now belongs to another job");
     }
   } else {
-    if (command == JobCommand::kResume) {
-      data_.check_data(id);
-    }
     if (command != JobCommand::kCancel && has_ended(scheduler_.job_at(id).state)) {
       throw invalid_input("job '" + id + "' has ended (" +
                           std::string(name_of(scheduler_.job_at(id).state)) + ")");
@@ -121,9 +108,6 @@ wire::ControlJobResponse JobService::control(const std::string& id,
         call, [&](TimePoint now) { return scheduler_->control(id, command, now); }, id);
   }
   scheduler_.await(lock, wait, [&] { return !scheduler_.job_at(id).move; });
-  if (command == JobCommand::kResume) {
-    data_.check_data(id);
-  }
   const Job& job = scheduler_.job_at(id);
   if (!job.move) {
     calls_.count_as_made(call);

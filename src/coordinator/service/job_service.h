@@ -13,7 +13,6 @@
 #include "base/keyed_lines.h"
 #include "coordinator/core/kinds/prediction.h"
 #include "coordinator/service/durable_calls.h"
-#include "coordinator/service/job_data.h"
 #include "coordinator/service/model_service.h"
 #include "coordinator/service/shared_scheduler.h"
 #include "coordinator/service/statistics/job_recorders.h"
@@ -38,13 +37,11 @@ class JobService {
   /// All must outlive it. `recorders` are read under the scheduler's lock.
   JobService(SharedScheduler& scheduler,
              DurableCalls& calls,
-             JobData& data,
              JobStore& store,
              const ModelService& models,
              JobRecorders& recorders)
       : scheduler_(scheduler),
         calls_(calls),
-        data_(data),
         store_(store),
         models_(models),
         job_recorders_(recorders) {}
@@ -53,8 +50,7 @@ class JobService {
   /// after `wait`. Throws Error(kNotFound).
   [[nodiscard]] wire::JobStatus follow(const JobQuery& query, std::chrono::milliseconds wait);
   /// Cancels, pauses or resumes the job, which does nothing to one that has ended; returns once
-  /// every node has acknowledged it, or after `wait`. Throws Error(kNotFound), and, if there is no
-  /// room in memory for the data of a job that is to go on, Error(kUnavailable).
+  /// every node has acknowledged it, or after `wait`. Throws Error(kNotFound).
   wire::ControlJobResponse control(const std::string& job,
                                    JobCommand command,
                                    std::chrono::milliseconds wait,
@@ -110,7 +106,6 @@ class JobService {
 
   SharedScheduler& scheduler_;
   DurableCalls& calls_;
-  JobData& data_;
   JobStore& store_;
   const ModelService& models_;
   JobRecorders& job_recorders_;

@@ -116,9 +116,9 @@ bool VersionBuilder::advance() {
   if (file_.empty()) {
     begin_file();
   }
-  const std::string& weights = *job_.weights.bytes;
+  const std::string_view weights = *job_.weights.bytes;
   const std::size_t done = weights.size() - (file_size_ - file_.size());
-  const std::string_view next = std::string_view(weights).substr(done, kBytesOfStep);
+  const std::string_view next = weights.substr(done, kBytesOfStep);
   file_ += next;
   digest_.add(next);
   return file_.size() < file_size_;
@@ -164,7 +164,7 @@ ModelAdded VersionBuilder::take() {
   const ml::TrainingRule& rule = plan.rule;
   ModelAdded added;
   added.file.ref = {digest_.finish(), file_.size()};
-  added.file.bytes = std::make_shared<const std::string>(std::move(file_));
+  added.file.bytes = share_bytes(std::move(file_));
   ModelVersion& version = added.version;
   version.model = job_.model;
   version.file = added.file.ref;
@@ -195,6 +195,7 @@ ModelAdded VersionBuilder::take() {
   for (const RoundError& round : job_.errors) {
     errors.push_back(round.error);
   }
+  lineage.inputs = job_.inputs;
   lineage.doubt = evaluation::quality_warning(plan, measurement_.scores(), metrics_, errors);
   return added;
 }

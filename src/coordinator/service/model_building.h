@@ -25,6 +25,7 @@ struct TrainedJob {
   Blob weights;
   std::vector<RoundError> errors;  ///< Of the validated rounds, in order.
   std::int64_t ended_ms = 0;
+  std::vector<FileRef> inputs{};  ///< The stored files that the data came from.
 };
 
 /// Makes the version of a job's model, a part at a time. The model file is that which a client

@@ -48,7 +48,7 @@ std::optional<Blob> ModelKeeper::file(const BlobRef& ref) {
   if (!has_file(ref)) {
     return std::nullopt;
   }
-  if (std::optional<Blob> file = lent_.find(ref, [&] { return store_.blob(ref); })) {
+  if (std::optional<Blob> file = blobs_.find(ref)) {
     return file;
   }
   const std::shared_ptr<const ModelRegistry> current = registry();

@@ -15,7 +15,7 @@
 #include "base/event_log.h"
 #include "coordinator/core/models/model_registry.h"
 #include "coordinator/ports/job_store.h"
-#include "coordinator/service/lent_blobs.h"
+#include "coordinator/service/blob_repository.h"
 
 namespace gradmill::coordinator {
 
@@ -23,7 +23,7 @@ namespace gradmill::coordinator {
 /// start from the same state. Its lock is of the leaf level.
 class ModelKeeper {
  public:
-  explicit ModelKeeper(JobStore& store) : store_(store) {}
+  explicit ModelKeeper(BlobRepository& blobs) : blobs_(blobs) {}
 
   /// Before all other calls.
   void restore(std::vector<ModelVersion> versions, std::vector<ModelAliases> aliases);
@@ -64,7 +64,7 @@ class ModelKeeper {
  private:
   void add(ModelAdded added, std::vector<Record>& records);
 
-  JobStore& store_;
+  BlobRepository& blobs_;
   // Of the journal's thread.
   std::shared_ptr<ModelRegistry> staged_;  // the registry that is being committed, or null
   std::vector<LogEvent> news_;             // to be logged once staged_ is durable
@@ -73,8 +73,6 @@ class ModelKeeper {
   // guarded by mutex_, as the next ones
   std::shared_ptr<const ModelRegistry> durable_ = std::make_shared<ModelRegistry>();
   std::map<std::string, std::shared_ptr<const ModelAdded>> made_;  // by job
-
-  LentBlobs lent_;  // Many jobs of one model share one copy of its file.
 };
 
 }  // namespace gradmill::coordinator

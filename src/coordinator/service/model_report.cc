@@ -7,6 +7,7 @@
 #include "protocol/model_metadata.h"
 #include "protocol/model_name.h"
 #include "protocol/rule_names.h"
+#include "wire/file_convert.h"
 #include "wire/wire_convert.h"
 
 namespace gradmill::coordinator {
@@ -66,6 +67,7 @@ void fill(wire::ModelDetails& report, const ModelLineage& lineage) {
     report.__set_validation_rows(wire::to_wire(lineage.validation_rows));
   }
   report.metrics = lineage.metrics;
+  report.inputs = wire::to_wire(lineage.inputs);
   report.doubt = lineage.doubt;
   if (lineage.data_digest != Digest{}) {
     report.__set_data_sha256(wire::to_wire(lineage.data_digest));

@@ -53,14 +53,14 @@ ModelVersion ModelService::import_version(const std::string& model,
                                           const BlobRef& file,
                                           const std::string& call) {
   check_model_name(model);
-  const std::optional<Blob> blob = blobs_.find(file.digest);
-  if (!blob || blob->ref != file) {
+  const std::optional<Blob> blob = blobs_.find(file);
+  if (!blob) {
     throw Error(ErrorCode::kUnavailable,
                 "the model file was not found on the coordinator; upload it first");
   }
   const std::int64_t now = wall_now_ms();
   ModelAdded added = imported_version(model, *blob, now);
-  const BlobPin pin = store_.put_blobs({&added.file, 1});
+  const BlobPin pin = blobs_.put(added.file);
   const auto find = [&](const ModelRegistry& registry) {
     const ModelVersion* const there = registry.with_file(model, added.version.file);
     added.version = there == nullptr ? added.version : *there;

@@ -11,11 +11,11 @@
 
 #include <wire/coordinator_types.h>
 
-#include "base/blob_cache.h"
 #include "coordinator/core/job/job.h"
 #include "coordinator/core/models/model.h"
 #include "coordinator/core/record.h"
 #include "coordinator/ports/job_store.h"
+#include "coordinator/service/blob_repository.h"
 #include "coordinator/service/model_keeper.h"
 #include "coordinator/service/statistics/model_recorders.h"
 
@@ -31,8 +31,8 @@ class ModelService {
   /// `again`, which gets the time of that, takes its place; it may be empty.
   using Change = std::function<void(const CallMade& call, const Edit& edit, const Again& again)>;
 
-  ModelService(const ModelKeeper& models, BlobCache& blobs, JobStore& store, Change change)
-      : models_(models), blobs_(blobs), store_(store), change_(std::move(change)) {}
+  ModelService(const ModelKeeper& models, BlobRepository& blobs, Change change)
+      : models_(models), blobs_(blobs), change_(std::move(change)) {}
 
   [[nodiscard]] std::shared_ptr<const ModelVersion> resolve(std::string_view reference) const {
     return models_.resolve(reference);
@@ -83,8 +83,7 @@ class ModelService {
 
  private:
   const ModelKeeper& models_;
-  BlobCache& blobs_;
-  JobStore& store_;
+  BlobRepository& blobs_;
   const Change change_;
   ModelRecorders recorders_;
 };

@@ -230,7 +230,7 @@ TaskOutcome NodeSession::run(Slot& slot, const TaskOffer& offer) {
             const std::lock_guard lock(mutex_);
             return wanted_.contains(task);
           },
-      .blob = [&](const Digest& digest) { return events_.blob(digest); },
+      .load_shard = [&] { return events_.load_input(task.job, offer.shard); },
   };
   TaskOutcome outcome = TaskLost{LossReason::kCancelled, std::nullopt};
   bool is_sent = false;

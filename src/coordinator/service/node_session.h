@@ -31,12 +31,13 @@ class NodeEvents {
   virtual void found_no_node(NodeId node, const std::string& what, Duration took) = 0;
   virtual void task_taken(const TaskId& task) = 0;
   virtual void task_accepted(const TaskId& task) = 0;
-  /// A delta has come, whose task ends next: finds room for it until its round is complete.
+  /// Moves a weight update into the cache, where it waits for the rest of its round.
   virtual void keep(TaskResult& result) = 0;
   virtual void task_ended(NodeId node, const TaskId& task, TaskOutcome outcome) = 0;
   [[nodiscard]] virtual std::vector<std::string> live_jobs() = 0;
-  /// A blob of a live job, if it is still live.
-  [[nodiscard]] virtual std::optional<Blob> blob(const Digest& digest) = 0;
+  /// Loads one of a job's shards. Throws Error(kUnavailable) during an outage of the store. After
+  /// any other Error, the job has been failed or the coordinator is stopping.
+  [[nodiscard]] virtual Blob load_input(const std::string& job, const BlobRef& ref) = 0;
 };
 
 /// Watches one node and runs offers on it. Heartbeats have a connection and a thread of their own,

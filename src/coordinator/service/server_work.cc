@@ -4,10 +4,12 @@
 #include <chrono>
 #include <exception>
 #include <string_view>
+#include <thread>
 #include <utility>
 #include <variant>
 #include <vector>
 
+#include "base/blob_cache.h"
 #include "base/digest.h"
 #include "base/error.h"
 #include "base/event_log.h"
@@ -23,14 +25,9 @@ using Clock = std::chrono::steady_clock;
 
 std::vector<ml::WeightedDelta> weighted(const AggregateRound& round) {
   std::vector<ml::WeightedDelta> deltas;
+  deltas.reserve(round.deltas.size());
   for (std::size_t shard = 0; shard < round.deltas.size(); ++shard) {
-    ml::WeightedDelta& delta = deltas.emplace_back();
-    delta.rows = round.rows[shard];
-    if (const std::shared_ptr<const StoredBytes>& stored = round.stored[shard]) {
-      delta.read = [stored](std::uint64_t offset, std::span<char> to) { stored->read(offset, to); };
-    } else {
-      delta.delta = *round.deltas[shard].bytes;
-    }
+    deltas.push_back({*round.deltas[shard].bytes, round.rows[shard]});
   }
   return deltas;
 }
@@ -96,6 +93,9 @@ class ServerStepping {
   /// Does about a millisecond of it; whether there is more to do.
   [[nodiscard]] bool advance() {
     const Clock::time_point start = Clock::now();
+    if (verify_deltas()) {
+      return true;
+    }
     const std::string_view made = std::visit([](auto& one) { return one.advance(); }, step_);
     is_finite_ =
         is_finite_ && ml::all_finite(made, round_.specification->training().rule.precision);
@@ -112,7 +112,7 @@ class ServerStepping {
     std::string weights = std::visit([](auto& one) { return one.take_weights(); }, step_);
     Aggregation step;
     step.weights.ref = {digest_.finish(), weights.size()};
-    step.weights.bytes = std::make_shared<const std::string>(std::move(weights));
+    step.weights.bytes = share_bytes(std::move(weights));
     step.server = std::make_shared<const ml::ServerState>(
         std::visit([](auto& one) { return one.take_state(); }, step_));
     step.seconds = seconds_;
@@ -120,12 +120,46 @@ class ServerStepping {
   }
 
  private:
+  /// Verifies a few megabytes of weight updates, which may have waited on disk. Returns true while
+  /// some remain.
+  bool verify_deltas() {
+    constexpr std::size_t kBytesAtOnce = 4U << 20U;
+    for (std::size_t bytes = 0; verified_ < round_.deltas.size() && bytes < kBytesAtOnce;
+         ++verified_) {
+      const SharedBytes& delta = round_.deltas[verified_].bytes;
+      if (!BlobCache::is_intact(delta)) {
+        throw Error(
+            ErrorCode::kFailed,
+            "a cached weight update is corrupt; check the disk of the coordinator's --cache-dir");
+      }
+      bytes += delta->size();
+    }
+    return verified_ < round_.deltas.size();
+  }
+
   const AggregateRound round_;
+  std::size_t verified_ = 0;
   std::variant<ml::ServerStep, MemberStep> step_;
   Sha256 digest_;
   bool is_finite_ = true;
   double seconds_ = 0;
 };
+
+/// Advances work that loads shards, and returns true while work remains. An outage of the store
+/// only delays the work, and a shutdown drops it without failing the job.
+template <class Work>
+bool advance_or_wait(Work& work) {
+  constexpr std::chrono::milliseconds kRetryDelay{100};
+  try {
+    return work.advance();
+  } catch (const Error& error) {
+    if (error.code() != ErrorCode::kUnavailable && error.code() != ErrorCode::kCancelled) {
+      throw;
+    }
+    std::this_thread::sleep_for(kRetryDelay);
+    return true;
+  }
+}
 
 /// What the job's model is to be made of.
 TrainedJob trained(const Job& job) {
@@ -134,6 +168,7 @@ TrainedJob trained(const Job& job) {
   TrainedJob trained;
   trained.job = job.id;
   trained.model = job.model;
+  trained.inputs = job.inputs;
   trained.specification = job.specification;
   trained.round = last.best_round > 0 ? last.best_round : last.round;
   trained.weights = last.result();
@@ -154,11 +189,8 @@ TrainedJob trained(const Job& job) {
 
 }  // namespace
 
-ServerWork::ServerWork(std::uint64_t row_bytes_max,
-                       BlobCache& blobs,
-                       ModelKeeper& models,
-                       Hooks hooks)
-    : blobs_(blobs), models_(models), hooks_(std::move(hooks)), row_room_(row_bytes_max) {}
+ServerWork::ServerWork(std::uint64_t row_bytes_max, ModelKeeper& models, Hooks hooks)
+    : models_(models), hooks_(std::move(hooks)), row_room_(row_bytes_max) {}
 
 void ServerWork::start() {
   steps_.start();
@@ -176,7 +208,10 @@ void ServerWork::stop() {
 std::shared_ptr<evaluation::ValidationRows> ServerWork::rows_of(const Job& job) {
   std::shared_ptr<evaluation::ValidationRows>& rows = rows_[job.number];
   if (rows == nullptr) {
-    rows = std::make_shared<evaluation::ValidationRows>(job.specification, blobs_, row_room_);
+    rows = std::make_shared<evaluation::ValidationRows>(
+        job.specification,
+        [this, id = job.id](const BlobRef& ref) { return hooks_.load_input(id, ref); },
+        row_room_);
   }
   return rows;
 }
@@ -222,7 +257,7 @@ void ServerWork::add(const Job& job, const ValidateRound& round) {
   checks_.add(job.number, job.priority, [=, this, id = job.id, number = round.round] {
     return close_round<ValidationFailed>(id, number, [&]() -> std::optional<WorkNews> {
       const bool is_dropped = hooks_.is_needless(id, &TrainingWork::stale_validations);
-      if (!is_dropped && validation->advance()) {
+      if (!is_dropped && advance_or_wait(*validation)) {
         return std::nullopt;
       }
       return RoundValidated{number, is_dropped ? ValidationResult{} : validation->result()};
@@ -237,7 +272,7 @@ void ServerWork::add_version(const Job& job) {
       return false;
     }
     try {
-      if (version->advance()) {
+      if (advance_or_wait(*version)) {
         return true;
       }
       models_.bring(version->take());

@@ -9,7 +9,6 @@
 #include <optional>
 #include <string>
 
-#include "base/blob_cache.h"
 #include "coordinator/core/action.h"
 #include "coordinator/core/job/job.h"
 #include "coordinator/core/kinds/training.h"
@@ -37,11 +36,12 @@ class ServerWork {
     std::function<void(const std::string& job)> version_made;
     /// Answers add_version() by giving it up, if the job no longer wants it; whether it has.
     std::function<bool(const std::string& job)> drop_unwanted_version;
+    /// Loads a shard of the job. Work is retried while this throws Error(kUnavailable).
+    std::function<Blob(const std::string& job, const BlobRef& ref)> load_input;
   };
 
-  /// The rows that stay laid out take up to `row_bytes_max`. The job's blobs must be in `blobs`
-  /// until forget() or forget_rows().
-  ServerWork(std::uint64_t row_bytes_max, BlobCache& blobs, ModelKeeper& models, Hooks hooks);
+  /// The rows that stay laid out take up to `row_bytes_max`.
+  ServerWork(std::uint64_t row_bytes_max, ModelKeeper& models, Hooks hooks);
 
   void start();
   /// Ends with the parts that are being done; what is left is dropped.
@@ -51,7 +51,7 @@ class ServerWork {
   void add(const Job& job, const ValidateRound& round);
   /// Makes the version of the model of a job that is about to succeed.
   void add_version(const Job& job);
-  /// The job's data are about to leave the memory.
+  /// Frees the job's decoded validation rows.
   void forget_rows(JobNumber job);
   /// The job has ended: nothing more is done for it.
   void forget(JobNumber job);
@@ -63,7 +63,6 @@ class ServerWork {
   template <class Failed, class Parts>
   bool close_round(const std::string& job, std::uint32_t round, const Parts& parts);
 
-  BlobCache& blobs_;
   ModelKeeper& models_;
   const Hooks hooks_;
   evaluation::ValidationCacheBudget row_room_;

@@ -16,7 +16,7 @@ namespace gradmill::coordinator {
 
 /// What all threads of the coordinator share. No call to a node or to the store is made under its
 /// lock, which is never held while another one is taken but those of the short, leaf-level critical
-/// sections of NodeSession, BlobCache, Journal, GarbageCollector and SlicedWork. An `event` takes
+/// sections of NodeSession, Journal, GarbageCollector and SlicedWork. An `event` takes
 /// the time, and returns the actions of one of the scheduler's events.
 class SharedScheduler {
  public:

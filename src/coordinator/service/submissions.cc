@@ -1,26 +1,17 @@
 #include "coordinator/service/submissions.h"
 
-#include <algorithm>
 #include <chrono>
-#include <set>
-#include <tuple>
 #include <utility>
 
 #include "base/error.h"
 #include "coordinator/service/job_intake.h"
 #include "evaluation/trained_model.h"
-#include "ml/server_optimizer.h"
-#include "ml/topology.h"
-#include "ml/training_rule.h"
 #include "protocol/model_name.h"
 #include "protocol/not_durable.h"
 #include "protocol/specification_check.h"
 
 namespace gradmill::coordinator {
 namespace {
-
-// Small models may train beside each other however small the cache is.
-constexpr std::uint64_t kRoomForWeightsMin = std::uint64_t{64} << 20U;
 
 void check_submit_options(const SubmitOptions& options, const JobSpecification& specification) {
   if (const PredictionPlan* const plan = specification.prediction(); !options.model.empty()) {
@@ -36,21 +27,6 @@ void check_submit_options(const SubmitOptions& options, const JobSpecification& 
                         std::to_string(kPriorityMax) + " and the weight from 1 to " +
                         std::to_string(kWeightMax));
   }
-}
-
-/// Returns the memory that a training job holds while it is not running: the current and best
-/// weights, the server optimiser's state, and an ensemble's members that are not merged yet.
-std::uint64_t checkpoint_memory(const JobSpecification& job) {
-  if (job.prediction() != nullptr) {
-    return 0;
-  }
-  const auto& [rule, server] = std::tie(job.training().rule, job.training().server);
-  const std::uint64_t weight = ml::element_bytes(rule.precision);
-  const std::uint64_t moments = server.optimizer == ml::ServerOptimizer::kAdam       ? 2
-                                : server.optimizer == ml::ServerOptimizer::kMomentum ? 1
-                                                                                     : 0;
-  return ml::network_count(rule) * ml::parameter_count(rule.topology) *
-         ((job.is_ensemble() ? 3 : 2) * weight + moments * sizeof(double));
 }
 
 bool has_options(const Job& job, const SubmitOptions& options) {
@@ -80,19 +56,15 @@ std::vector<Digest> Submissions::submit(const std::string& id,
       calls_.count_as_made(call);
       return {};
     }
-  }
-  data_.check_size(blobs);
-  {
-    const std::unique_lock lock = scheduler_.lock();
-    check_room_for_a_job(specification, options.priority);
+    check_job_limit();
   }
   if (!options.model.empty() && !specification.prediction()) {
     model_keeper_.check_room(options.model);
   }
   calls_.check_store();
-  std::vector<Digest> missing = data_.blobs().pin(blobs);
+  BlobPin pin = blobs_.pin(shared->stored_blobs());
+  std::vector<Digest> missing = blobs_.missing(blobs);
   if (!missing.empty()) {
-    data_.prepare_room(blobs, options.priority);
     return missing;
   }
   std::shared_ptr<void> turn;
@@ -101,21 +73,23 @@ std::vector<Digest> Submissions::submit(const std::string& id,
     turn = await_turn_to_check_model(specification, options.priority);
     JobSubmission submission = admit(id, shared);
     submission.model = options.model;
+    submission.inputs = options.inputs;
     submission.priority = options.priority;
-    submission.blob_pin = data_.store_blobs(submission.blobs);
+    submission.blob_pin = std::move(pin);
     lock = scheduler_.lock_running();
-    if (submitted()) {
-      data_.blobs().unpin(blobs);
-    } else {
-      check_room_for_a_job(specification, options.priority);
-      data_.adopt(id);
+    if (!submitted()) {
+      check_job_limit();
       calls_.ask(call,
                  [&](TimePoint now) { return scheduler_->submit(std::move(submission), now); });
     }
-  } catch (const std::exception&) {
-    data_.blobs().unpin(blobs);
-    collector_.request();  // Some of the blobs may have been stored.
-    throw;
+  } catch (const Error& error) {
+    if (error.code() == ErrorCode::kNotFound) {
+      missing = unreadable(blobs);
+    }
+    if (missing.empty()) {
+      throw;
+    }
+    return missing;
   }
   own_try.reset();
   calls_.await_durable(lock, id);
@@ -177,8 +151,12 @@ std::shared_ptr<void> Submissions::await_turn_to_check_model(const JobSpecificat
 
 JobSubmission Submissions::admit(const std::string& id,
                                  const std::shared_ptr<const JobSpecification>& specification) {
+  const BlobLoader load = [this](const BlobRef& input) {
+    static_cast<void>(scheduler_.lock_running());  // Reading gigabytes must not delay a shutdown.
+    return blobs_.get(input);
+  };
   if (!specification->prediction()) {
-    return admit_job(id, specification, data_.blobs());
+    return admit_job(id, specification, load);
   }
   const BlobRef& ref = specification->prediction()->model.file;
   const std::optional<Blob> file = model_keeper_.file(ref);
@@ -187,45 +165,26 @@ JobSubmission Submissions::admit(const std::string& id,
                 "the job's model, " + specification->prediction()->model.model + '@' +
                     std::to_string(specification->prediction()->model.version) + ", was not found");
   }
-  return admit_prediction(id, specification, *file, data_.blobs());
+  return admit_prediction(id, specification, *file, load);
 }
 
-void Submissions::check_room_for_a_job(const JobSpecification& specification,
-                                       const JobPriority& priority) const {
+std::vector<Digest> Submissions::unreadable(const std::vector<BlobRef>& refs) {
+  std::vector<Digest> digests;
+  for (const BlobRef& ref : refs) {
+    if (!blobs_.find(ref)) {
+      digests.push_back(ref.digest);
+    }
+  }
+  return digests;
+}
+
+void Submissions::check_job_limit() const {
   // There may be more than that: it may have been lowered at the last start.
   if (const std::size_t jobs = scheduler_->jobs().all().size() - scheduler_->jobs().ended().size();
       jobs >= jobs_max_) {
     throw Error(ErrorCode::kUnavailable,
                 "the coordinator has reached its job limit: " + std::to_string(jobs) +
                     " are unfinished, and its --max-jobs is " + std::to_string(jobs_max_));
-  }
-  std::set<BlobRef> models;  // Prediction jobs share them.
-  const auto more_bytes = [&](const JobSpecification& job) -> std::uint64_t {
-    if (const PredictionPlan* const plan = job.prediction()) {
-      return models.insert(plan->model.file).second ? plan->model.file.bytes : 0;
-    }
-    return checkpoint_memory(job);
-  };
-  std::uint64_t held = 0;
-  bool is_most_urgent = true;
-  for (const std::string& id : scheduler_->jobs().all()) {
-    const Job& job = scheduler_.job_at(id);
-    held += has_ended(job.state) ? 0 : more_bytes(*job.specification);
-    is_most_urgent =
-        is_most_urgent && (has_ended(job.state) || job.priority.level < priority.level);
-  }
-  const std::uint64_t room = std::max(data_.bytes_max(), kRoomForWeightsMin);
-  const std::uint64_t more = more_bytes(specification);
-  // A job alone is taken whatever its size, since no waiting would help it. Less urgent ones cannot
-  // give their room back, so it is overdrawn for their betters, and for jobs within an even share.
-  const bool may_overdraw =
-      held == 0 || more <= room / jobs_max_ || (is_most_urgent && more <= room && held / 2 <= room);
-  if (!may_overdraw && more > room - std::min(held, room)) {
-    throw Error(ErrorCode::kUnavailable,
-                "the coordinator has too little memory for the job's weights of " +
-                    std::to_string(more) + " bytes: unfinished jobs use " + std::to_string(held) +
-                    " of " + std::to_string(room) +
-                    "; wait for jobs to finish, or raise its --cache-bytes");
   }
 }
 

@@ -1,4 +1,4 @@
-// How a job gets in: its checks, and room for its data and weights.
+// Validates submitted jobs and queues them.
 #pragma once
 
 #include <cstdint>
@@ -7,9 +7,8 @@
 #include <vector>
 
 #include "base/keyed_lines.h"
+#include "coordinator/service/blob_repository.h"
 #include "coordinator/service/durable_calls.h"
-#include "coordinator/service/garbage_collector.h"
-#include "coordinator/service/job_data.h"
 #include "coordinator/service/model_keeper.h"
 #include "coordinator/service/shared_scheduler.h"
 #include "protocol/job_specification.h"
@@ -23,14 +22,12 @@ class Submissions {
   /// `jobs_max` may be there that have not ended. The others must outlive it.
   Submissions(SharedScheduler& scheduler,
               DurableCalls& calls,
-              JobData& data,
-              GarbageCollector& collector,
+              BlobRepository& blobs,
               ModelKeeper& models,
               std::uint32_t jobs_max)
       : scheduler_(scheduler),
         calls_(calls),
-        data_(data),
-        collector_(collector),
+        blobs_(blobs),
         model_keeper_(models),
         jobs_max_(jobs_max) {}
 
@@ -54,14 +51,15 @@ class Submissions {
   /// See job_intake.h. Throws Error(kNotFound) if the model of a prediction job is not here.
   [[nodiscard]] JobSubmission admit(const std::string& id,
                                     const std::shared_ptr<const JobSpecification>& specification);
-  /// Throws Error(kUnavailable) if there are too many jobs for one more, or too many weights.
-  void check_room_for_a_job(const JobSpecification& specification,
-                            const JobPriority& priority) const;
+  /// Throws Error(kUnavailable) if there are too many jobs for one more. Needs the lock.
+  void check_job_limit() const;
+  /// Returns the blobs whose stored copy is missing or corrupt. Uploading them again repairs them.
+  [[nodiscard]] std::vector<Digest> unreadable(const std::vector<BlobRef>& refs);
   /// Tries for one id come one after the other: a client that had no answer in time would else have
   /// the same work done twice, and give up on a job that is still to come. Throws NotDurableYet
   /// after some seconds.
   [[nodiscard]] std::shared_ptr<void> await_earlier_tries(const std::string& id);
-  /// Each prediction job checks its model, also on disk. Those of one large model do so one
+  /// Each prediction job decodes its model. Those of one large model do so one
   /// after the other, priorities by turns, so that a crowd of them leaves memory and time to other
   /// jobs. Null for other jobs. Throws Error(kUnavailable) if the wait is too long.
   [[nodiscard]] std::shared_ptr<void> await_turn_to_check_model(
@@ -69,8 +67,7 @@ class Submissions {
 
   SharedScheduler& scheduler_;
   DurableCalls& calls_;
-  JobData& data_;
-  GarbageCollector& collector_;
+  BlobRepository& blobs_;
   ModelKeeper& model_keeper_;
   const std::uint32_t jobs_max_;
   KeyedLines<std::string> tries_;  // by id of the job

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 #include <chrono>
-#include <stdexcept>
+#include <thread>
 
 #include "base/error.h"
 #include "coordinator/core/round/result_check.h"
@@ -28,6 +28,9 @@ class TaskRun {
       : link_(link), offer_(offer), sent_(sent), hooks_(hooks) {}
 
   TaskOutcome run() {
+    if (offer_.rows && !load_shard()) {
+      return TaskLost{LossReason::kCancelled, std::nullopt};
+    }
     TaskAnswer answer = send_offer();
     for (;;) {
       if (answer.task != offer_.id) {
@@ -116,14 +119,14 @@ class TaskRun {
         sent_.forget(digest);  // They go along with the offer.
         continue;
       }
-      const std::optional<Blob> blob = weights ? offer_.weights : hooks_.blob(digest);
-      if (!blob && digest == offer_.shard.digest) {
-        throw OutOfResources("the shard is no longer in memory");  // The job is ending.
-      }
-      if (!blob) {
+      if (!weights && digest != offer_.shard.digest) {
         throw Error(ErrorCode::kFailed, "requested a blob that does not belong to its task");
       }
-      if (!sent_.put(digest, offered_at_, [&] { return put_if_wanted(*blob); })) {
+      if (!weights && !load_shard()) {
+        return false;
+      }
+      const Blob& blob = weights ? offer_.weights : shard_;
+      if (!sent_.put(digest, offered_at_, [&] { return put_if_wanted(blob); })) {
         return false;
       }
     }
@@ -182,20 +185,30 @@ class TaskRun {
     return result;
   }
 
-  /// The shard of a prediction task.
-  formats::ShardView shard() {
-    if (!shard_) {
-      shard_ = hooks_.blob(offer_.shard.digest);
+  /// Loads the task's shard, waiting out an outage of the store, which is not the node's fault.
+  /// Returns false if the task should be abandoned.
+  bool load_shard() {
+    constexpr std::chrono::milliseconds kRetryDelay{200};
+    while (shard_.bytes == nullptr) {
+      try {
+        shard_ = hooks_.load_shard();
+      } catch (const Error& error) {
+        if (error.code() != ErrorCode::kUnavailable || !hooks_.wanted()) {
+          return false;
+        }
+        hooks_.taken();  // The wait must not count towards the capacity timeout.
+        std::this_thread::sleep_for(kRetryDelay);
+      }
     }
-    if (!shard_) {
-      throw std::runtime_error("the rows are no longer available");  // The job is ending.
-    }
-    return formats::view_shard(*shard_->bytes);
+    return true;
   }
+
+  /// The shard of a prediction task.
+  [[nodiscard]] formats::ShardView shard() const { return formats::view_shard(*shard_.bytes); }
 
   NodeLink& link_;
   const TaskOffer& offer_;
-  std::optional<Blob> shard_;
+  Blob shard_;
   SentBlobs& sent_;
   const TaskRunHooks& hooks_;
   SentBlobs::TimePoint offered_at_{};  // last

@@ -65,10 +65,10 @@ class SentBlobs {
 
 /// What a run needs to know from outside. Each is called without a lock held.
 struct TaskRunHooks {
-  std::function<void()> taken;     ///< The node wants it, but lacks blobs.
-  std::function<void()> accepted;  ///< The node has begun; perhaps called more than once.
-  std::function<bool()> wanted;    ///< Whether the result is still wanted.
-  std::function<std::optional<Blob>(const Digest&)> blob;  ///< Looks up what the node lacks.
+  std::function<void()> taken;       ///< The node wants it, but lacks blobs.
+  std::function<void()> accepted;    ///< The node has begun; perhaps called more than once.
+  std::function<bool()> wanted;      ///< Whether the result is still wanted.
+  std::function<Blob()> load_shard;  ///< Throws like NodeEvents::load_input().
 };
 
 /// Offers, sends what is missing, polls until the end, fetches and checks the result. Cancels the

@@ -14,6 +14,7 @@
 #include "base/plain_text.h"
 #include "base/random_id.h"
 #include "coordinator/store/backend.h"
+#include "coordinator/store/blob_refs.h"
 #include "coordinator/store/sql/schema.h"
 #include "coordinator/store/sql/sqlite.h"
 #include "coordinator/store/state_directory.h"
@@ -89,9 +90,11 @@ std::uint64_t checksum_tables(SqlConnection& sql) {
   return sum;
 }
 
-/// Returns the digest of each referenced blob, with one of its owners.
+/// Returns the digest of each referenced blob, one of its owners, and whether a file uses it.
 SqlRows referenced_blobs(SqlConnection& backup) {
-  return backup.query("SELECT content, min(name) FROM blob_refs GROUP BY content");
+  return backup.query(
+      "SELECT content, min(name), max(instr(name, $1) = 1) FROM blob_refs GROUP BY content",
+      {std::string(owner::kFile)});
 }
 
 BackupSummary summarize_backup(SqlConnection& backup) {
@@ -104,8 +107,10 @@ BackupSummary summarize_backup(SqlConnection& backup) {
 void write_chunks(SqlConnection& backup, const Blob& whole) {
   std::int64_t index = 0;
   for (std::size_t offset = 0; offset < whole.ref.bytes; offset += kBackupChunkBytes) {
-    kBackupChunks.put(
-        backup, {whole.ref.digest.hex(), index++, whole.bytes->substr(offset, kBackupChunkBytes)});
+    kBackupChunks.put(backup,
+                      {whole.ref.digest.hex(),
+                       index++,
+                       std::string(whole.bytes->substr(offset, kBackupChunkBytes))});
   }
 }
 
@@ -131,7 +136,9 @@ std::uint64_t manifest_value(SqlConnection& backup, const std::string& property)
   return *value;
 }
 
-BackupSummary dump_store(const Backend& source, SqlConnection& backup) {
+BackupSummary dump_store(const Backend& source,
+                         SqlConnection& backup,
+                         const std::function<void()>& check_cancelled) {
   backup.query("PRAGMA journal_mode = MEMORY");  // An incomplete file is discarded anyway.
   backup.begin_write();
   kBackupManifest.create(backup);
@@ -146,12 +153,13 @@ BackupSummary dump_store(const Backend& source, SqlConnection& backup) {
   const std::string epoch = snapshot->query_row("SELECT epoch FROM gradmill")[0].string();
   copy_tables(*snapshot, backup);
   for (const SqlRow& row : referenced_blobs(backup)) {
+    check_cancelled();
     const std::optional<Blob> found = source.blobs->read(*snapshot, row[0].string());
     if (!found) {
       throw Error(
           ErrorCode::kFailed,
           "cannot back up " + plain_line(row[1].string()) +
-              ": a blob is missing or corrupt; upload it again, or delete the job, model or table");
+              ": a blob is missing or corrupt; upload it again, or delete the job, model or file");
     }
     write_chunks(backup, *found);
   }
@@ -172,8 +180,13 @@ std::unique_ptr<SqlConnection> open_backup(const DatabaseName& name) try {
   std::unique_ptr<SqlConnection> backup = sqlite_connector(name.location, name)();
   backup->begin_read();
   backup->check_integrity();
-  check_schema_version(name, static_cast<std::int64_t>(manifest_value(*backup, "schema_version")));
-  static_assert(kSchemaVersion == 1, "backups of older schemas must be migrated when restored");
+  const auto version = static_cast<std::int64_t>(manifest_value(*backup, "schema_version"));
+  check_schema_version(name, version);
+  static_assert(kSchemaVersion == 2, "backups of released schemas must be migrated when restored");
+  if (version < kSchemaVersion) {
+    throw name.refusal("was written by a development version of gradmill",
+                       "restore it with that version");
+  }
   if (checksum_tables(*backup) != manifest_value(*backup, "checksum")) {
     throw name.corrupt("rows are missing");
   }
@@ -200,6 +213,10 @@ void restore_blobs(SqlConnection& backup, BlobCatalog& catalog) {
   std::vector<Blob> batch;
   std::uint64_t bytes = 0;
   for (const SqlRow& row : referenced_blobs(backup)) {
+    if (row[2].integer() != 0) {
+      static_cast<void>(catalog.put_object(read_chunks(backup, row[0].string())));
+      continue;
+    }
     batch.push_back(read_chunks(backup, row[0].string()));
     bytes += batch.back().ref.bytes;
     if (bytes >= kBatchBytes) {
@@ -238,12 +255,14 @@ void restore_store(SqlConnection& backup, const Backend& target) {
 }  // namespace
 }  // namespace storage
 
-BackupSummary write_backup(const StoreLocation& location, const std::string& path) try {
+BackupSummary write_backup(const StoreLocation& location,
+                           const std::string& path,
+                           const std::function<void()>& check_cancelled) try {
   const storage::Backend source = storage::open_backend(location, storage::OpenMode::kExisting);
   const storage::DatabaseName name{"the backup", path};
   const storage::PendingBackup file(name);
   const BackupSummary summary =
-      storage::dump_store(source, *storage::sqlite_connector(file.path(), name)());
+      storage::dump_store(source, *storage::sqlite_connector(file.path(), name)(), check_cancelled);
   file.publish();
   return summary;
 } catch (const Error& error) {

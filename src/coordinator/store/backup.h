@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <string>
 
 #include "coordinator/store/store.h"
@@ -16,8 +17,12 @@ struct BackupSummary {
 };
 
 /// Writes a consistent snapshot of the store to the new file `path`, readable by its owner only.
-/// Coordinators may keep running. Throws Error and leaves no file if it fails.
-BackupSummary write_backup(const StoreLocation& location, const std::string& path);
+/// Coordinators may keep running. Throws Error and leaves no file if it fails. `check_cancelled` is
+/// called before each blob is copied, and may throw Error to abort.
+BackupSummary write_backup(
+    const StoreLocation& location,
+    const std::string& path,
+    const std::function<void()>& check_cancelled = [] {});
 
 /// Loads the backup at `path` into a store of any kind, atomically. Throws Error(kInvalidInput) if
 /// the backup is corrupt, or if the store is not empty or a coordinator is using it.

@@ -51,7 +51,7 @@ std::span<const Blob> insert_inline(SqlConnection& sql, std::span<const Blob> bl
         "INSERT INTO blobs (digest, bytes, data) VALUES ($1, $2, $3) ON CONFLICT (digest)"
         " DO UPDATE SET bytes = excluded.bytes, data = excluded.data"
         " WHERE blobs.data IS NULL OR blobs.data <> excluded.data",
-        {next.ref.digest.hex(), next.ref.bytes, *next.bytes});
+        {next.ref.digest.hex(), next.ref.bytes, std::string(*next.bytes)});
   }
   return blobs.subspan(count);
 }
@@ -67,9 +67,15 @@ void add_garbage(Garbage& garbage, const std::string& name, std::uint64_t bytes)
 class BlobCatalog::Usage : public std::enable_shared_from_this<Usage> {
  public:
   [[nodiscard]] BlobPin pin(std::span<const Blob> blobs) {
+    std::vector<BlobRef> refs(blobs.size());
+    std::ranges::transform(blobs, refs.begin(), &Blob::ref);
+    return pin(refs);
+  }
+
+  [[nodiscard]] BlobPin pin(std::span<const BlobRef> blobs) {
     HexDigests digests;
-    for (const Blob& pinned : blobs) {
-      digests.insert(pinned.ref.digest.hex());
+    for (const BlobRef& ref : blobs) {
+      digests.insert(ref.digest.hex());
     }
     {
       const std::lock_guard lock(mutex_);
@@ -131,6 +137,8 @@ BlobCatalog::BlobCatalog(Database& database,
       store_id_(std::move(store_id)),
       usage_(std::make_shared<Usage>()) {}
 
+BlobPin BlobCatalog::pin(std::span<const BlobRef> blobs) { return usage_->pin(blobs); }
+
 BlobPin BlobCatalog::put(std::span<const Blob> blobs) {
   BlobPin pin = usage_->pin(blobs);
   for (const Blob& given : blobs) {
@@ -138,6 +146,20 @@ BlobPin BlobCatalog::put(std::span<const Blob> blobs) {
   }
   commit(blobs, [](SqlConnection&) { return HexDigests(); });
   return pin;
+}
+
+BlobPin BlobCatalog::put_object(const Blob& content) {
+  BlobPin pinned = pin({&content.ref, 1});
+  upload({&content, 1});
+  return pinned;
+}
+
+std::optional<std::string> BlobCatalog::find_object(SqlConnection& sql, const BlobRef& ref) {
+  const SqlRows entry = find_entry(sql, ref.digest.hex());
+  if (object_key(entry).empty() || entry[0][0].integer<std::uint64_t>() != ref.bytes) {
+    return std::nullopt;
+  }
+  return object_key(entry);
 }
 
 void BlobCatalog::commit(std::span<const Blob> blobs, const Change& change) {
@@ -183,7 +205,7 @@ void BlobCatalog::upload(std::span<const Blob> blobs) {
     const std::string digest = given.ref.digest.hex();
     // A write transaction waits for a deletion that began before the blob was pinned.
     const SqlRows entry = find_entry(*database_.begin_write(), digest);
-    if (!load(digest, entry)) {
+    if (object_key(entry).empty() || !load(digest, entry)) {
       previous_keys[digest] = object_key(entry);
       uploads.push_back(
           {fmt::format(
@@ -228,25 +250,48 @@ void BlobCatalog::abandon(std::span<const blob::Object> uploads) {
   delete_objects(keys);
 }
 
-std::optional<Blob> BlobCatalog::read(const std::string& digest) {
+std::vector<Digest> BlobCatalog::missing(std::span<const BlobRef> blobs) {
+  std::vector<BlobRef> unknown(blobs.begin(), blobs.end());
+  std::erase_if(unknown, [&](const BlobRef& ref) { return usage_->is_intact(ref.digest.hex()); });
+  std::vector<Digest> digests;
+  if (unknown.empty()) {
+    return digests;
+  }
+  // A write transaction waits for a deletion that began before the blobs were pinned.
+  static_cast<void>(database_.begin_write());
+  const PooledConnection sql = database_.reader();
+  for (const BlobRef& ref : unknown) {
+    if (sql->query("SELECT 1 FROM blobs WHERE digest = $1", {ref.digest.hex()}).empty()) {
+      digests.push_back(ref.digest);
+    }
+  }
+  return digests;
+}
+
+std::optional<Blob> BlobCatalog::read(const std::string& digest, BlobCache* cache) {
   const SqlRows entry = find_entry(*database_.reader(), digest);
-  return load(digest, entry);
+  return load(digest, entry, cache);
 }
 
 std::optional<Blob> BlobCatalog::read(SqlConnection& snapshot, const std::string& digest) {
   return load(digest, find_entry(snapshot, digest));
 }
 
-std::optional<Blob> BlobCatalog::load(const std::string& digest, const SqlRows& entry) {
+std::optional<Blob> BlobCatalog::load(const std::string& digest,
+                                      const SqlRows& entry,
+                                      BlobCache* cache) {
   const std::optional<Digest> expected = parse_digest(digest);
   if (entry.empty() || !expected) {
     return std::nullopt;
   }
   const std::string key = object_key(entry);
+  const BlobRef ref{*expected, entry[0][0].integer<std::uint64_t>()};
   std::optional<Blob> found;
   try {
-    found = key.empty() ? make_blob(entry[0][2].string())
-                        : objects_->open(key, {*expected, entry[0][0].integer<std::uint64_t>()});
+    found = key.empty()
+                ? make_blob(entry[0][2].string())
+                : objects_->open_into(
+                      key, ref, cache != nullptr ? cache->allocate(ref.bytes) : BlobBuffer());
   } catch (const blob::CorruptBlob&) {  // Reported below.
   }
   if (found && found->ref.digest == *expected) {
@@ -305,6 +350,7 @@ std::vector<blob::ObjectInfo> BlobCatalog::find_orphans() {
 }
 
 Garbage BlobCatalog::collect_garbage() {
+  staged_.release_expired();
   // Orphans come first, because deleting them works even on a full disk.
   Garbage garbage;
   for (const blob::ObjectInfo& orphan : find_orphans()) {

@@ -14,6 +14,7 @@
 #include "blob/blob_store.h"
 #include "coordinator/ports/job_store.h"
 #include "coordinator/store/sql/database.h"
+#include "coordinator/store/staged_pins.h"
 
 namespace gradmill::coordinator::storage {
 
@@ -32,13 +33,25 @@ class BlobCatalog {
 
   BlobCatalog(Database& database, std::unique_ptr<blob::BlobStore> objects, std::string store_id);
 
+  /// Protects blobs from deletion, whether or not they are stored yet.
+  [[nodiscard]] BlobPin pin(std::span<const BlobRef> blobs);
   /// Stores and pins blobs. An existing copy is verified, and replaced if it is corrupt.
   [[nodiscard]] BlobPin put(std::span<const Blob> blobs);
+  /// Like put(), but uses the object store even for a small blob.
+  [[nodiscard]] BlobPin put_object(const Blob& content);
+  /// Returns the key of a blob if it is stored as an object and has the expected size.
+  [[nodiscard]] static std::optional<std::string> find_object(SqlConnection& sql,
+                                                              const BlobRef& ref);
+  /// Returns the pins of unfinished uploads. Garbage collection releases those that have expired.
+  [[nodiscard]] StagedPins& staged() { return staged_; }
   /// Stores blobs and commits `change`. Superseded blobs are deleted as soon as they are unused.
   void commit(std::span<const Blob> blobs, const Change& change);
 
+  /// Returns the blobs that have no row. The caller must have pinned them.
+  [[nodiscard]] std::vector<Digest> missing(std::span<const BlobRef> blobs);
   /// Reads and verifies a blob. Returns nullopt if it is unknown, missing or corrupt.
-  [[nodiscard]] std::optional<Blob> read(const std::string& digest);
+  /// An object is streamed into a buffer of `cache`, if there is one.
+  [[nodiscard]] std::optional<Blob> read(const std::string& digest, BlobCache* cache = nullptr);
   /// As above, but looks the blob up in the caller's snapshot.
   [[nodiscard]] std::optional<Blob> read(SqlConnection& snapshot, const std::string& digest);
 
@@ -51,8 +64,10 @@ class BlobCatalog {
  private:
   class Usage;
 
-  [[nodiscard]] std::optional<Blob> load(const std::string& digest, const SqlRows& entry);
-  /// Stores large blobs as objects, and then records their keys.
+  [[nodiscard]] std::optional<Blob> load(const std::string& digest,
+                                         const SqlRows& entry,
+                                         BlobCache* cache = nullptr);
+  /// Stores blobs as objects, and then records their keys.
   void upload(std::span<const Blob> blobs);
   /// Deletes a blob's row unless it is referenced. Adds its object, if any, to `keys`.
   static bool delete_row(SqlConnection& sql,
@@ -70,6 +85,7 @@ class BlobCatalog {
   const std::unique_ptr<blob::BlobStore> objects_;
   const std::string store_id_;
   const std::shared_ptr<Usage> usage_;  // Shared with pins, which may outlive the catalog.
+  StagedPins staged_;
   HexDigests superseded_;  // Those that are still pinned. Guarded by the write transaction.
 };
 

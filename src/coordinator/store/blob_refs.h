@@ -11,7 +11,8 @@
 
 namespace gradmill::coordinator::storage {
 
-/// An owner of references is one of these prefixes, followed by a job id, model name or table id.
+/// An owner of references is one of these prefixes, followed by a job id, model name or
+/// NAME@VERSION.
 namespace owner {
 
 inline constexpr const char* kInput = "input/";
@@ -19,7 +20,7 @@ inline constexpr const char* kCheckpoint = "checkpoint/";
 inline constexpr const char* kFit = "fit/";
 inline constexpr const char* kPrediction = "prediction/";
 inline constexpr const char* kModel = "model/";
-inline constexpr const char* kUpload = "upload/";
+inline constexpr const char* kFile = "file/";
 
 inline constexpr std::array kOfJobs = {kInput, kCheckpoint, kFit, kPrediction};
 

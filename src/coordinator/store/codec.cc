@@ -202,6 +202,7 @@ T Codec<T>::decode(std::string_view text) {
   throw Error(ErrorCode::kFailed, "a stored record is corrupt (" + cause + "); restore a backup");
 }
 
+template struct Codec<FileVersion>;
 template struct Codec<FinishedFit>;
 template struct Codec<JobAdded>;
 template struct Codec<JobEvent>;
@@ -211,7 +212,8 @@ template struct Codec<ModelVersion>;
 template struct Codec<PredictedRange>;
 template struct Codec<RoundReport>;
 template struct Codec<StoredNode>;
-template struct Codec<StoredTable>;
+template struct Codec<std::vector<FileExtent>>;
+template struct Codec<std::vector<FileVersion>>;
 template struct Codec<std::vector<TaskReport>>;
 
 }  // namespace gradmill::coordinator::storage

@@ -10,7 +10,7 @@
 
 #include "base/error.h"
 #include "coordinator/core/record.h"
-#include "coordinator/ports/table_store.h"
+#include "coordinator/ports/file_store.h"
 
 namespace gradmill::coordinator::storage {
 

@@ -42,6 +42,13 @@ auto as_tuple(MaybeConst<RoundError> auto& value) { return std::tie(value.round,
 auto as_tuple(MaybeConst<std::pair<std::string, std::string>> auto& pair) {
   return std::tie(pair.first, pair.second);
 }
+auto as_tuple(MaybeConst<FileRef> auto& file) { return std::tie(file.name, file.version); }
+auto as_tuple(MaybeConst<FileVersion> auto& file) {
+  return std::tie(file.name, file.version, file.bytes, file.created_ms);
+}
+auto as_tuple(MaybeConst<FileExtent> auto& extent) {
+  return std::tie(extent.chunk, extent.offset, extent.bytes);
+}
 auto as_tuple(MaybeConst<NodeTally> auto& tally) {
   return std::tie(tally.tasks, tally.refused, tally.failed);
 }
@@ -124,6 +131,7 @@ void visit_fields(MaybeConst<JobAdded> auto& job, const auto& field) {
   field("priority", job.priority.level);
   field("weight", job.priority.weight);
   field("model", job.model);
+  field("inputs", job.inputs);
 }
 
 void visit_fields(MaybeConst<Checkpoint> auto& checkpoint, const auto& field) {
@@ -224,6 +232,7 @@ void visit_fields(MaybeConst<ModelLineage> auto& lineage, const auto& field) {
   field("metric", lineage.metric);
   field("validation_rows", lineage.validation_rows);
   field("warning", lineage.doubt);
+  field("inputs", lineage.inputs);
 }
 
 void visit_fields(MaybeConst<ModelVersion> auto& version, const auto& field) {
@@ -248,13 +257,6 @@ void visit_fields(MaybeConst<ModelAliases> auto& aliases, const auto& field) {
   field("last_version", aliases.last_version);
   field("history", aliases.history);
   field("targets", aliases.stations);
-}
-
-void visit_fields(MaybeConst<StoredTable> auto& table, const auto& field) {
-  field("id", table.id);
-  field("name", table.name);
-  field("bytes", table.bytes);
-  field("uploaded_ms", table.uploaded_ms);
 }
 
 }  // namespace gradmill::coordinator::storage

@@ -26,8 +26,16 @@ class SqlJobStore final : public JobStore {
     return catalog_.put(blobs);
   }
 
-  [[nodiscard]] std::optional<Blob> blob(const BlobRef& ref) override {
-    const std::optional<Blob> found = catalog_.read(ref.digest.hex());
+  [[nodiscard]] BlobPin pin_blobs(std::span<const BlobRef> refs) override {
+    return catalog_.pin(refs);
+  }
+
+  [[nodiscard]] std::vector<Digest> missing_blobs(std::span<const BlobRef> refs) override {
+    return catalog_.missing(refs);
+  }
+
+  [[nodiscard]] std::optional<Blob> read_blob(const BlobRef& ref, BlobCache* cache) override {
+    const std::optional<Blob> found = catalog_.read(ref.digest.hex(), cache);
     return found && found->ref == ref ? found : std::nullopt;
   }
 

@@ -12,6 +12,7 @@ namespace gradmill::coordinator::storage {
                                                        std::uint32_t keep_jobs);
 [[nodiscard]] std::unique_ptr<AccountStore> make_account_store(const Backend& backend);
 [[nodiscard]] std::unique_ptr<AuditStore> make_audit_store(const Backend& backend);
-[[nodiscard]] std::unique_ptr<TableStore> make_table_store(const Backend& backend);
+[[nodiscard]] std::unique_ptr<FileStore> make_file_store(const Backend& backend,
+                                                         const StoreLocation& location);
 
 }  // namespace gradmill::coordinator::storage

@@ -109,6 +109,7 @@ class StateLoader {
     job.submitted_ms = added.submitted_ms;
     job.priority = added.priority;
     job.model = std::move(added.model);
+    job.inputs = std::move(added.inputs);
     job.state = progress.state;
     job.place = progress.place;
     job.end = progress.end;
@@ -155,7 +156,7 @@ class StateLoader {
   }
 
   bool read_bytes(Blob& target) {
-    std::shared_ptr<const std::string>& bytes = shared_bytes_[target.ref.digest];
+    SharedBytes& bytes = shared_bytes_[target.ref.digest];
     if (bytes == nullptr) {
       bytes = backend_.blobs->read(target.ref.digest.hex()).value_or(Blob()).bytes;
     }
@@ -191,7 +192,7 @@ class StateLoader {
   StoredState state_;
   std::map<std::string, JobProgress> progress_;
   // Jobs with the same weights or model share one copy in memory.
-  std::map<Digest, std::shared_ptr<const std::string>> shared_bytes_;
+  std::map<Digest, SharedBytes> shared_bytes_;
 };
 
 }  // namespace

@@ -10,7 +10,7 @@ namespace {
 class SqlStore final : public Store {
  public:
   explicit SqlStore(const StoreLocation& location)
-      : backend_(storage::open_backend(location, storage::OpenMode::kCreate)) {
+      : location_(location), backend_(storage::open_backend(location, storage::OpenMode::kCreate)) {
     // A standby should be refused now, not when it has to take over.
     storage::check_kernel(*backend_.database->reader());
   }
@@ -32,11 +32,12 @@ class SqlStore final : public Store {
   [[nodiscard]] std::unique_ptr<AuditStore> audit() override {
     return storage::make_audit_store(backend_);
   }
-  [[nodiscard]] std::unique_ptr<TableStore> tables() override {
-    return storage::make_table_store(backend_);
+  [[nodiscard]] std::unique_ptr<FileStore> files() override {
+    return storage::make_file_store(backend_, location_);
   }
 
  private:
+  const StoreLocation location_;
   const storage::Backend backend_;
 };
 

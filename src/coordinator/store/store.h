@@ -7,8 +7,8 @@
 #include <string>
 
 #include "coordinator/ports/account_store.h"
+#include "coordinator/ports/file_store.h"
 #include "coordinator/ports/job_store.h"
-#include "coordinator/ports/table_store.h"
 
 namespace gradmill::coordinator {
 
@@ -17,6 +17,9 @@ struct StoreLocation {
   std::string state_directory;  ///< Holds the default database and blobs; unused if both are set.
   std::string database{};       ///< A `postgresql://` URL; empty selects SQLite.
   std::string blobs{};          ///< A directory or an `s3://` URL; empty selects the default.
+  /// The URLs of the SeaweedFS cluster behind `blobs`, for locating files. Both or neither are set.
+  std::string seaweedfs_filer{};
+  std::string seaweedfs_master{};
 };
 
 /// How long a leader's lease lasts after it was acquired or renewed.
@@ -51,7 +54,7 @@ class Store {
   [[nodiscard]] virtual std::unique_ptr<JobStore> jobs(std::uint32_t keep_jobs) = 0;
   [[nodiscard]] virtual std::unique_ptr<AccountStore> accounts() = 0;
   [[nodiscard]] virtual std::unique_ptr<AuditStore> audit() = 0;
-  [[nodiscard]] virtual std::unique_ptr<TableStore> tables() = 0;
+  [[nodiscard]] virtual std::unique_ptr<FileStore> files() = 0;
 };
 
 /// Opens the store, creating it or migrating its schema as needed. Throws Error(kInvalidInput), and

@@ -12,5 +12,5 @@ gradmill_sources(gradmill_coordinator
           live/event_feed.cc live/metrics.cc live/timeline.cc route.cc routes/open_inference.cc
           routes/predictions.cc site.cc table_models.cc tensor_rows.cc
           answered_table.cc openapi.cc routes/data.cc routes/jobs.cc routes/models.cc routes/monitoring.cc routes/nodes.cc
-          routes/page.cc routes/users.cc uploads.cc
+          routes/files.cc routes/page.cc routes/users.cc uploads.cc
   LINK gradmill_page PkgConfig::Prometheus)

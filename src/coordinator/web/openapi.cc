@@ -144,7 +144,7 @@ std::set<int> failures_of(const Route& route) {
   if (route.right != Right::kNone) {
     all.insert(401);
   }
-  if (route.path.find('{') != std::string_view::npos) {
+  if (route.path.find('{') != std::string_view::npos && route.method != "PUT") {
     all.insert(404);
   }
   if (!has_query(route.method)) {

@@ -92,13 +92,12 @@ class Site final : public http::Handler {
  public:
   Site(const SiteOptions& options,
        std::shared_ptr<const rpc::TlsContext> tls,
-       const CoordinatorParts& parts,
-       std::unique_ptr<TableStore> tables)
+       const CoordinatorParts& parts)
       : backend_{parts,
                  WaitPlaces(options.clients_max / 8),
                  FairPlaces(rpc::long_polls_max(options.clients_max)),
                  Gate(options, std::move(tls), parts.accounts),
-                 Uploads(std::move(tables), options.table_bytes_max),
+                 Uploads(parts.files, options.table_bytes_max),
                  TableModels(parts.coordinator, parts.predictor),
                  EventFeed(parts.coordinator)},
         requests_(options.clients_max) {
@@ -249,6 +248,7 @@ const Routes& all_routes() {
       }
     };
     add("Predictions", prediction_routes());
+    add("Files", file_routes());
     add("Data", data_routes());
     add("Jobs", job_routes());
     add("Models", model_routes());
@@ -264,9 +264,8 @@ const Routes& all_routes() {
 
 std::unique_ptr<http::Handler> make_site(const SiteOptions& options,
                                          std::shared_ptr<const rpc::TlsContext> tls,
-                                         const CoordinatorParts& parts,
-                                         std::unique_ptr<TableStore> tables) {
-  return std::make_unique<Site>(options, std::move(tls), parts, std::move(tables));
+                                         const CoordinatorParts& parts) {
+  return std::make_unique<Site>(options, std::move(tls), parts);
 }
 
 }  // namespace gradmill::coordinator::web

@@ -4,7 +4,6 @@
 #include <memory>
 
 #include "coordinator/adapter/coordinator_handler.h"
-#include "coordinator/ports/table_store.h"
 #include "coordinator/web/site_options.h"
 #include "http/connection.h"
 #include "rpc/tls.h"
@@ -15,8 +14,7 @@ namespace gradmill::coordinator::web {
 /// its server, or null.
 [[nodiscard]] std::unique_ptr<http::Handler> make_site(const SiteOptions& options,
                                                        std::shared_ptr<const rpc::TlsContext> tls,
-                                                       const CoordinatorParts& parts,
-                                                       std::unique_ptr<TableStore> tables);
+                                                       const CoordinatorParts& parts);
 
 /// Formats an error as problem details (RFC 9457), or as the Open Inference Protocol specifies.
 [[nodiscard]] http::Response problem_response(const http::Request& request,

@@ -5,6 +5,7 @@
 #include "base/error.h"
 #include "base/freed_memory.h"
 #include "base/plain_text.h"
+#include "coordinator/service/file_stream.h"
 #include "table/read_table.h"
 
 namespace gradmill::coordinator::web {
@@ -22,11 +23,21 @@ std::chrono::seconds patience_for(std::uint64_t table_bytes) {
   return std::chrono::seconds(30 + std::min(table_bytes, kLineFrom.back()) / (2 << 20));
 }
 
-/// The file stays open, so that it can be read again though the table is deleted meanwhile.
-Descriptor from_its_start(const OpenTable& file) {
-  ::lseek(file.content.get(), -static_cast<off_t>(file.about.bytes), SEEK_END);
-  return Descriptor(::fcntl(file.content.get(), F_DUPFD_CLOEXEC, 0));
-}
+class StoredFileSource final : public table::ByteSource {
+ public:
+  StoredFileSource(FileStore& store, const FileManifest& file) : reader_(store, file) {}
+
+  [[nodiscard]] std::size_t read(std::span<char> buffer) override {
+    return reader_.read(buffer.size()).copy(buffer.data(), buffer.size());
+  }
+  [[nodiscard]] bool rewind() override {
+    reader_.rewind();
+    return true;
+  }
+
+ private:
+  FileReader reader_;
+};
 
 }  // namespace
 
@@ -34,7 +45,7 @@ Uploads::Turn::Turn(Uploads& uploads,
                     const std::string& caller,
                     Purpose purpose,
                     std::uint64_t table_bytes)
-    : uploads_(uploads), is_small_(purpose == Purpose::kAnswer || table_bytes < kLargeFrom) {
+    : is_small_(purpose == Purpose::kAnswer || table_bytes < kLargeFrom) {
   const auto size = static_cast<std::size_t>(std::ranges::upper_bound(kLineFrom, table_bytes) -
                                              kLineFrom.begin());
   FairLine& line =
@@ -45,72 +56,51 @@ Uploads::Turn::Turn(Uploads& uploads,
   }
 }
 
-Uploads::Turn::~Turn() {
-  give_back_freed_memory();
-  uploads_.kept_after_turns_ -= kept_;
-}
+Uploads::Turn::~Turn() { give_back_freed_memory(); }
 
-bool Uploads::Turn::end_keeping(std::uint64_t bytes, std::uint64_t room) {
-  if (!is_small_) {
-    if ((uploads_.kept_after_turns_ += bytes) > room) {
-      uploads_.kept_after_turns_ -= bytes;
-      return false;
-    }
-    kept_ = bytes;
-    give_back_freed_memory();
-  }
-  turn_.reset();
-  return true;
-}
-
-wire::DataFile Uploads::add(const std::string& name,
-                            const std::string& caller,
-                            http::Exchange& exchange,
-                            const std::function<void()>& has_come) {
-  if (name.empty() || name.size() > 255 || has_controls(name) ||
-      name.find('/') != std::string::npos) {
-    throw invalid_input(
-        "'name' must be a file name of 1 to 255 bytes, without '/' or control characters");
-  }
-  const auto fill = [&](const TableStore::Write& write) {
-    exchange.read(bytes_max_, write);
-    has_come();
-  };
-  return report_table(store_->add(name, fill, [&](const OpenTable& file) {
+FileVersion Uploads::add(const FileManifest& file, const std::string& caller) {
+  {
     const Turn turn(*this, caller, Purpose::kLook, bytes_for_turn(file));
     static_cast<void>(read(file));
-  }));
-}
-
-std::vector<wire::DataFile> Uploads::list() const {
-  std::vector<wire::DataFile> all;
-  for (const StoredTable& table : store_->list()) {
-    all.push_back(report_table(table));
   }
-  return all;
+  try {
+    if (FileManifest newest = store_.open({file.info.name}); newest.extents == file.extents) {
+      return std::move(newest.info);
+    }
+  } catch (const Error& error) {
+    if (error.code() != ErrorCode::kNotFound) {
+      throw;
+    }
+  }
+  return store_.commit({&file, 1}, "").added.at(0);
 }
 
-table::Table Uploads::read(const OpenTable& file,
+FileManifest Uploads::open(const std::string& reference) const {
+  FileManifest file = store_.open(parse_file_ref(reference));
+  if (file.info.bytes > bytes_max_) {
+    throw invalid_input(quoted_value(file.info.name, 200) +
+                        " exceeds the coordinator's --max-table-bytes; raise that limit, or submit "
+                        "the job from the command line");
+  }
+  return file;
+}
+
+table::Table Uploads::read(const FileManifest& file,
                            std::span<const std::string> wanted,
                            table::DecimalSeparator sign) const {
   return table::read_untrusted_table(
-      {from_its_start(file), file.about.name, bytes_max_}, wanted, sign);
+      {std::make_unique<StoredFileSource>(store_, file), file.info.name, bytes_max_}, wanted, sign);
 }
 
-wire::DataFile report_table(const StoredTable& table) {
-  wire::DataFile report;
-  report.data_id = table.id;
-  report.name = table.name;
-  report.bytes = static_cast<std::int64_t>(table.bytes);
-  report.uploaded = table.uploaded_ms;
-  return report;
-}
-
-std::uint64_t Uploads::bytes_for_turn(const OpenTable& file) const {
-  if (file.content.get() < 0) {
+std::uint64_t Uploads::bytes_for_turn(const FileManifest& file) const {
+  if (file.extents.empty()) {
     return 0;
   }
-  table::ByteInput input(from_its_start(file), file.about.name, bytes_max_);
+  table::ByteInput input(
+      std::make_unique<StoredFileSource>(store_, file), file.info.name, bytes_max_);
+  if (!input.is_compressed()) {
+    return file.info.bytes;
+  }
   std::uint64_t bytes = 0;
   for (std::string piece; bytes < kLineFrom.back() && input.read(piece); piece.clear()) {
     bytes += piece.size();

@@ -91,17 +91,6 @@ TEST_F(NodeConnection, SaysThatAModelWasTakenForOneCallAlone) {
   EXPECT_TRUE(node->predict(large.ref.digest, {&row_, 1}, seconds(5)));
 }
 
-TEST_F(NodeConnection, AModelAndTheBlobsOfTasksTakeNoRoomFromEachOtherOnTheirWay) {
-  node::BlobInbox& inbox = worker_.inbox();
-  const Blob weights = make_blob("weights");
-  inbox.put({"coordinator", "job", true}, weights);
-  const std::uint64_t arriving = inbox.bytes_max() - weights.ref.bytes;
-  inbox.take_room(arriving);
-  EXPECT_NO_THROW(link()->put_model(model(1)));
-  EXPECT_TRUE(inbox.find(weights.ref.digest));
-  inbox.give_room_back(arriving);
-}
-
 /// One model, whatever it is called.
 class OneModel final : public ModelSource {
  public:
@@ -159,14 +148,13 @@ TEST_F(NodeConnection, ATaskThatIsTooLargeForTheNodeIsKnownAsSuch) {
   offer.weights = model(1, 1100);
   offer.rows = RowRange{0, 1};
   SentBlobs sent;
-  const TaskOutcome outcome =
-      run_task(*link(),
-               offer,
-               sent,
-               {.taken = [] {},
-                .accepted = [] {},
-                .wanted = [] { return true; },
-                .blob = [&](const Digest& /*digest*/) { return std::optional(shard); }});
+  const TaskOutcome outcome = run_task(*link(),
+                                       offer,
+                                       sent,
+                                       {.taken = [] {},
+                                        .accepted = [] {},
+                                        .wanted = [] { return true; },
+                                        .load_shard = [&] { return Blob(shard); }});
   EXPECT_EQ(std::get<TaskFailed>(outcome).reason, LossReason::kTooLarge);
 }
 

@@ -22,6 +22,7 @@
 #include "coordinator/service/memory_accounts.h"
 #include "coordinator/service/prediction/registered_models.h"
 #include "coordinator/service/service_fixture.h"
+#include "coordinator/service/temporary_file_store.h"
 #include "formats/model_file.h"
 #include "ml/train_shard.h"
 #include "rpc/connection.h"
@@ -61,6 +62,8 @@ const std::map<std::string, std::set<std::string>> kServed = {
       "jobPredictions",
       "jobStatistics",
       "listFaults",
+      "listFiles",
+      "listFileVersions",
       "listJobs",
       "listModels",
       "listNodes",
@@ -68,20 +71,10 @@ const std::map<std::string, std::set<std::string>> kServed = {
       "predict",
       "servedModel"}},
     {"operator admin",
-     {"addNode",
-      "collectGarbage",
-      "controlJob",
-      "deleteJob",
-      "deleteModel",
-      "importModel",
-      "promoteModel",
-      "putBlob",
-      "removeNode",
-      "rollbackModel",
-      "setBatchRows",
-      "setFaults",
-      "setScheduling",
-      "submitJob"}}};
+     {"addNode",       "collectGarbage", "commitFiles",  "controlJob",    "deleteFiles",
+      "deleteJob",     "deleteModel",    "getFileChunk", "getFiles",      "importModel",
+      "locateFile",    "promoteModel",   "putBlob",      "putFileChunk",  "removeNode",
+      "rollbackModel", "setBatchRows",   "setFaults",    "setScheduling", "submitJob"}}};
 
 /// Empty if nobody has decided it.
 std::string served_by(const std::string& call) {
@@ -158,7 +151,7 @@ class Roles : public ServiceTest {
         make_coordinator_handlers(
             [this] {
               return CoordinatorParts{
-                  *coordinator_, *relay_, *predictor_, users_.accounts, users_.audit};
+                  *coordinator_, *relay_, *predictor_, users_.accounts, users_.audit, files_.get()};
             },
             kClients,
             std::move(access)));
@@ -211,6 +204,7 @@ class Roles : public ServiceTest {
 
   test::Certificates certificates_;
   MemoryAccounts users_;
+  TemporaryFileStore files_;
   std::optional<RegisteredModels> models_;
   std::optional<RemotePredictor> predictor_;
   std::optional<FaultRelay> relay_;
@@ -246,10 +240,10 @@ TEST_F(Roles, AViewerGetsModelsAndResultsAndNoData) {
   model.metadata["activation"] = "relu";
   const Blob file = make_blob(formats::encode_model_header(model) +
                               ml::initial_parameter_bytes(specification_.training().rule));
-  coordinator_->data().put_blob(file);
+  coordinator_->blobs().put(file);
   const ModelVersion version = coordinator_->models().import_version("letters", file.ref);
   const Blob rows = shard(99);  // Of a prediction job.
-  coordinator_->data().put_blob(rows);
+  coordinator_->blobs().put(rows);
   JobSpecification prediction;
   prediction.shards = {rows.ref};
   prediction.plan = PredictionPlan{

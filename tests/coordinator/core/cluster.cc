@@ -154,16 +154,6 @@ void Cluster::cancel(const std::string& job) { control(job, JobCommand::kCancel)
 
 void Cluster::set_scheduling(SchedulingMode mode) { absorb(scheduler_.set_scheduling(mode, now_)); }
 
-void Cluster::find_no_room(const std::string& job) {
-  absorb(scheduler_.data_found_no_room(job, now_));
-}
-
-void Cluster::expect_newcomer(const std::vector<BlobRef>& blobs, std::int32_t priority) {
-  absorb(scheduler_.newcomer_found_no_room(blobs, priority, now_));
-}
-
-void Cluster::bring_data(const std::string& job) { absorb(scheduler_.data_came(job, now_)); }
-
 void Cluster::control(const std::string& job, JobCommand command) {
   absorb(scheduler_.control(job, command, now_));
 }

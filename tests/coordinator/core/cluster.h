@@ -75,13 +75,6 @@ class Cluster {
   void set_rows_left_out(std::vector<std::uint64_t> rows) { rows_left_out_ = std::move(rows); }
   void cancel(const std::string& job);
   void control(const std::string& job, JobCommand command);
-  /// The data of a job that waits leave the memory; once it runs, they find no room, or are back.
-  void take_data(const std::string& job) { scheduler_.data_left(job); }
-  void find_no_room(const std::string& job);
-  void bring_data(const std::string& job);
-  /// Somebody is about to submit a job of this priority, whose data find no room.
-  void expect_newcomer(const std::vector<BlobRef>& blobs, std::int32_t priority);
-  void upload(const BlobRef& blob) { scheduler_.newcomer_goes_on(blob, now_); }
   void set_scheduling(SchedulingMode mode);
   void set_policy(std::string_view policy) { scheduler_.set_policy(make_policy(policy, 1)); }
   void end(const std::string& job, JobState state);

@@ -21,10 +21,7 @@ void Cluster::expect_progress() const {
 
 void Cluster::expect_progress(const Job& first) const {
   if (!first.round) {
-    const bool is_behind_newcomer = first.state == JobState::kPending && scheduler_.wakeup(now_) &&
-                                    !scheduler_.why_waiting(first, now_).empty();
-    const bool waits = !to_validate_.empty() || !saves_.empty() || first.move || !first.has_data ||
-                       is_behind_newcomer;
+    const bool waits = !to_validate_.empty() || !saves_.empty() || first.move;
     EXPECT_TRUE(waits) << "nobody runs, though " << first.id << " could";
     return;
   }
@@ -146,7 +143,7 @@ void Cluster::note(const MakeVersion& action) {
 
 void Cluster::note(const JobPaused& action) {
   EXPECT_EQ(state(action.job), JobState::kPaused);
-  EXPECT_FALSE(job(action.job).move) << "it is about to need its data";
+  EXPECT_FALSE(job(action.job).move);
 }
 
 void Cluster::note(const ReleaseJob& action) {

@@ -48,7 +48,7 @@ class ResultCheckTest : public testing::Test {
   }
 
   void send_inline(const std::vector<float>& delta) {
-    const auto bytes = std::make_shared<const std::string>(bytes_of(delta));
+    const auto bytes = share_bytes(bytes_of(delta));
     answer_.delta = {{}, bytes->size()};
     answer_.delta_bytes = bytes;
     answer_.delta_checksum = checksum(*bytes);
@@ -121,11 +121,11 @@ TEST_F(ResultCheckTest, ADeltaOfAnotherShapeIsRefused) {
 }
 
 TEST_F(ResultCheckTest, EveryFlippedBitIsSeen) {
-  const std::string good = *delta_.bytes;
+  const std::string good(*delta_.bytes);
   for (std::size_t bit = 0; bit < 8 * good.size(); ++bit) {
     std::string bad = good;
     bad[bit / 8] = static_cast<char>(bad[bit / 8] ^ (1 << (bit % 8)));
-    delta_.bytes = std::make_shared<const std::string>(bad);
+    delta_.bytes = share_bytes(bad);
     EXPECT_THAT(defect(), Optional(HasSubstr("does not match its checksum"))) << bit;
   }
   send_as_blob({0, 1, -1, 0.5F});

@@ -296,13 +296,11 @@ TEST_F(SchedulerRestore, AJobStillKnowsHowManyValidationRowsWereLeftOut) {
   EXPECT_EQ(std::get<StateChanged>(saves[0].record).end.reason, "rows_left_out");
 }
 
-TEST_F(SchedulerRestore, AVersionIsMadeOnceTheJobsDataAreBack) {
+TEST_F(SchedulerRestore, AFinishedJobStillMakesItsVersion) {
   StoredJob done = stored("job", 5, 5);
   done.model = "letters";
-  done.has_data = false;
   restore({done});
-  EXPECT_THAT(of_kind<MakeVersion>(actions_), SizeIs(0)) << "it is measured on them";
-  EXPECT_THAT(of_kind<MakeVersion>(scheduler_.data_came("job", now_)), SizeIs(1));
+  EXPECT_THAT(of_kind<MakeVersion>(actions_), SizeIs(1));
 }
 
 TEST_F(SchedulerRestore, PausedAndEndedJobsStayWhatTheyWere) {

@@ -118,60 +118,6 @@ TEST_F(Bounds, NoJobIsTakenWhoseModelCouldNotBeWritten) {
   }
 }
 
-TEST_F(Bounds, NoJobIsTakenWhoseWeightsHaveNoRoomBesideThoseOfOthers) {
-  JobSpecification small = *ended_job("job").specification;
-  small.training().rule = {.topology = {{2, 2, 2}}, .learning_rate = 1, .epochs = 1};
-  small.training().validation = small.shards;
-  JobSpecification large = small;
-  large.training().rule.topology = {{2, 2048, 2048, 2}};  // 17 MB, and as much for the best round.
-  options_.blob_bytes_max = 100'000'000;
-  StoredState state = store_.load();
-  for (const char* const id : {"a", "b"}) {
-    StoredJob& job = state.jobs.emplace_back(ended_job(id));
-    job.specification = std::make_shared<JobSpecification>(large);
-    job.state = JobState::kPaused;
-    job.checkpoint.weights = make_blob("weights");
-  }
-  start({}, std::move(state));
-  EXPECT_THAT([&] { return coordinator_->submissions().submit("c", large, {}); },
-              testing::ThrowsMessage<Error>(HasSubstr("too little memory for the job's weights")));
-  EXPECT_THAT(coordinator_->submissions().submit("c", small, {}), SizeIs(1)) << "its shard";
-}
-
-TEST_F(Bounds, TheWeightsOfAJobKeepNeitherASmallNorAMoreUrgentOneOut) {
-  JobSpecification small = *ended_job("job").specification;
-  small.training().rule = {.topology = {{2, 2, 2}}, .learning_rate = 1, .epochs = 1};
-  small.training().validation = small.shards;
-  JobSpecification medium = small;
-  medium.training().rule.topology = {{2, 512, 512, 2}};
-  JobSpecification large = small;
-  large.training().rule.topology = {{2, 3000, 3000, 2}};  // Beyond the room of 64 MiB.
-  options_.blob_bytes_max = 1000;
-  StoredState state = store_.load();
-  StoredJob& job = state.jobs.emplace_back(ended_job("paused"));
-  job.specification = std::make_shared<JobSpecification>(large);
-  job.state = JobState::kPaused;
-  job.checkpoint.weights = make_blob("weights");
-  start({}, std::move(state));
-  Submissions& submissions = coordinator_->submissions();
-  EXPECT_THAT(submissions.submit("job", small), SizeIs(1)) << "its shard";
-  EXPECT_THAT(submissions.submit("job", medium, {.priority = {.level = 1}}), SizeIs(1));
-  EXPECT_THAT([&] { return submissions.submit("job", medium); },
-              testing::ThrowsMessage<Error>(HasSubstr("too little memory for the job's weights")));
-}
-
-TEST_F(Bounds, TheWeightsOfAJobAloneAlwaysHaveRoom) {
-  JobSpecification large = *ended_job("job").specification;
-  large.training().rule = {.topology = {{2, 3000, 3000, 2}}, .learning_rate = 1, .epochs = 1};
-  large.training().validation = large.shards;
-  options_.blob_bytes_max = 1000;
-  StoredState state = store_.load();
-  state.jobs.push_back(ended_job("ended"));
-  state.jobs.back().specification = std::make_shared<JobSpecification>(large);
-  start({}, std::move(state));
-  EXPECT_THAT(coordinator_->submissions().submit("job", large, {}), SizeIs(1)) << "its shard";
-}
-
 TEST_F(Bounds, AListOfJobsHasAllOrTheNewest) {
   options_.scheduler.retention.jobs = 20'000;  // Else old ones go while the test looks at them.
   StoredState state = store_.load();
@@ -277,7 +223,9 @@ class FirstBeat final : public NodeEvents {
   void keep(TaskResult& /*result*/) override {}
   void task_ended(NodeId /*node*/, const TaskId& /*task*/, TaskOutcome /*outcome*/) override {}
   [[nodiscard]] std::vector<std::string> live_jobs() override { return {}; }
-  [[nodiscard]] std::optional<Blob> blob(const Digest& /*digest*/) override { return {}; }
+  [[nodiscard]] Blob load_input(const std::string& /*job*/, const BlobRef& /*ref*/) override {
+    return {};
+  }
 
   [[nodiscard]] bool comes_within(seconds timeout) {
     std::unique_lock lock(mutex_);

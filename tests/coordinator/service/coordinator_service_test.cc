@@ -263,7 +263,6 @@ TEST_F(ServiceTest, JobsWaitAndAreCancelled) {
 
 TEST_F(ServiceTest, RefusesJobsBeyondItsLimits) {
   options_.jobs_max = 1;
-  options_.blob_bytes_max = 10'000;
   start("load-balancing", {{0, Fault::kNone}});
   JobSpecification endless = specification_;
   endless.training().rule.epochs = ml::kEpochsMax;
@@ -280,11 +279,6 @@ TEST_F(ServiceTest, RefusesJobsBeyondItsLimits) {
   EXPECT_EQ(code_of(specification_), ErrorCode::kUnavailable);
   EXPECT_TRUE(coordinator_->submissions().submit("first", endless).empty())
       << "it is there already";
-  JobSpecification large = specification_;
-  large.shards.push_back({make_blob("large").ref.digest, 10'000});
-  EXPECT_EQ(code_of(large), ErrorCode::kInvalidInput);
-  large.shards.push_back({make_blob("huge").ref.digest, UINT64_MAX});
-  EXPECT_EQ(code_of(large), ErrorCode::kInvalidInput);
   static_cast<void>(coordinator_->jobs().control("first", JobCommand::kCancel, seconds(5)));
   submit("second", specification_);
   EXPECT_EQ(finish("second").reason, "succeeded");
@@ -357,7 +351,7 @@ TEST_F(ServiceTest, TheSameIdIsTheSameJobOrAnError) {
 TEST_F(ServiceTest, ShardsThatDoNotSuitAreRefusedByNumber) {
   start("random", {{0, Fault::kNone}});
   for (const Blob& blob : blobs_) {
-    coordinator_->data().put_blob(blob);
+    coordinator_->blobs().put(blob);
   }
   JobSpecification wrong = specification_;
   wrong.training().rule.topology.units = {4, 4, 3};

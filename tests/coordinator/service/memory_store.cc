@@ -90,13 +90,29 @@ void MemoryStore::commit(std::span<const Record> records) {
   fail_if_unavailable(loses_acknowledgements);
 }
 
-BlobPin MemoryStore::put_blobs(std::span<const Blob> /*blobs*/) {
+BlobPin MemoryStore::put_blobs(std::span<const Blob> blobs) {
   fail_if_unavailable(unavailable);
   fail_if_full(full);
-  ++puts_ahead;
-  puts_ahead.notify_all();
-  held_data.wait(true);
+  const std::lock_guard lock(mutex_);
+  for (const Blob& stored : blobs) {
+    blobs_[stored.ref.digest] = {stored.ref, share_bytes(std::string(*stored.bytes))};
+  }
   return nullptr;
+}
+
+std::vector<Digest> MemoryStore::missing_blobs(std::span<const BlobRef> refs) {
+  fail_if_unavailable(unavailable);
+  ++lookups;
+  lookups.notify_all();
+  held_lookups.wait(true);
+  const std::lock_guard lock(mutex_);
+  std::vector<Digest> missing;
+  for (const BlobRef& ref : refs) {
+    if (!blobs_.contains(ref.digest)) {
+      missing.push_back(ref.digest);
+    }
+  }
+  return missing;
 }
 
 StoredJob* MemoryStore::find(const std::string& job) {
@@ -204,10 +220,8 @@ void MemoryStore::keep(const ModelRemoved& record) {
   }
 }
 
-std::optional<Blob> MemoryStore::blob(const BlobRef& ref) {
-  if (++blob_reads == 1) {
-    first_blob_read.set_value(ref);
-  }
+std::optional<Blob> MemoryStore::read_blob(const BlobRef& ref, BlobCache* /*cache*/) {
+  ++blob_reads;
   fail_if_unavailable(unavailable);
   held_blobs.wait(true);
   const std::lock_guard lock(mutex_);
@@ -222,7 +236,7 @@ std::optional<Blob> MemoryStore::blob(const BlobRef& ref) {
   }
   for (const StoredJob& job : jobs_) {
     if (const Blob& weights = job.checkpoint.result(); weights.ref == ref && weights.bytes) {
-      return make_blob(*weights.bytes);  // A copy, as from a disk.
+      return make_blob(std::string(*weights.bytes));  // A copy, as from a disk.
     }
   }
   return std::nullopt;

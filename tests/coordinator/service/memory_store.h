@@ -43,9 +43,9 @@ class MemoryStore final : public JobStore {
   std::atomic<int> leftovers = 0;
   /// How long each commit takes.
   std::atomic<std::chrono::milliseconds> slowness = std::chrono::milliseconds(0);
-  /// While set, put_blobs() does not return.
-  std::atomic<bool> held_data = false;
-  std::atomic<int> puts_ahead = 0;
+  /// While set, missing_blobs() does not return.
+  std::atomic<bool> held_lookups = false;
+  std::atomic<int> lookups = 0;
   /// Lets a commit that was held go on.
   void release() {
     held = false;
@@ -65,7 +65,9 @@ class MemoryStore final : public JobStore {
   [[nodiscard]] StoredState load() override;
   void commit(std::span<const Record> records) override;
   [[nodiscard]] BlobPin put_blobs(std::span<const Blob> blobs) override;
-  [[nodiscard]] std::optional<Blob> blob(const BlobRef& ref) override;
+  [[nodiscard]] BlobPin pin_blobs(std::span<const BlobRef> /*refs*/) override { return nullptr; }
+  [[nodiscard]] std::vector<Digest> missing_blobs(std::span<const BlobRef> refs) override;
+  [[nodiscard]] std::optional<Blob> read_blob(const BlobRef& ref, BlobCache* cache) override;
   [[nodiscard]] std::optional<Blob> predictions(const std::string& job,
                                                 std::uint64_t first_row) override;
   [[nodiscard]] std::vector<RoundReport> rounds(const std::string& job,
@@ -80,8 +82,6 @@ class MemoryStore final : public JobStore {
   Garbage collect_garbage() override;
   [[nodiscard]] Garbage list_garbage(std::span<const std::string> jobs) override;
   [[nodiscard]] std::uint64_t bytes() override;
-
-  std::promise<BlobRef> first_blob_read;
 
  private:
   void keep(const JobAdded& record);

@@ -64,13 +64,12 @@ class ModelKeeperTest : public testing::Test {
     trained_.weights = weights_of(specification->training().rule.topology);
     trained_.errors = {{1, 0.75}, {2, 0.5}};
     trained_.ended_ms = kEnded;
-    blobs_.put(rows_);
   }
 
   ModelAdded build() {
-    VersionBuilder making(
-        trained_,
-        std::make_shared<evaluation::ValidationRows>(trained_.specification, blobs_, room_));
+    VersionBuilder making(trained_,
+                          std::make_shared<evaluation::ValidationRows>(
+                              trained_.specification, loader_of({rows_}), room_));
     while (making.advance()) {
     }
     return making.take();
@@ -95,9 +94,9 @@ class ModelKeeperTest : public testing::Test {
   const Blob rows_ = rows_blob();
   TrainedJob trained_;
   MemoryStore store_;
-  BlobCache blobs_{1U << 20U};
+  BlobRepository blobs_{store_};
   evaluation::ValidationCacheBudget room_{1U << 20U};
-  ModelKeeper keeper_{store_};
+  ModelKeeper keeper_{blobs_};
 };
 
 TEST_F(ModelKeeperTest, ASuccessAndItsVersionAreOneCommit) {
@@ -154,7 +153,6 @@ TEST_F(ModelKeeperTest, AFileOutlivesTheDeletionOfItsTwinAndIsNeverCalledDamaged
     change([&](ModelRegistry& registry) -> std::vector<Record> {
       ModelAdded added = built;
       added.version.model = name;
-      added.file = make_blob(*built.file.bytes);  // Which nobody holds once the store lets go.
       registry.add(added.version);
       return {added};
     });
@@ -253,7 +251,8 @@ TEST_F(ModelBuildingTest, AFileWhoseMetadataDoNotFitIsRefused) {
   file.topology = trained_.specification->training().rule.topology;
   const auto refusal = [&](std::map<std::string, std::string> metadata) {
     file.metadata = std::move(metadata);
-    const Blob blob = make_blob(formats::encode_model_header(file) + *trained_.weights.bytes);
+    const Blob blob =
+        make_blob(formats::encode_model_header(file) + std::string(*trained_.weights.bytes));
     try {
       static_cast<void>(imported_version("other", blob, kEnded));
     } catch (const Error& error) {

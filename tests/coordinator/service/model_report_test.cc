@@ -66,6 +66,7 @@ TEST_F(ModelReportTest, OfAVersionHasAllThatIsKnown) {
           {"topology", {16, 24, 2}},
           {"objective", "cross-entropy"},
           {"activation", "sigmoid"},
+          {"inputs", nlohmann::json::array()},
           {"members", 1},
           {"has_encoder", false},
           {"metrics", nlohmann::json::object()},

@@ -44,7 +44,7 @@ class Scene final : public NodeEvents {
     changed_.notify_all();
   }
   [[nodiscard]] std::vector<std::string> live_jobs() override { return {}; }
-  [[nodiscard]] std::optional<Blob> blob(const Digest& /*digest*/) override {
+  [[nodiscard]] Blob load_input(const std::string& /*job*/, const BlobRef& /*ref*/) override {
     return make_blob("shard");
   }
 
@@ -177,6 +177,7 @@ class NodeSessionTest : public testing::Test {
     TaskOffer offer;
     offer.id = {.job = "job", .round = 1, .shard = shard, .offer = number};
     offer.job = std::make_shared<const JobSpecification>();
+    offer.shard = make_blob("shard").ref;
     offer.weights = make_blob("weights");
     const TaskId id = offer.id;
     session_.offer(std::move(offer));

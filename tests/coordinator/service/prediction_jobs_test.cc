@@ -37,7 +37,7 @@ class PredictionJobs : public ServiceTest {
 
   /// Registers the model, and submits a job by it.
   void predict(const std::string& id) {
-    coordinator_->data().put_blob(file_);
+    coordinator_->blobs().put(file_);
     const ModelVersion version = coordinator_->models().import_version("letters", file_.ref);
     job_.prediction()->model.model = version.model;
     job_.prediction()->model.version = version.version;
@@ -157,10 +157,10 @@ TEST_F(PredictionJobs, OfADeletedModelCountForNoNewOneOfItsName) {
   start_coordinator("load-balancing", {});
   predict("p");
   coordinator_->models().delete_model("letters");
-  std::string other = *file_.bytes;
+  std::string other(*file_.bytes);
   other[other.size() - sizeof(float)] ^= 1;
   const Blob file = make_blob(other);
-  coordinator_->data().put_blob(file);
+  coordinator_->blobs().put(file);
   ASSERT_EQ(coordinator_->models().import_version("letters", file.ref).version, 1U);
   start_coordinator("load-balancing", {{"node", 1}});
   EXPECT_EQ(finish("p").state, wire::JobState::SUCCEEDED);

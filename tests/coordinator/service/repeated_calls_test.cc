@@ -22,7 +22,7 @@ class RepeatedCalls : public ServiceTest {
   void train(const std::string& id, const std::string& model, std::uint64_t seed = 1) {
     specification_.training().rule.seed = seed;
     for (const Blob& blob : blobs_) {
-      coordinator_->data().put_blob(blob);
+      coordinator_->blobs().put(blob);
     }
     ASSERT_TRUE(coordinator_->submissions().submit(id, specification_, {.model = model}).empty());
     ASSERT_EQ(finish(id).state, wire::JobState::SUCCEEDED);
@@ -93,7 +93,7 @@ TEST_F(RepeatedCalls, SubmitTheSameJobOnlyIfAllThatIsAskedForIsTheSame) {
 TEST_F(RepeatedCalls, RunNoJobAgainThatIsGoneByNow) {
   const auto try_once = [&](const std::string& call) {
     for (const Blob& blob : blobs_) {
-      coordinator_->data().put_blob(blob);
+      coordinator_->blobs().put(blob);
     }
     EXPECT_TRUE(
         coordinator_->submissions().submit("mine", specification_, {.model = "m"}, call).empty());

@@ -134,7 +134,7 @@ class InProcessLink final : public NodeLink {
     if (answer.state != TaskState::kDone) {
       return answer;
     }
-    std::string delta = *answer.delta_bytes;
+    std::string delta(*answer.delta_bytes);
     switch (node_.fault) {
       case Fault::kReturnsNonsense:
         delta.assign(delta.size(), '\xff');
@@ -147,7 +147,7 @@ class InProcessLink final : public NodeLink {
         break;
       case Fault::kFlipsABit:
         delta.front() = static_cast<char>(delta.front() ^ 1);
-        answer.delta_bytes = std::make_shared<const std::string>(std::move(delta));
+        answer.delta_bytes = share_bytes(std::move(delta));
         return answer;
       case Fault::kReturnsTheRoundBefore:
         --answer.task.round;
@@ -157,7 +157,7 @@ class InProcessLink final : public NodeLink {
     }
     answer.delta.bytes = delta.size();
     answer.delta_checksum = checksum(delta);
-    answer.delta_bytes = std::make_shared<const std::string>(std::move(delta));
+    answer.delta_bytes = share_bytes(std::move(delta));
     return answer;
   }
   InProcessNode& node_;
@@ -249,7 +249,7 @@ class ServiceTest : public testing::Test {
     for (const Digest& digest : coordinator_->submissions().submit(id, specification)) {
       for (const Blob& blob : blobs_) {
         if (blob.ref.digest == digest) {
-          coordinator_->data().put_blob(blob);
+          coordinator_->blobs().put(blob);
         }
       }
     }

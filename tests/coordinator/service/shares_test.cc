@@ -71,7 +71,7 @@ class SharesTest : public ServiceTest {
     JobSpecification large = validating(100'000);
     large.training().rounds = 1;
     for (const Blob& blob : blobs_) {
-      coordinator_->data().put_blob(blob);
+      coordinator_->blobs().put(blob);
     }
     ASSERT_THAT(coordinator_->submissions().submit("large", large, {.model = "large"}), IsEmpty());
     await("large", [](const wire::JobStatus& status) { return !status.finished.empty(); });
@@ -170,7 +170,7 @@ TEST_F(SharesTest, ASubmissionThatIsSlowToBeDurableIsAskedForAgainAndIsOneJob) {
   start("load-balancing", {{0, Fault::kNone}});
   ASSERT_THAT(coordinator_->submissions().submit("job", specification_), testing::Not(IsEmpty()));
   for (const Blob& blob : blobs_) {
-    coordinator_->data().put_blob(blob);
+    coordinator_->blobs().put(blob);
   }
   store_->held = true;
   EXPECT_THROW(static_cast<void>(coordinator_->submissions().submit("job", specification_)),
@@ -214,26 +214,26 @@ TEST_F(SharesTest, ACallThatIsMadeAgainWhileItIsCommittedIsNotToldThatNothingWas
 TEST_F(SharesTest, ASubmissionThatIsMadeAgainWaitsForTheTryWhoseDataAreBeingWritten) {
   start("load-balancing", {{0, Fault::kNone}});
   for (const Blob& blob : blobs_) {
-    coordinator_->data().put_blob(blob);
+    coordinator_->blobs().put(blob);
   }
   const auto try_once = [&] { return coordinator_->submissions().submit("job", specification_); };
-  store_->held_data = true;
+  store_->held_lookups = true;
   auto first = std::async(std::launch::async, try_once);
-  store_->puts_ahead.wait(0);
+  store_->lookups.wait(0);
   auto second = std::async(std::launch::async, try_once);
   EXPECT_EQ(second.wait_for(seconds(20)), std::future_status::ready);
-  store_->held_data = false;
-  store_->held_data.notify_all();
+  store_->held_lookups = false;
+  store_->held_lookups.notify_all();
   EXPECT_THROW(second.get(), NotDurableYet);
   EXPECT_THAT(first.get(), IsEmpty());
   EXPECT_THAT(try_once(), IsEmpty());
-  EXPECT_EQ(store_->puts_ahead, 1);
+  EXPECT_EQ(store_->lookups, 1);
 }
 
 TEST_F(SharesTest, ASubmissionThatTheLastCommitMakesDurableIsAccepted) {
   start("load-balancing", {{0, Fault::kNone}});
   for (const Blob& blob : blobs_) {
-    coordinator_->data().put_blob(blob);
+    coordinator_->blobs().put(blob);
   }
   store_->held = true;
   EXPECT_THROW(static_cast<void>(coordinator_->submissions().submit("job", specification_)),

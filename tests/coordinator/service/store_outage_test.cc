@@ -20,7 +20,7 @@ class StoreOutage : public ServiceTest {
   StoreOutage() {
     start("load-balancing", {{0, Fault::kNone}});
     for (const Blob& blob : blobs_) {
-      coordinator_->data().put_blob(blob);
+      coordinator_->blobs().put(blob);
     }
   }
 

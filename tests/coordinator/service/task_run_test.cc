@@ -78,7 +78,7 @@ class TaskRunTest : public testing::Test {
                     {.taken = [] {},
                      .accepted = [] {},
                      .wanted = wanted_,
-                     .blob = [](const Digest& /*digest*/) { return std::nullopt; }});
+                     .load_shard = []() -> Blob { throw Error(ErrorCode::kNotFound, "lost"); }});
   }
   void expect_invalid(const std::string& why) {
     const TaskOutcome outcome = run();
@@ -187,7 +187,7 @@ TEST_F(TaskRunTest, LargeWeightsGoToANodeOnceForAllItsSlotsOrAgainIfThatFails) {
         run_task(link,
                  offer_,
                  sent_,
-                 {.taken = taken, .accepted = {}, .wanted = [] { return true; }, .blob = {}});
+                 {.taken = taken, .accepted = {}, .wanted = [] { return true; }, .load_shard = {}});
     delivered += std::holds_alternative<TaskRefused>(outcome) ? 1 : 0;
   };
   {

@@ -3,7 +3,7 @@
 set(sources concurrency_test.cc fixture.cc records.cc)
 if(NOT GRADMILL_TESTS STREQUAL "threads")
   list(APPEND sources backup_test.cc blobs_test.cc codec_test.cc contract_test.cc full_disk_test.cc
-                      lease_test.cc refusal_test.cc)
+                      files_test.cc lease_test.cc refusal_test.cc)
 endif()
 gradmill_test(coordinator_store_test unit SOURCES ${sources} LINK gradmill_coordinator gradmill_test_mounts)
 

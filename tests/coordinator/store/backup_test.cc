@@ -14,8 +14,8 @@ TEST_P(StoreContract, ABackupRestoresIntoAnotherKindAndBack) {
   commit(sample_history());
   leader_->store->accounts()->save("users");
   leader_->store->audit()->append("line");
-  const std::string table(5U << 20U, 't');
-  const std::string id = leader_->upload("t.csv", table).id;
+  const std::string table(kFileChunkBytesMax + 9, 't');
+  const FileRef file = leader_->upload("ä.csv", table);
   jobs().collect_garbage();
   restart(9);
   const BackupSummary summary = write_backup(sandbox_.location, sandbox_.path("first"));
@@ -34,7 +34,8 @@ TEST_P(StoreContract, ABackupRestoresIntoAnotherKindAndBack) {
     const Leader restored(*target);
     EXPECT_THAT(restored.jobs->collect_garbage().files, IsEmpty());
     EXPECT_EQ(restored.describe(), leader_->describe());
-    EXPECT_TRUE(restored.download(id) == table);
+    EXPECT_TRUE(restored.download(file) == table);
+    EXPECT_EQ(restored.upload(file.name, "").version, 2);
     EXPECT_GT(restored.state.epoch, leader_->state.epoch);
     EXPECT_NE(restored.state.coordinator, leader_->state.coordinator);
   }
@@ -83,6 +84,13 @@ TEST(Backup, ThatFailsChangesNoFile) {
     const FileLimit limit(100'000);
     EXPECT_THAT(fails(ErrorCode::kFailed, "new"), HasSubstr("out of disk space"));
   }
+  const auto untouched = sandbox.files();
+  failure(ErrorCode::kCancelled, [&] {
+    write_backup(sandbox.location, sandbox.path("new"), [] {
+      throw Error(ErrorCode::kCancelled, "interrupted");
+    });
+  });
+  EXPECT_EQ(sandbox.files(), untouched);
   sandbox.corrupt(large_blob(1));
   EXPECT_THAT(fails(ErrorCode::kFailed, "new"), HasSubstr("cannot back up input/a"));
 }

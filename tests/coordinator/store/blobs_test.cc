@@ -43,6 +43,29 @@ TEST_P(StoreContract, PinnedBlobsAreNotCollected) {
   EXPECT_THAT(jobs().collect_garbage().files, SizeIs(many.size()));
 }
 
+TEST_P(StoreContract, APinProtectsBlobsThatAreStoredLater) {
+  const std::array uploads = {large_blob(1), make_blob("small")};
+  const std::array refs = {uploads[0].ref, uploads[1].ref};
+  BlobPin pin = jobs().pin_blobs(refs);
+  EXPECT_THAT(jobs().missing_blobs(refs), ElementsAre(refs[0].digest, refs[1].digest));
+  std::ignore = jobs().put_blobs(uploads);
+  EXPECT_THAT(jobs().collect_garbage().files, IsEmpty());
+  EXPECT_THAT(jobs().missing_blobs(refs), IsEmpty());
+  pin.reset();
+  EXPECT_THAT(jobs().collect_garbage().files, SizeIs(2));
+  EXPECT_THAT(jobs().missing_blobs(refs), SizeIs(2));
+}
+
+TEST_P(StoreContract, StreamsALargeBlobIntoTheDiskCache) {
+  const Blob shard = large_blob(1);
+  const BlobPin pin = jobs().put_blobs({&shard, 1});
+  BlobCache cache({.memory_bytes = 0});
+  const Blob found = jobs().read_blob(shard.ref, &cache).value();
+  EXPECT_TRUE(is_file_backed(found.bytes) && *found.bytes == *shard.bytes);
+  sandbox_.corrupt(shard);
+  EXPECT_FALSE(jobs().read_blob(shard.ref, &cache));
+}
+
 TEST_P(StoreContract, CollectsOrphansButNoForeignObjects) {
   const std::string name = "/" + sha256("x").hex() + "-1-0123456789abcdef";
   const std::string id = leader_->state.coordinator;

@@ -194,37 +194,6 @@ TEST_P(StoreContract, KeepsAccountsAndTheAuditLog) {
   EXPECT_EQ(leader_->store->audit()->lines(), "\n007\n\xC3\xA4");
 }
 
-TEST_P(StoreContract, KeepsRepairsAndRemovesUploadedTables) {
-  const std::string chunk(8U << 20U, 'x');
-  const std::string id = leader_->upload("a.csv", chunk + "tail").id;
-  jobs().collect_garbage();
-  sandbox_.corrupt(make_blob(chunk));
-  sandbox_.corrupt(make_blob("tail"));
-  EXPECT_THAT(failure(ErrorCode::kFailed, [&] { std::ignore = leader_->download(id); }),
-              HasSubstr("upload it again"));
-  EXPECT_EQ(leader_->upload("a.csv", chunk + "tail").id, id);
-  restart();
-  EXPECT_TRUE(leader_->download(id) == chunk + "tail");
-  const auto tables = leader_->store->tables();
-  EXPECT_EQ(tables->list().at(0).name, "a.csv");
-  tables->remove(id);
-  EXPECT_THAT(sandbox_.object_keys(), IsEmpty());
-  failure(ErrorCode::kNotFound, [&] { tables->remove(id); });
-  failure(ErrorCode::kNotFound, [&] { std::ignore = tables->open("\xff"); });
-}
-
-TEST_P(StoreContract, ARejectedUploadLeavesNothing) {
-  const auto tables = leader_->store->tables();
-  failure(ErrorCode::kInvalidInput, [&] {
-    tables->add(
-        "a.csv",
-        [](const TableStore::Write& write) { write("x"); },
-        [](const OpenTable&) { throw invalid_input("not a table"); });
-  });
-  EXPECT_THAT(tables->list(), IsEmpty());
-  EXPECT_EQ(jobs().bytes(), 0U);
-}
-
 }  // namespace
 
 }  // namespace gradmill::coordinator::storage

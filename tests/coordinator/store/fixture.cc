@@ -6,6 +6,7 @@
 #include <sstream>
 
 #include "base/random_id.h"
+#include "coordinator/service/file_stream.h"
 #include "coordinator/store/codec.h"
 #include "coordinator/store/sql/postgresql.h"
 #include "coordinator/store/sql/sqlite.h"
@@ -107,7 +108,7 @@ std::vector<std::string> Sandbox::object_keys() const {
 }
 
 void Sandbox::corrupt(const Blob& target) const {
-  std::string bytes = *target.bytes;
+  std::string bytes(*target.bytes);
   ++bytes.back();
   const std::string digest = target.ref.digest.hex();
   const auto sql = connect();
@@ -135,6 +136,7 @@ Leader::Leader(const Sandbox& sandbox, std::uint32_t keep_jobs)
     EXPECT_TRUE(store->try_acquire_lease("leader:1").won);
   }
   jobs = store->jobs(keep_jobs);
+  files = store->files();
   state = jobs->load();
 }
 
@@ -144,18 +146,18 @@ bool Leader::has(const Blob& expected) const {
   return found.has_value();
 }
 
-StoredTable Leader::upload(const std::string& name, const std::string& content) const {
-  return store->tables()->add(
-      name,
-      [&](const TableStore::Write& write) { write(content); },
-      [&](const OpenTable& table) { EXPECT_EQ(table.about.bytes, content.size()); });
+FileRef Leader::upload(const std::string& name, const std::string& content) const {
+  FileWriter writer(*files, name);
+  writer.write(content);
+  return files->commit(std::array{std::move(writer).finish()}, "").added.at(0).ref();
 }
 
-std::string Leader::download(const std::string& id) const {
-  const OpenTable table = store->tables()->open(id);
-  std::string content(table.about.bytes + 1, '\0');
-  content.resize(
-      static_cast<std::size_t>(::read(table.content.get(), content.data(), content.size())));
+std::string Leader::download(const FileRef& file) const {
+  FileReader reader(*files, files->open(file));
+  std::string content;
+  for (auto part = reader.read(1); !part.empty(); part = reader.read(1'000'000)) {
+    content += part;
+  }
   return content;
 }
 

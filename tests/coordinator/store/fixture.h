@@ -67,13 +67,14 @@ struct Leader {
 
   void commit(const std::vector<Record>& records) const { jobs->commit(records); }
   [[nodiscard]] bool has(const Blob& expected) const;
-  [[nodiscard]] StoredTable upload(const std::string& name, const std::string& content) const;
-  [[nodiscard]] std::string download(const std::string& id) const;
+  [[nodiscard]] FileRef upload(const std::string& name, const std::string& content) const;
+  [[nodiscard]] std::string download(const FileRef& file) const;
   /// Returns the loaded state and the histories as text, and checks that their blobs are readable.
   [[nodiscard]] std::string describe() const;
 
   std::unique_ptr<Store> store;
   std::unique_ptr<JobStore> jobs;
+  std::unique_ptr<FileStore> files;
   StoredState state;
 };
 

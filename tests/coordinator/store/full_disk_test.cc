@@ -18,7 +18,7 @@ TEST(StoreDisk, WhenFullLosesNothingAndRecovers) {
   {
     const Leader leader(sandbox);
     leader.commit({added("a"), finished_large("a", 1)});
-    EXPECT_THAT(failure(ErrorCode::kInvalidInput, [&] { std::ignore = leader.upload("t", "x"); }),
+    EXPECT_THAT(failure(ErrorCode::kFailed, [&] { std::ignore = leader.upload("t", "x"); }),
                 HasSubstr("too little disk space"));
     disk.fill();
     for (const RoundFinished& round : {finished("a", 2), finished_large("a", 2)}) {

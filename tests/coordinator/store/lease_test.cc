@@ -53,7 +53,7 @@ TEST_P(SharedStore, ATakeoverAbortsAFrozenTransaction) {
 }
 
 TEST_P(SharedStore, ADeposedLeaderChangesNothing) {
-  const std::string table = leader_->upload("a.csv", "a").id;
+  const FileRef file = leader_->upload("a.csv", "a");
   const Leader next(sandbox_);
   const BlobPin pin = next.jobs->put_blobs(std::array{large_blob(1)});
   EXPECT_FALSE(leader_->store->renew_lease());
@@ -63,7 +63,11 @@ TEST_P(SharedStore, ADeposedLeaderChangesNothing) {
       [&] { std::ignore = jobs().put_blobs(std::array{large_blob(2)}); },
       [&] { leader_->store->accounts()->save("x"); },
       [&] { leader_->store->audit()->append("x"); },
-      [&] { leader_->store->tables()->remove(table); }};
+      [&] { std::ignore = leader_->upload("empty", ""); },
+      [&] { leader_->files->stage_chunk(make_blob("b")); },
+      [&] {
+        leader_->files->remove({&file, 1}, "");
+      }};
   for (const auto& write : writes) {
     EXPECT_THAT(failure(ErrorCode::kUnavailable, write), HasSubstr("no longer the leader"));
   }

@@ -25,12 +25,21 @@ export async function unwrap<T>(call: Promise<{ data?: T; error?: unknown; respo
   return result.data as T;
 }
 
+interface SendOptions {
+  method?: "POST" | "PUT";
+  /** The media type of the request body. */
+  type?: string;
+  /** Receives the fraction of the file that has been sent, from 0 to 1. */
+  onProgress?: (share: number) => void;
+}
+
 /** Uploads a file with XMLHttpRequest, because fetch cannot report progress. Throws Problem. */
-export function sendFile<T>(url: string, file: File, onProgress?: (share: number) => void): Promise<T> {
+export function sendFile<T>(url: string, file: File, options: SendOptions = {}): Promise<T> {
+  const { method = "POST", type = "text/csv", onProgress } = options;
   return new Promise((resolve, reject) => {
     const request = new XMLHttpRequest();
-    request.open("POST", url);
-    request.setRequestHeader("Content-Type", "text/csv");
+    request.open(method, url);
+    request.setRequestHeader("Content-Type", type);
     request.responseType = "json";
     request.upload.onprogress = (event) => onProgress?.(event.loaded / event.total);
     request.onloadend = () =>

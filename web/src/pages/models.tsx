@@ -2,7 +2,18 @@
 import { useContext, useState } from "preact/hooks";
 import { api, unwrap, modelParams, type Api } from "../api/client";
 import { Session, useAction, useQuery, useMayOperate, usePages } from "../api/hooks";
-import { Badge, Card, Code, KeyValues, Collapsible, Pager, Table, Title, ErrorMessage } from "../parts/basics";
+import {
+  Badge,
+  Card,
+  Code,
+  KeyValues,
+  Collapsible,
+  Pager,
+  Table,
+  Title,
+  ErrorMessage,
+  useSlice,
+} from "../parts/basics";
 import { Percentiles } from "../parts/progress";
 import { Quality } from "../parts/quality";
 import { TryIt, useColumns } from "../parts/try_it";
@@ -144,6 +155,7 @@ function Usage({ version }: { version: string }) {
 }
 
 function Lineage({ model }: { model: Api["ModelDetails"] }) {
+  const inputs = useSlice(model.inputs, 20);
   const digest = (hex: string | null) => <code title={hex ?? ""}>{hex?.slice(0, 12) ?? "–"}</code>;
   return (
     <>
@@ -158,6 +170,18 @@ function Lineage({ model }: { model: Api["ModelDetails"] }) {
         }}
       />
       <p class="hint">{model.rule.map(({ name, value }) => `${name} ${value}`).join(" · ")}</p>
+      <Table
+        name="Input files"
+        rows={inputs.some}
+        columns={{
+          "Input file": ({ name, version }) => (
+            <a href={link("files", name)}>
+              {name}@{version}
+            </a>
+          ),
+        }}
+      />
+      <Pager {...inputs} of="files" />
       <Table
         name="History"
         rows={model.history.slice(-20).reverse()}
@@ -217,7 +241,7 @@ export function ModelPage({ id }: { id: string }) {
       <Versions model={name} />
       <Usage key={nameOf(data)} version={nameOf(data)} />
       <Collapsible title="Lineage">
-        <Lineage model={data} />
+        <Lineage key={nameOf(data)} model={data} />
       </Collapsible>
       <Collapsible title="Statistics">
         <Requests reference={nameOf(data)} />

@@ -4,7 +4,7 @@ import { api, unwrap, type Api, type Training } from "../api/client";
 import { useAction, useQuery } from "../api/hooks";
 import { saveStored, useStoredState } from "../api/storage";
 import { Bars, Card, Collapsible, Pager, Select, Table, Title, ErrorMessage, useSlice, Warning } from "../parts/basics";
-import { link, number, sentence } from "../text";
+import { baseName, link, number, sentence } from "../text";
 
 type ColumnOptions = NonNullable<Training["columns"]>;
 type Column = Api["ColumnReport"];
@@ -175,6 +175,7 @@ const modelName = (file: string, label: string) =>
     )
     .join("-");
 
+/** `id` is a stored file, as store:NAME@VERSION. */
 export function TrainPage({ id }: { id: string }) {
   const [overrides, setOverrides] = useStoredState<ColumnOptions>(`wishes ${id}`, {});
   const [options, setOptions] = useStoredState<Training>(`options ${id}`, {});
@@ -204,7 +205,7 @@ export function TrainPage({ id }: { id: string }) {
 
   const { file, names, obstacle } = data;
   const { schema } = lastGood.current;
-  const model = modelName(file.name, schema?.labels[0] ?? "");
+  const model = modelName(baseName(file.name), schema?.labels[0] ?? "");
   const hasClasses = schema?.task === "classification";
   const train = async () => {
     const job_id = `${
@@ -230,7 +231,8 @@ export function TrainPage({ id }: { id: string }) {
   };
   return (
     <>
-      <Title text={file.name}>
+      <Title text={`${file.name}, version ${file.data_id.split("@").at(-1)}`}>
+        <a href={link("files", file.name)}>All versions</a>
         <a href={link("train")}>Choose another table</a>
       </Title>
       <Card

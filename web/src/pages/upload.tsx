@@ -1,29 +1,33 @@
 // The first step of training: upload or select a table.
 import { useEffect, useState } from "preact/hooks";
-import { api, unwrap, sendFile, type Api } from "../api/client";
+import { sendFile, type Api } from "../api/client";
+import { listFiles, storeReference } from "../api/files";
 import { useAction, usePages } from "../api/hooks";
 import { Card, FileButton, Pager, Table, Title, ErrorMessage } from "../parts/basics";
 import { bytes, date, link } from "../text";
 
-function Uploaded() {
-  const pages = usePages((query) => unwrap(api.GET("/api/v1/data", { params: { query } })));
-  const { act, error } = useAction();
-  const remove = ({ name, data_id }: Api["DataFile"]) =>
-    confirm(`Delete ${name}? Models trained on it will be kept.`) &&
-    act(() => unwrap(api.DELETE("/api/v1/data/{data_id}", { params: { path: { data_id } } })));
-  if (!pages.data?.data.length && !pages.onPrevious) return <ErrorMessage error={pages.error} />;
+function StoredFiles() {
+  const pages = usePages(listFiles);
+  if (!pages.data?.files.length && !pages.onPrevious) return <ErrorMessage error={pages.error} />;
   return (
-    <Card title="Uploaded tables">
-      <ErrorMessage error={error} />
+    <Card
+      title="Stored files"
+      hint={
+        <>
+          Choose a table to train on. To search, delete or use an earlier version, go to{" "}
+          <a href={link("files")}>Files</a>.
+        </>
+      }
+    >
       <Table
-        name="Tables"
-        rows={pages.data?.data}
-        id={(file) => file.data_id}
+        name="Files"
+        rows={pages.data?.files}
+        id={(file) => file.name}
         columns={{
-          Table: (file) => <a href={link("train", file.data_id)}>{file.name}</a>,
+          File: (file) => <a href={link("train", storeReference(file))}>{file.name}</a>,
+          "#Version": (file) => file.version,
           "#Size": (file) => bytes(file.bytes),
-          Uploaded: (file) => date(file.uploaded),
-          "#Action": (file) => <button onClick={() => remove(file)}>Delete</button>,
+          Uploaded: (file) => date(file.created),
         }}
       />
       <Pager {...pages} />
@@ -37,11 +41,9 @@ export function UploadPage() {
   const [isOver, setOver] = useState(false);
   const upload = (file: File) =>
     act(async () => {
-      const stored = await sendFile<Api["DataFile"]>(
-        `/api/v1/data?name=${encodeURIComponent(file.name)}`,
-        file,
-        setShare,
-      );
+      const stored = await sendFile<Api["DataFile"]>(`/api/v1/data?name=${encodeURIComponent(file.name)}`, file, {
+        onProgress: setShare,
+      });
       location.hash = link("train", stored.data_id);
     });
   // Accept drops anywhere in the window. Otherwise a near miss makes the browser open the file.
@@ -74,7 +76,7 @@ export function UploadPage() {
         </p>
       </div>
       <ErrorMessage error={error} />
-      <Uploaded />
+      <StoredFiles />
     </>
   );
 }

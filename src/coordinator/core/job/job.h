@@ -29,10 +29,11 @@ struct JobSubmission {
   std::shared_ptr<const JobSpecification> specification;
   std::vector<std::uint64_t> shard_rows;  ///< The coordinator's own counts, one a shard, >= 1.
   Blob weights;                           ///< Where the first round starts from, or the model file.
-  std::vector<Blob> blobs;                ///< The stored_blobs() of the specification.
+  std::vector<Blob> blobs;                ///< As in JobAdded.
   JobPriority priority{};
   std::string model{};  ///< As in JobAdded, as the next one.
   std::shared_ptr<void> blob_pin{};
+  std::vector<FileRef> inputs{};  ///< The stored files that the data came from.
 };
 
 /// A change of state that is decided and waits to be durable and, where nodes must acknowledge it,
@@ -43,16 +44,8 @@ struct Transition {
   bool awaits_nodes = false;  ///< All offers of the job must be answered before.
   bool recorded = false;      ///< On the way to be durable.
   bool durable = false;
-  bool gives_room = false;    ///< While its version is measured, a more urgent job wants its room.
   std::int64_t ended_ms = 0;  ///< On the wall, if it ends the job.
   std::uint64_t place = 0;    ///< In line, if the job is to wait there.
-};
-
-/// What is left of the room for data once a job that waits for room has it.
-struct SpareRoom {
-  std::uint64_t bytes = 0;
-  std::set<BlobRef> beside{};  ///< These have their room.
-  TimePoint at{};              ///< Jobs that have started since take of it.
 };
 
 /// A job's state. A single-threaded value, changed by the scheduler alone.
@@ -66,6 +59,7 @@ struct Job {
   Digest digest;
   std::string model;  ///< As in JobAdded.
   std::vector<std::uint64_t> shard_rows;
+  std::vector<FileRef> inputs{};  ///< The stored files that the data came from.
   std::uint64_t rows_of_largest_shard = 0;
   std::unique_ptr<Workload> work;  ///< What it does, and how far that is.
   double seconds_per_task = 0;  ///< Measured of a slot: moving average over its tasks; 0: unknown.
@@ -84,24 +78,18 @@ struct Job {
   std::uint64_t version = 1;  ///< Rises with every change that a follower may see.
   std::int64_t submitted_ms = 0;
   std::int64_t ended_ms = 0;
-  /// When followers could first see the end. To measure a version or to find room takes its time.
+  /// When followers could first see the end. To measure a version takes its time.
   std::int64_t end_shown_ms = 0;
 
   TimePoint started_at{};         ///< When it began to run, at this start of the coordinator.
   std::uint64_t done_before = 0;  ///< What done() was then.
-  TimePoint turn_from{};          ///< Since when it runs and has its data.
 
   /// Since when its oldest progress that is to be saved is not durable.
   std::optional<TimePoint> unsaved_since;
-  std::optional<Round> round;   ///< Its current tasks, if it runs and has any.
-  bool crowded_out = false;     ///< No node is at work on it, since other jobs hold their slots.
-  bool has_data = true;         ///< In memory; without, it begins no work once it runs.
-  bool lacks_room = false;      ///< It runs, and there was no room in memory for its data.
-  bool gets_next_room = false;  ///< It lacks room, and no job starts that would be in its way.
-  TimePoint next_room_since{};  ///< Since when that is so.
-  std::optional<SpareRoom> spare_room;  ///< Meanwhile: for equals that start all the same.
-  std::uint64_t last_offer = 0;         ///< The highest number that any of its offers has.
-  std::uint64_t offers_before = 0;      ///< Numbers up to this one may be those of a dropped round.
+  std::optional<Round> round;    ///< Its current tasks, if it runs and has any.
+  bool crowded_out = false;      ///< No node is at work on it, since other jobs hold their slots.
+  std::uint64_t last_offer = 0;  ///< The highest number that any of its offers has.
+  std::uint64_t offers_before = 0;  ///< Numbers up to this one may be those of a dropped round.
   std::optional<Transition> move;
   /// What was asked for last while that move was under way: it comes next, unless the job has
   /// ended, or in the move's place if a version is given up for it or the move waits for nodes.
@@ -119,7 +107,7 @@ struct Job {
   }
   /// Whether the version that is being measured is to wait, or never to come.
   [[nodiscard]] bool is_version_unwanted() const {
-    return move && (move->gives_room || (next_command && *next_command != JobCommand::kResume));
+    return move && next_command && *next_command != JobCommand::kResume;
   }
   [[nodiscard]] bool registers_model() const { return !model.empty() && work->makes_model(); }
 };

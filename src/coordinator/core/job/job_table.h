@@ -60,10 +60,8 @@ class JobTable {
         }));
   }
   /// The first of the line that is about to do nothing else, of whose priority fewer than `most`
-  /// run, and that `may_start`; null if there is none. Only `most` that may not are passed, and
-  /// none of a higher priority.
-  template <class MayStart>
-  [[nodiscard]] Job* next_to_start(std::size_t most, const MayStart& may_start) const {
+  /// run; null if there is none.
+  [[nodiscard]] Job* next_to_start(std::size_t most) const {
     for (auto job = line_.begin(); job != line_.end();) {
       const std::int32_t priority = (*job)->priority.level;
       const auto end =
@@ -71,17 +69,10 @@ class JobTable {
             return value > one->priority.level;
           });
       const bool has_place = running_of(priority) < most;
-      std::size_t passed = 0;
-      for (; has_place && job != end && passed <= most; ++job) {
+      for (; has_place && job != end; ++job) {
         if (!(*job)->move) {
-          if (may_start(**job)) {
-            return *job;
-          }
-          ++passed;
+          return *job;
         }
-      }
-      if (passed > 0) {
-        return nullptr;
       }
       job = end;
     }

@@ -149,7 +149,6 @@ void TrainingWork::complete_if_all_in(const WorkEvent& event) {
     const TaskResult& result = job.round->task(shard).result;
     advance.rows.push_back(job.shard_rows[shard]);
     advance.deltas.push_back(result.delta);
-    advance.stored.push_back(result.stored);
   }
   advance.server = server_;
   event.actions.emplace_back(std::move(advance));

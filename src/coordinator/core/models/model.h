@@ -13,6 +13,7 @@
 #include "base/blob.h"
 #include "ml/topology.h"
 #include "ml/training_rule.h"
+#include "protocol/file_name.h"
 #include "protocol/metric.h"
 
 namespace gradmill::coordinator {
@@ -59,6 +60,7 @@ struct ModelLineage {
   std::string metric{};      ///< That decides, as in TrainingPlan.
   Digest validation_rows{};  ///< As in TableOrigin.
   std::string doubt{};  ///< For people: why it does not become champion by itself; mostly empty.
+  std::vector<FileRef> inputs{};  ///< The stored files that the data came from.
 
   friend bool operator==(const ModelLineage&, const ModelLineage&) = default;
 };

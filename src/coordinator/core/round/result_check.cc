@@ -19,7 +19,7 @@ bool is_time(double seconds) {
 }
 
 std::optional<std::string> defect_of_delta(const TaskAnswer& answer,
-                                           const std::string& delta,
+                                           std::string_view delta,
                                            const TaskOffer& offer) {
   if (!ml::all_finite(delta, offer.job->training().rule.precision) || !std::isfinite(answer.loss)) {
     return "sent a delta that is not finite";
@@ -32,7 +32,7 @@ std::optional<std::string> defect_of_delta(const TaskAnswer& answer,
              : std::optional<std::string>("sent an invalid number of epochs");
 }
 
-std::optional<std::string> defect_of_predictions(const std::string& bytes, const TaskOffer& offer) {
+std::optional<std::string> defect_of_predictions(std::string_view bytes, const TaskOffer& offer) {
   const ServedModel& model = offer.job->prediction()->model;
   try {
     check_predictions(unpacked(bytes, model.layout), offer.rows->count, model);

@@ -16,15 +16,6 @@ constexpr std::chrono::milliseconds kCopyPause{250};
 constexpr std::chrono::milliseconds kRetryPauseFirst{100};
 constexpr std::chrono::seconds kRetryPauseMax{10};
 
-/// Whether two results have the same bytes. One that is not in memory has its digest.
-bool are_same(const Blob& one, const Blob& other) {
-  const auto digest = [](const Blob& blob) {
-    return blob.ref.digest == Digest{} ? sha256(*blob.bytes) : blob.ref.digest;
-  };
-  return one.bytes != nullptr && other.bytes != nullptr ? *one.bytes == *other.bytes
-                                                        : digest(one) == digest(other);
-}
-
 }  // namespace
 
 Round::Round(std::uint32_t number,
@@ -344,7 +335,7 @@ Verdict Round::complete(std::uint32_t shard,
                         std::vector<Lease>& superseded) {
   // Of a task that was adopted no offer was out, so that what comes for it is stale.
   if (has(shard) && this->task(shard).place == Place::kDone && this->task(shard).offers > 0) {
-    const bool same = are_same(this->task(shard).result.delta, result.delta);
+    const bool same = *this->task(shard).result.delta.bytes == *result.delta.bytes;
     return same ? Verdict::kDuplicate : Verdict::kConflict;
   }
   const Lease* known = lease(shard, offer);

@@ -35,7 +35,7 @@ void Round::check_invariants() const {
     GRADMILL_CHECK(task.leases.size() <= 1 ||
                    (task.leases.size() == 2 && task.leases[0].node != task.leases[1].node));
     GRADMILL_CHECK(!task.retry_at || !task.refused_by.empty());
-    const bool has_result = task.result.delta.bytes != nullptr || task.result.stored != nullptr;
+    const bool has_result = task.result.delta.bytes != nullptr;
     GRADMILL_CHECK((task.place == Place::kDone) == has_result);
   }
   GRADMILL_CHECK(done == done_ && skipped == skipped_ && waiting == pending_.size());

@@ -1,4 +1,4 @@
-// What the scheduler does when jobs come, are told what to do, and get their data and records.
+// What the scheduler does when jobs come, are told what to do, and get their records saved.
 #include <algorithm>
 #include <deque>
 #include <set>
@@ -31,12 +31,12 @@ Job job_from(StoredJob stored) {
   job.digest = job_digest(*job.specification);
   job.submitted_ms = stored.submitted_ms;
   job.model = std::move(stored.model);
+  job.inputs = std::move(stored.inputs);
   job.ended_ms = stored.ended_ms;
   job.end_shown_ms = stored.ended_ms;
   job.earlier_tallies = std::move(stored.tallies);
   job.end = std::move(stored.end);
   job.state = stored.state;
-  job.has_data = stored.has_data;
   job.place = stored.place;
   job.work = work_of(stored);
   job.shard_rows = std::move(stored.shard_rows);
@@ -109,6 +109,7 @@ Actions Scheduler::submit(JobSubmission submission, TimePoint now) {
   begun.submitted_ms = wall_ms(now);
   begun.priority = submission.priority;
   begun.model = std::move(submission.model);
+  begun.inputs = std::move(submission.inputs);
   begun.place = jobs_.new_place();
   begun.checkpoint.weights = submission.weights;
   begun.checkpoint.server = std::make_shared<const ml::ServerState>();
@@ -122,12 +123,11 @@ Actions Scheduler::submit(JobSubmission submission, TimePoint now) {
                       job.priority,
                       job.model,
                       job.place,
-                      std::move(submission.blob_pin)},
+                      std::move(submission.blob_pin),
+                      job.inputs},
              actions);
   actions.emplace_back(job_note(job, "submitted", job.work->in_words()));
-  const std::string id = job.id;
   jobs_.add(std::move(job));
-  turns_.newcomer_came(*jobs_.find(id), now);
   dispatch(now, actions);
   return actions;
 }
@@ -155,62 +155,6 @@ Actions Scheduler::control(const std::string& id, JobCommand command, TimePoint 
       ++job->version;
     }
   }
-  dispatch(now, actions);
-  return actions;
-}
-
-void Scheduler::data_left(const std::string& id) {
-  Job& job = *jobs_.find(id);
-  GRADMILL_CHECK(job.state == JobState::kPending);
-  job.has_data = false;
-}
-
-Actions Scheduler::data_came(const std::string& id, TimePoint now) {
-  Actions actions;
-  Job& job = *jobs_.find(id);
-  if (job.state == JobState::kPaused) {
-    turns_.newcomer_came(job, now);
-  }
-  job.turn_from = job.has_data ? job.turn_from : now;
-  job.has_data = true;
-  job.lacks_room = job.gets_next_room = false;
-  job.spare_room.reset();
-  if (jobs_.running(id) != nullptr && !job.move) {
-    life_.end_if_over(job, now, actions);
-  }
-  dispatch(now, actions);
-  return actions;
-}
-
-Actions Scheduler::data_found_no_room(const std::string& id, TimePoint now) {
-  Actions actions;
-  if (Job* const job = jobs_.running(id); job != nullptr && !job->has_data) {
-    job->lacks_room = true;
-    job->next_room_since = job->gets_next_room ? job->next_room_since : now;
-    job->gets_next_room = turns_.can_get_room(*job, now);
-    if (job->gets_next_room) {
-      job->spare_room = turns_.spare_room_beside(*job, now);
-      life_.make_room_for(job->specification->blobs(), job->priority.level, now, actions);
-    }
-  }
-  dispatch(now, actions);
-  return actions;
-}
-
-Actions Scheduler::newcomer_found_no_room(const std::vector<BlobRef>& blobs,
-                                          std::int32_t priority,
-                                          TimePoint now) {
-  Actions actions;
-  if (turns_.expect_newcomer(blobs, priority, now)) {
-    life_.make_room_for(blobs, priority, now, actions);
-  }
-  dispatch(now, actions);
-  return actions;
-}
-
-Actions Scheduler::newcomer_left(const BlobRef& blob, TimePoint now) {
-  Actions actions;
-  turns_.newcomer_left(blob);
   dispatch(now, actions);
   return actions;
 }

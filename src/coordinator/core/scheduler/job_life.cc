@@ -41,8 +41,7 @@ Transition move_for(JobCommand command) {
 
 void JobLife::start(Job& job, JobState state, TimePoint now) {
   jobs_.start(job, state);
-  job.lacks_room = job.gets_next_room = false;
-  job.started_at = job.turn_from = now;
+  job.started_at = now;
   job.done_before = job.work->done();
   slots_.add(job);
 }
@@ -51,7 +50,7 @@ void JobLife::take_turns(TimePoint now, Actions& actions) {
   while (Job* const job = turns_.next_to_yield(now)) {
     yield(*job, now, actions);
   }
-  while (Job* const job = turns_.next_to_start(now)) {
+  while (Job* const job = turns_.next_to_start()) {
     start(*job, JobState::kRunning, now);
     actions.emplace_back(SaveStart{job->id});
     actions.emplace_back(job_note(*job, "started", ""));
@@ -59,40 +58,14 @@ void JobLife::take_turns(TimePoint now, Actions& actions) {
   }
 }
 
-void JobLife::make_room_for(const std::vector<BlobRef>& blobs,
-                            std::int32_t priority,
-                            TimePoint now,
-                            Actions& actions) {
-  for (Job* const job : turns_.who_gives_room(blobs, priority, now)) {
-    if (job->move) {
-      job->move->gives_room = true;
-    } else {
-      yield(*job, now, actions);
-    }
-  }
-}
-
 void JobLife::take_back_success(Job& job, TimePoint now, Actions& actions) {
   job.move.reset();
-  if (const std::optional<JobCommand> next = std::exchange(job.next_command, std::nullopt)) {
-    obey(job, *next, now, actions);
-  }
-  if (!job.move) {
-    actions.emplace_back(job_note(
-        job,
-        "turn_over",
-        "evicted from memory for higher-priority work; its model version will be evaluated later"));
-    begin_move(job, {JobState::kPending, {}, true}, now, actions);
-  }
+  obey(job, *std::exchange(job.next_command, std::nullopt), now, actions);
 }
 
 void JobLife::yield(Job& job, TimePoint now, Actions& actions) {
   actions.emplace_back(
-      job_note(job,
-               "turn_over",
-               turns_.has_had_turn(job, now)
-                   ? "time slice expired; requeued behind the waiting jobs"
-                   : "evicted from memory for higher-priority or earlier work; requeued"));
+      job_note(job, "turn_over", "time slice expired; requeued behind the waiting jobs"));
   begin_move(job, {JobState::kPending, {}, true}, now, actions);
 }
 
@@ -105,9 +78,7 @@ void JobLife::obey(Job& job, JobCommand command, TimePoint now, Actions& actions
 }
 
 void JobLife::end_if_over(Job& job, TimePoint now, Actions& actions) {
-  if (job.has_data || !job.registers_model()) {
-    job.work->end_if_over({job, *this, now, actions});
-  }
+  job.work->end_if_over({job, *this, now, actions});
 }
 
 void JobLife::end_if_hopeless(Job& job, std::uint32_t shard, TimePoint now, Actions& actions) {
@@ -195,7 +166,7 @@ void JobLife::finish_move_if_settled(Job& job, TimePoint now, Actions& actions) 
       obey(job, *next, now, actions);
     }
     if (job.state == JobState::kPaused && !job.move) {
-      actions.emplace_back(JobPaused{job.id, job.specification, job.number});
+      actions.emplace_back(JobPaused{job.id, job.number});
     }
     return;
   }

@@ -39,16 +39,10 @@ class JobLife final : public WorkHost {
   void start(Job& job, JobState state, TimePoint now);
   /// Sends those back in line whose turn is over, and starts those whose turn has come.
   void take_turns(TimePoint now, Actions& actions);
-  /// Sends the jobs back in line that are to give their room to the blobs of this priority.
-  /// One whose version is measured goes once that is given up.
-  void make_room_for(const std::vector<BlobRef>& blobs,
-                     std::int32_t priority,
-                     TimePoint now,
-                     Actions& actions);
   /// Of a job without a move; nothing happens where the command makes no sense.
   void obey(Job& job, JobCommand command, TimePoint now, Actions& actions);
 
-  /// Unless it makes a version of a model, which is measured on the job's data, and these are away.
+  /// Ends the job if its work is complete.
   void end_if_over(Job& job, TimePoint now, Actions& actions);
   /// Fails the job if no node will ever finish this task of its round.
   void end_if_hopeless(Job& job, std::uint32_t shard, TimePoint now, Actions& actions);
@@ -60,7 +54,7 @@ class JobLife final : public WorkHost {
   /// Records the move. begin_move() does so itself, unless a version of a model is to be made
   /// first.
   void save_move(Job& job, TimePoint now, Actions& actions);
-  /// The job's version was not measured to its end: the job obeys, or gives its room, instead. It
+  /// The job's version was not measured to its end: the job obeys its pending command. It
   /// is measured anew when it runs again.
   void take_back_success(Job& job, TimePoint now, Actions& actions);
   void finish_move_if_settled(Job& job, TimePoint now, Actions& actions);

@@ -11,9 +11,7 @@ namespace {
 constexpr std::chrono::seconds kShareAgain{2};
 
 /// Whether the job will have tasks.
-bool needs_nodes(const Job& job) {
-  return !job.move && (job.round || (job.has_data && job.work->has_more()));
-}
+bool needs_nodes(const Job& job) { return !job.move && (job.round || job.work->has_more()); }
 
 /// By the time of slots; while nothing was ever measured, in no unit.
 std::vector<NodeDemand> demands_of(const std::map<JobNumber, Job*>& running,

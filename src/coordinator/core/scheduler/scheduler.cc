@@ -65,7 +65,6 @@ std::optional<TimePoint> Scheduler::wakeup(TimePoint now) const {
     }
   };
   consider(nodes_.next_judgement());
-  consider(turns_.next_expiry(now));
   const bool may_move_queued =
       nodes_.has_free_slot() &&
       std::any_of(jobs_.running().begin(), jobs_.running().end(), [](const auto& one) {
@@ -80,7 +79,7 @@ std::optional<TimePoint> Scheduler::wakeup(TimePoint now) const {
       }
     }
     if (!jobs_.line().empty()) {
-      consider(job->turn_from + options_.turn);
+      consider(job->started_at + options_.turn);
     }
   }
   return earliest;
@@ -119,20 +118,6 @@ std::string Scheduler::why_waiting(const Job& job, TimePoint now) const {
   if (job.unsaved_since && now - *job.unsaved_since > std::chrono::seconds(1)) {
     return "is waiting for its last round to be saved";
   }
-  if (!job.has_data && jobs_.running(job.id) != nullptr) {
-    return job.lacks_room || !turns_.may_load(job, now)
-               ? "is waiting for coordinator memory to load its data (--cache-bytes)"
-               : "is waiting for its data to be loaded from the store";
-  }
-  if (const Job* const first = turns_.first_to_get_room(job);
-      first != nullptr && job.state == JobState::kPending) {
-    return "is queued behind job '" + first->id +
-           "', which needs coordinator memory to load its data (--cache-bytes)";
-  }
-  if (job.state == JobState::kPending && turns_.is_behind_newcomer(job, now)) {
-    return "is waiting for a newly submitted job to load its data into coordinator memory "
-           "(--cache-bytes)";
-  }
   const bool waits = job.round && !job.round->complete() && job.round->offered() == 0;
   return waits && !slots_.is_crowded_out(job, now)
              ? "no node can accept a task: " + nodes_.in_words(job.tallies, job.round->too_small())
@@ -161,9 +146,7 @@ void Scheduler::dispatch(TimePoint now, Actions& actions) {
   }
   life_.take_turns(now, actions);
   for (const auto& [number, job] : jobs_.running()) {
-    if (job->has_data) {
-      job->work->go_on({*job, life_, now, actions});
-    }
+    job->work->go_on({*job, life_, now, actions});
   }
   placement_.place_tasks(now, actions);
 }

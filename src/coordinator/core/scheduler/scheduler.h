@@ -48,26 +48,6 @@ class Scheduler {
                             TimePoint now);
   /// Cancels, pauses or resumes a job; nothing happens where that makes no sense.
   [[nodiscard]] Actions control(const std::string& job, JobCommand command, TimePoint now);
-  /// The data of a job that waits in line has left the memory; it is back.
-  void data_left(const std::string& job);
-  [[nodiscard]] Actions data_came(const std::string& job, TimePoint now);
-  /// Whether the data of a running job may be read in now.
-  [[nodiscard]] bool may_load(const Job& job, TimePoint now) const {
-    return turns_.may_load(job, now);
-  }
-  /// There is no room for the data of a job, which may run. Those that are less urgent or have had
-  /// their turn go back in line for it, and none that would be in its way starts; unless others
-  /// keep their room, and leave too little in any case.
-  [[nodiscard]] Actions data_found_no_room(const std::string& job, TimePoint now);
-  /// There is no room for the blobs of a job that somebody is about to submit or resume with this
-  /// priority. As above, until the job is submitted, or nothing was heard of it for long.
-  [[nodiscard]] Actions newcomer_found_no_room(const std::vector<BlobRef>& blobs,
-                                               std::int32_t priority,
-                                               TimePoint now);
-  /// A piece of the blob has come: newcomers that need it are still there.
-  void newcomer_goes_on(const BlobRef& blob, TimePoint now) { turns_.newcomer_goes_on(blob, now); }
-  /// The file of a model has come, and no job follows it.
-  [[nodiscard]] Actions newcomer_left(const BlobRef& blob, TimePoint now);
   /// Something has come for the work of the job, if that is still there.
   [[nodiscard]] Actions tell(const std::string& job, WorkNews news, TimePoint now);
   /// Forgets a job that has ended and is forgettable. That is no record: it must be durable before.

@@ -27,7 +27,6 @@ struct SchedulerOptions {
   /// has finished so many rounds by then, since those that are under way are lost.
   Duration turn = std::chrono::minutes(10);
   std::uint32_t turn_rounds = 20;
-  std::uint64_t data_bytes_max = UINT64_MAX;  ///< In memory, of all running jobs.
   /// Of a round that grows, beyond the first that is not saved: so many that nodes never wait for
   /// more, and few enough to look through.
   std::size_t tasks_ahead = 4096;

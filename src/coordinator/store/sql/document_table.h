@@ -59,12 +59,12 @@ class DocumentTable {
   /// Visits all documents, those of each name in ascending order, using bounded memory.
   void scan(SqlConnection& sql, const std::function<void(const Document&)>& visit) const;
   [[nodiscard]] std::uint64_t count(SqlConnection& sql) const;
-
- private:
+  /// Returns the documents that SQL `clauses`, such as WHERE and ORDER BY, select.
   [[nodiscard]] std::vector<Document> select(SqlConnection& sql,
                                              const std::string& clauses,
                                              const SqlRow& parameters) const;
 
+ private:
   const char* table_;
 };
 

@@ -43,8 +43,19 @@ void migration_1(SqlConnection& sql) {
   sql.query("CREATE INDEX blob_refs_by_digest ON blob_refs (content)");
 }
 
+/// Adds the file store. It replaces the uploaded tables of schema 1, which no release has used.
+void migration_2(SqlConnection& sql) {
+  for (const char* const table : {"files", "file_extents", "file_names", "file_calls"}) {
+    DocumentTable(table).create(sql);
+  }
+  sql.query("CREATE INDEX files_by_name ON files ((CAST(name AS " + sql.bytes_type() + ")))");
+  sql.query("CREATE INDEX file_calls_by_time ON file_calls (number)");
+  sql.query("DROP TABLE uploads");
+  sql.query("DELETE FROM blob_refs WHERE substr(name, 1, 7) = $1", {std::string("upload/")});
+}
+
 // Never change a released migration; append a new one.
-constexpr std::array kMigrations = {&migration_1};
+constexpr std::array kMigrations = {&migration_1, &migration_2};
 static_assert(std::ssize(kMigrations) == kSchemaVersion);
 
 }  // namespace
@@ -77,9 +88,9 @@ std::int64_t read_schema_version(SqlConnection& sql) {
   return version;
 }
 
-void migrate(SqlConnection& sql) {
+void migrate(SqlConnection& sql, std::int64_t target) {
   const std::int64_t version = read_schema_version(sql);
-  if (version == kSchemaVersion) {
+  if (version >= target) {
     return;
   }
   if (version == 0) {
@@ -87,10 +98,11 @@ void migrate(SqlConnection& sql) {
   }
   sql.begin_write();
   const auto applied = static_cast<std::size_t>(read_schema_version(sql));  // Now under the lock.
-  for (const auto migration : std::span(kMigrations).subspan(applied)) {
+  for (const auto migration :
+       std::span(kMigrations).first(static_cast<std::size_t>(target)).subspan(applied)) {
     migration(sql);
   }
-  sql.query("UPDATE gradmill SET schema_version = $1", {kSchemaVersion});
+  sql.query("UPDATE gradmill SET schema_version = $1", {target});
   sql.commit();
 }
 

@@ -21,12 +21,15 @@ inline constexpr DocumentTable kPredictions("predictions");  ///< Job, first row
 inline constexpr DocumentTable kModels("models");            ///< Model, version: ModelVersion.
 inline constexpr DocumentTable kAliases("aliases");          ///< Model: ModelAliases.
 inline constexpr DocumentTable kNodes("nodes");              ///< Hash of the address: StoredNode.
-inline constexpr DocumentTable kCalls("calls");         ///< Its hash, time: an idempotency key.
-inline constexpr DocumentTable kSettings("settings");   ///< Setting: its value.
-inline constexpr DocumentTable kAccounts("accounts");   ///< Empty: all accounts.
-inline constexpr DocumentTable kAudit("audit");         ///< Empty, line number: the line.
-inline constexpr DocumentTable kUploads("uploads");     ///< Table id: StoredTable.
-inline constexpr DocumentTable kBlobRefs("blob_refs");  ///< Owner, index: a blob's digest.
+inline constexpr DocumentTable kCalls("calls");        ///< Its hash, time: an idempotency key.
+inline constexpr DocumentTable kSettings("settings");  ///< Setting: its value.
+inline constexpr DocumentTable kAccounts("accounts");  ///< Empty: all accounts.
+inline constexpr DocumentTable kAudit("audit");        ///< Empty, line number: the line.
+inline constexpr DocumentTable kFiles("files");        ///< File, version: FileVersion.
+inline constexpr DocumentTable kFileExtents("file_extents");  ///< File, version: its FileExtents.
+inline constexpr DocumentTable kFileNames("file_names");      ///< File: its last version number.
+inline constexpr DocumentTable kFileCalls("file_calls");      ///< Key's hash, time: FileVersions.
+inline constexpr DocumentTable kBlobRefs("blob_refs");        ///< Owner, index: a blob's digest.
 
 /// The tables that a backup copies.
 inline constexpr std::array kDocumentTables = {kJobs,
@@ -43,13 +46,16 @@ inline constexpr std::array kDocumentTables = {kJobs,
                                                kSettings,
                                                kAccounts,
                                                kAudit,
-                                               kUploads,
+                                               kFiles,
+                                               kFileExtents,
+                                               kFileNames,
+                                               kFileCalls,
                                                kBlobRefs};
 
 }  // namespace schema
 
 /// The number of migrations.
-inline constexpr std::int64_t kSchemaVersion = 1;
+inline constexpr std::int64_t kSchemaVersion = 2;
 
 /// Throws Error(kInvalidInput) if `version` is newer than kSchemaVersion.
 void check_schema_version(const DatabaseName& name, std::int64_t version);
@@ -58,7 +64,8 @@ void check_schema_version(const DatabaseName& name, std::int64_t version);
 /// database belongs to another application or to a newer gradmill.
 [[nodiscard]] std::int64_t read_schema_version(SqlConnection& sql);
 
-/// Applies all pending migrations in one transaction. Several processes may call it at once.
-void migrate(SqlConnection& sql);
+/// Applies the pending migrations up to `target` in one transaction. Several processes may call it
+/// at once.
+void migrate(SqlConnection& sql, std::int64_t target = kSchemaVersion);
 
 }  // namespace gradmill::coordinator::storage

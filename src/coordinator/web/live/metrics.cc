@@ -253,7 +253,7 @@ std::string ClusterMetrics::make_text(Coordinator& coordinator) {
   const wire::CoordinatorStatus status = coordinator.status();
   all.add("build_info", "The version of the coordinator.", {{"version", status.version}}, 1);
   all.add("store_bytes",
-          "Size of the state directory in bytes.",
+          "Total size of the stored blobs in bytes.",
           {{"node", "coordinator"}},
           static_cast<double>(status.folder_bytes));
   for (const auto& [state, count] : status.jobs) {

@@ -2,7 +2,7 @@
 #include <filesystem>
 
 #include "base/random_id.h"
-#include "coordinator/web/blob_intake.h"
+#include "coordinator/service/file_report.h"
 #include "coordinator/web/routes/routes.h"
 #include "engine/decimal_separator.h"
 #include "engine/prediction_job.h"
@@ -16,21 +16,37 @@
 namespace gradmill::coordinator::web {
 namespace {
 
+wire::DataFile report_table(const wire::FileInfo& file) {
+  wire::DataFile report;
+  report.data_id = std::string(kStoreScheme) + FileRef{file.name, file.version}.text();
+  report.name = file.name;
+  report.bytes = file.bytes;
+  report.uploaded = file.created;
+  return report;
+}
+
 http::Response upload(Call& call) {
-  const std::string type = call.request().media_type();
-  if (type.starts_with("multipart/") || type == kJson) {
+  if (call.request().media_type() == kJson) {
     throw wrong_type(call.request(), "the raw file content, as sent by curl --data-binary @FILE");
   }
   call.subject = in_address<wire::UploadRequest>(call).name;
-  return json_response(wire::to_json(call.backend.uploads.add(
-      call.subject, call.caller(), call.exchange, [&] { call.check_right(); })));
+  Uploads& uploads = call.backend.uploads;
+  const FileVersion added =
+      uploads.add(receive_file(call, call.subject, uploads.bytes_max()), call.caller());
+  return json_response(wire::to_json(report_table(report_file(added))));
 }
 
 wire::DataPage list_data(Call& call, const wire::PageRequest& request) {
-  return page_of(
-      &wire::DataPage::data, call.backend.uploads.list(), request, [](const wire::DataFile& file) {
-        return descending(file.uploaded) + file.data_id;
-      });
+  wire::ListFilesRequest query;
+  query.limit = request.limit;
+  query.cursor = request.cursor;
+  const wire::FilePage files = list_files(call.backend.files, query);
+  wire::DataPage page;
+  std::ranges::transform(files.files, std::back_inserter(page.data), report_table);
+  if (files.__isset.next_cursor) {
+    page.__set_next_cursor(files.next_cursor);
+  }
+  return page;
 }
 
 std::vector<std::string> names_in(const table::Table& table) {
@@ -42,13 +58,13 @@ std::vector<std::string> names_in(const table::Table& table) {
 }
 
 wire::DataDescription describe_data(Call& call, const wire::DescribeDataRequest& request) {
-  const OpenTable file = call.backend.uploads.open(request.data_id);
+  const FileManifest file = call.backend.uploads.open(request.data_id);
   const Uploads::Turn turn(call.backend.uploads,
                            call.caller(),
                            Uploads::Purpose::kLook,
                            call.backend.uploads.bytes_for_turn(file));
   wire::DataDescription description;
-  description.file = report_table(file.about);
+  description.file = report_table(report_file(file.info));
   const table::Table table = call.backend.uploads.read(file);
   description.names = names_in(table);
   try {
@@ -61,7 +77,10 @@ wire::DataDescription describe_data(Call& call, const wire::DescribeDataRequest&
 }
 
 wire::Nothing delete_data(Call& call, const wire::DataRequest& request) {
-  call.backend.uploads.remove(request.data_id);
+  const FileRef file = parse_file_ref(request.data_id);
+  if (call.backend.files.remove({&file, 1}, "").empty()) {
+    throw no_such_file(file);
+  }
   return {};
 }
 
@@ -95,44 +114,46 @@ std::string model_of_table(const std::string& file) {
   return name.empty() ? "model" : name;
 }
 
-/// Ends the turn in which the blobs were made, and returns how long they may wait for room. Who
-/// must keep his turn waits only for jobs that give way at once, since others wait for him.
-std::chrono::milliseconds leave_line(Uploads::Turn& turn,
-                                     std::span<const Blob> blobs,
-                                     const JobData& data) {
-  constexpr std::chrono::milliseconds kPatienceInTurn{500};
-  std::uint64_t bytes = 0;
-  for (const Blob& blob : blobs) {
-    bytes += blob.ref.bytes;
-  }
-  return turn.end_keeping(bytes, data.bytes_max()) ? BlobIntake::kPatience : kPatienceInTurn;
-}
+// The coordinator encodes a table in memory, unlike the shards that clients upload.
+constexpr std::uint64_t kEncodedBytesMax = std::uint64_t{4} << 30U;
 
 /// Returns the id of the job, once that is durable. Its table must be gone from the memory.
 template <class Request, class Job>
 std::string submit(Call& call,
                    const Request& request,
                    const Job& job,
-                   const std::string& model,
+                   SubmitOptions options,
                    Uploads::Turn& turn) {
   Coordinator& coordinator = call.backend.coordinator;
   std::string id = call.subject = request.job_id.empty() ? "job-" + random_id(8) : request.job_id;
   check_job_id(id);
-  const SubmitOptions options = {
-      model, {request.priority, wire::unsigned_from<std::uint32_t>(request.weight, "'weight'")}};
+  options.priority = {request.priority,
+                      wire::unsigned_from<std::uint32_t>(request.weight, "'weight'")};
   const std::string change = request.call_id.empty() ? random_id(32) : request.call_id;
-  for (BlobIntake intake(coordinator.data(), leave_line(turn, job.blobs, coordinator.data()));;) {
+  turn.end_if_small();
+  const BlobPin pin = coordinator.blobs().pin(job.specification.blobs());
+  for (bool has_uploaded = false;;) {
     try {
-      if (coordinator.submissions().submit(id, job.specification, options, change).empty()) {
+      const std::vector<Digest> missing =
+          coordinator.submissions().submit(id, job.specification, options, change);
+      if (missing.empty()) {
         return id;
       }
-      intake.try_to_put(job.blobs);
+      if (std::exchange(has_uploaded, true)) {
+        throw Error(ErrorCode::kUnavailable,
+                    "the job's data cannot be read back from the store; try again");
+      }
+      for (const Blob& input : job.blobs) {
+        if (std::ranges::find(missing, input.ref.digest) != missing.end()) {
+          coordinator.blobs().put(input);
+        }
+      }
     } catch (const NotDurableYet&) {
       // A client that is told to try again, and has no id of its own, would make a second job.
       if (!request.job_id.empty()) {
         throw;
       }
-      turn.end();  // The cache has the blobs.
+      turn.end();
     }
   }
 }
@@ -140,22 +161,24 @@ std::string submit(Call& call,
 wire::JobAccepted train_data(Call& call, const wire::TrainDataRequest& request) {
   Uploads& uploads = call.backend.uploads;
   engine::TrainingOptions wishes = wishes_in(request);
-  wishes.feature_bytes_max = call.backend.coordinator.data().bytes_max();
-  const OpenTable file = uploads.open(request.data_id);
-  const OpenTable validation =
-      request.validation_id.empty() ? OpenTable() : uploads.open(request.validation_id);
-  const std::string model = request.model.empty() ? model_of_table(file.about.name) : request.model;
+  wishes.feature_bytes_max = kEncodedBytesMax;
+  const FileManifest file = uploads.open(request.data_id);
+  const FileManifest validation =
+      request.validation_id.empty() ? FileManifest() : uploads.open(request.validation_id);
+  const std::string model = request.model.empty() ? model_of_table(file.info.name) : request.model;
   check_model_name(model);
 
   Uploads::Turn turn(uploads,
                      call.caller(),
                      Uploads::Purpose::kJob,
                      uploads.bytes_for_turn(file) + uploads.bytes_for_turn(validation));
+  SubmitOptions options{.model = model, .inputs = {file.info.ref()}};
   engine::DataSet data;
-  data.files.training = {file.about.name};
+  data.files.training = {file.info.name};
   data.training = uploads.read(file);
   if (!request.validation_id.empty()) {
-    data.files.validation = {validation.about.name};
+    options.inputs.push_back(validation.info.ref());
+    data.files.validation = {validation.info.name};
     data.validation =
         engine::read_like_training_data(data.training, [&](table::DecimalSeparator sign) {
           return uploads.read(validation, names_in(data.training), sign);
@@ -163,7 +186,7 @@ wire::JobAccepted train_data(Call& call, const wire::TrainDataRequest& request) 
   }
   const engine::TrainingJob job = engine::make_training_job(std::move(data), std::move(wishes));
   wire::JobAccepted accepted;
-  accepted.job_id = submit(call, request, job, model, turn);
+  accepted.job_id = submit(call, request, job, std::move(options), turn);
   accepted.notes = job.schema.notes;
   accepted.warnings = job.schema.warnings;
   return accepted;
@@ -178,7 +201,7 @@ std::string reference_for(const Call& call, const wire::PredictDataRequest& requ
 }
 
 wire::JobAccepted predict_data(Call& call, const wire::PredictDataRequest& request) {
-  const OpenTable file = call.backend.uploads.open(request.data_id);
+  const FileManifest file = call.backend.uploads.open(request.data_id);
   const std::string reference = reference_for(call, request);
   const std::shared_ptr<const TableModel> model =
       call.backend.models.find(reference, call.caller());
@@ -186,19 +209,20 @@ wire::JobAccepted predict_data(Call& call, const wire::PredictDataRequest& reque
                      call.caller(),
                      Uploads::Purpose::kJob,
                      call.backend.uploads.bytes_for_turn(file));
-  const std::string name = file.about.name;
+  const std::string name = file.info.name;
   const table::Encoder& encoder = model->signature.encoder;
   table::Table table = engine::read_like_training_data(encoder, [&](table::DecimalSeparator sign) {
     return call.backend.uploads.read(file, encoder.header().names, sign);
   });
-  model->signature.check_encoded_size(table.rows(), call.backend.coordinator.data().bytes_max());
+  model->signature.check_encoded_size(table.rows(), kEncodedBytesMax);
   engine::Rows incomplete;
   model->signature.prepare_table(table, name, &incomplete);
   const engine::PredictionJob job = engine::make_prediction_job(
       table, incomplete, model->signature, {.model = *model->served, .labelled = request.labelled});
   table = {};
   wire::JobAccepted accepted;
-  accepted.job_id = submit(call, request, job, request.model, turn);
+  accepted.job_id =
+      submit(call, request, job, {.model = request.model, .inputs = {file.info.ref()}}, turn);
   accepted.notes = call.backend.models.notes_on(reference, *model);
   accepted.warnings = job.notes;
   return accepted;

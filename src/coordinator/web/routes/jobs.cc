@@ -59,17 +59,14 @@ wire::Residuals residuals(Call& call, const wire::GetJobRequest& request) {
                      Uploads::Purpose::kJob,
                      shards.size() * shards.front().bytes);
   turn.end_if_small();
-  BlobCache blobs(INT64_MAX);
-  for (const BlobRef& shard : shards) {
-    blobs.put(coordinator.results().get_blob(shard));
-  }
   const BlobRef weights = {wire::digest_from(status.parameters_sha256, "the weights"),
                            static_cast<std::uint64_t>(status.parameters_bytes)};
-  evaluation::Measurement measurement(specification,
-                                      blobs,
-                                      static_cast<std::uint32_t>(status.round),
-                                      coordinator.results().get_blob(weights),
-                                      kDots);
+  evaluation::Measurement measurement(
+      specification,
+      [&](const BlobRef& shard) { return coordinator.blobs().get(shard); },
+      static_cast<std::uint32_t>(status.round),
+      coordinator.results().get_blob(weights),
+      kDots);
   while (measurement.advance()) {
   }
   wire::Residuals all;

@@ -1,7 +1,6 @@
 #include <ctime>
 
 #include "base/number_text.h"
-#include "coordinator/web/blob_intake.h"
 #include "coordinator/web/routes/routes.h"
 #include "exchange/onnx_file.h"
 #include "formats/npz_file.h"
@@ -73,7 +72,7 @@ http::Response model_file(Call& call, const wire::ModelFileRequest& request) {
   const std::shared_ptr<const ModelVersion> version =
       call.backend.coordinator.models().resolve(request.model);
   call.exchange.reserve_memory(4 * version->file.bytes);
-  std::string bytes = *call.backend.coordinator.results().get_blob(version->file).bytes;
+  std::string bytes(*call.backend.coordinator.results().get_blob(version->file).bytes);
   if (format != Format::SAFETENSORS) {
     const formats::ModelFile model = formats::decode_model(bytes, request.model);
     bytes = format == Format::ONNX ? exchange::encode_onnx(model) : formats::encode_npz(model);
@@ -102,16 +101,7 @@ http::Response import_model(Call& call) {
   const Blob file = make_blob(call.read_change(kFileBytesMax));
   check_signature(file);
   request.file = wire::to_wire(file.ref);
-  JobData& data = call.backend.coordinator.data();
-  if (file.ref.bytes > data.bytes_max()) {
-    throw invalid_input("the model file has " + std::to_string(file.ref.bytes) +
-                        " bytes, which exceeds the coordinator's limit of " +
-                        std::to_string(data.bytes_max()) + "; raise --cache-bytes");
-  }
-  BlobIntake intake(data);
-  while (!intake.try_to_put({&file, 1})) {
-    data.prepare_room({file.ref}, {});
-  }
+  const BlobPin pin = call.backend.coordinator.blobs().put(file);
   return json_response(wire::to_json(call.ask(&Service::importModel, request)));
 }
 

@@ -6,6 +6,7 @@
 namespace gradmill::coordinator::web {
 
 [[nodiscard]] Routes data_routes();
+[[nodiscard]] Routes file_routes();
 [[nodiscard]] Routes job_routes();
 [[nodiscard]] Routes model_routes();
 [[nodiscard]] Routes monitoring_routes();
@@ -17,6 +18,11 @@ namespace gradmill::coordinator::web {
 
 /// Those above, with their groups. From any thread.
 [[nodiscard]] const Routes& all_routes();
+
+/// Stores the request body as chunks, without committing them. Throws Error or http::HttpError.
+[[nodiscard]] FileManifest receive_file(Call& call,
+                                        const std::string& name,
+                                        std::uint64_t bytes_max);
 
 /// Whether the path is of the Open Inference Protocol, which has its own form of errors.
 [[nodiscard]] inline bool is_open_inference(std::string_view path) {

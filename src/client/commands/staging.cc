@@ -1,0 +1,106 @@
+#include "client/commands/staging.h"
+
+#include <algorithm>
+#include <deque>
+#include <filesystem>
+
+#include "base/durable_file.h"
+#include "client/files/download.h"
+#include "client/files/local_file.h"
+#include "client/files/upload.h"
+#include "client/report/transfer_bar.h"
+#include "client/request/store_path.h"
+
+namespace gradmill::client {
+namespace {
+
+std::string store_path_of(const FileRef& file) { return std::string(kStoreScheme) + file.text(); }
+
+/// The copy keeps its base name, which determines file formats and default model names.
+std::filesystem::path staged_path(const StagingDirectory& staging, const std::string& name) {
+  return staging.path() / std::filesystem::path(name).filename();
+}
+
+/// Pins the version of a stored file. The version of a directory stays 0.
+FileRef resolve_input(CoordinatorClient& link, const std::string& path) {
+  FileRef file = parse_store_path(path);
+  if (file.version == 0 && !path.ends_with('/')) {
+    const std::vector<wire::FileInfo> newest = list_file_versions(link, file.name, 1);
+    file.version = newest.empty() ? 0 : newest.front().version;
+  }
+  return file;
+}
+
+std::vector<FileDownload> input_downloads(CoordinatorClient& link,
+                                          const FileRef& input,
+                                          const std::filesystem::path& local) {
+  if (input.version != 0) {
+    return {{input, local}};
+  }
+  std::vector<FileDownload> files = directory_downloads(link, {.prefix = input.name + '/'}, local);
+  std::erase_if(files, [&](const FileDownload& file) {
+    return std::filesystem::path(file.path).parent_path() != local;
+  });
+  if (files.empty()) {
+    throw Error(ErrorCode::kNotFound,
+                store_path_of(input) + " is neither a file nor a directory of files; see " +
+                    program_name() + " file ls");
+  }
+  return files;
+}
+
+}  // namespace
+
+void with_staged_inputs(const std::vector<std::string*>& paths,
+                        CoordinatorClient& link,
+                        const Console& console,
+                        const StagedCommand& command) {
+  std::deque<StagingDirectory> staging;  // One for each path, because base names may be equal.
+  std::vector<FileRef> inputs;
+  Console labelled = console;
+  for (std::string* const path : paths) {
+    if (!is_store_path(*path)) {
+      continue;
+    }
+    const FileRef input = resolve_input(link, *path);
+    *path = staged_path(staging.emplace_back(), input.name);
+    labelled.path_labels.emplace_back(*path, store_path_of(input));
+    TransferBar bar(console, "downloading");
+    for (const wire::FileInfo& file :
+         download_files(link, input_downloads(link, input, *path), std::ref(bar))) {
+      inputs.push_back({file.name, file.version});
+    }
+  }
+  try {
+    command(labelled, inputs);
+  } catch (const Error& error) {
+    throw Error(error.code(), labelled.label_paths(error.what()));
+  }
+}
+
+std::string save_output(const std::string& path,
+                        CoordinatorClient& link,
+                        const Console& console,
+                        const std::function<void(const std::string& local)>& write) {
+  if (!is_store_path(path)) {
+    write(path);
+    return path;
+  }
+  const std::string name = parse_store_destination(path);
+  const StagingDirectory staging;
+  const FileUpload upload = {staged_path(staging, name), name};
+  write(upload.path);
+  TransferBar bar(console, "uploading");
+  return store_path_of({name, upload_files(link, {upload}, std::ref(bar)).front().version});
+}
+
+std::string save_output(const std::string& path,
+                        CoordinatorClient& link,
+                        const Console& console,
+                        std::string_view content) {
+  return save_output(path, link, console, [&](const std::string& local) {
+    write_file_durably(local, {&content, 1});
+  });
+}
+
+}  // namespace gradmill::client

@@ -1,0 +1,40 @@
+// Lets commands that work on local files read and write `store:` paths, through temporary copies.
+#pragma once
+
+#include <functional>
+#include <string>
+#include <vector>
+
+#include "client/link/coordinator_client.h"
+#include "client/report/console.h"
+#include "protocol/file_name.h"
+
+namespace gradmill::client {
+
+/// A command whose inputs are local. `inputs` lists the stored files that they were copied from.
+using StagedCommand =
+    std::function<void(const Console& console, const std::vector<FileRef>& inputs)>;
+
+/// Replaces each `store:` path in `paths` with a temporary copy, and runs `command`.
+///
+/// A stored directory yields the files directly inside it. The command's console and errors show
+/// the stored names instead of the copies. Throws Error(kNotFound) if a path matches nothing.
+void with_staged_inputs(const std::vector<std::string*>& paths,
+                        CoordinatorClient& link,
+                        const Console& console,
+                        const StagedCommand& command);
+
+/// Calls `write` with a local path, and uploads the result if `path` is `store:NAME`. Returns the
+/// name to report: `path` itself, or `store:NAME@VERSION`.
+std::string save_output(const std::string& path,
+                        CoordinatorClient& link,
+                        const Console& console,
+                        const std::function<void(const std::string& local)>& write);
+
+/// Like the other overload, for a file whose `content` is in memory.
+std::string save_output(const std::string& path,
+                        CoordinatorClient& link,
+                        const Console& console,
+                        std::string_view content);
+
+}  // namespace gradmill::client

@@ -1,0 +1,35 @@
+// Command-line arguments that name stored files.
+#pragma once
+
+#include <string>
+#include <string_view>
+
+#include "base/error.h"
+#include "protocol/file_name.h"
+
+namespace gradmill::client {
+
+/// Returns whether an input or output path refers to the file store.
+[[nodiscard]] inline bool is_store_path(std::string_view path) {
+  return path.starts_with(kStoreScheme);
+}
+
+/// Like parse_file_ref(), but ignores the trailing slash of a directory.
+[[nodiscard]] inline FileRef parse_store_path(std::string_view path) {
+  return parse_file_ref(path.substr(0, path.size() - (path.ends_with('/') ? 1 : 0)));
+}
+
+/// Returns the name of `file`. Throws Error(kInvalidInput) with `reason` if it has a version.
+[[nodiscard]] inline std::string unversioned_name(const FileRef& file, const std::string& reason) {
+  if (file.version != 0) {
+    throw invalid_input(file.text() + ": " + reason + "; omit @" + std::to_string(file.version));
+  }
+  return file.name;
+}
+
+/// Parses `[store:]NAME` as a file to write. Throws Error(kInvalidInput) if it is invalid.
+[[nodiscard]] inline std::string parse_store_destination(std::string_view path) {
+  return unversioned_name(parse_file_ref(path), "the store numbers new versions itself");
+}
+
+}  // namespace gradmill::client

@@ -1,0 +1,54 @@
+// The coordinator's access to shards, weights and model files.
+#pragma once
+
+#include <atomic>
+#include <optional>
+#include <span>
+#include <vector>
+
+#include "base/blob_cache.h"
+#include "base/keyed_lines.h"
+#include "coordinator/ports/job_store.h"
+
+namespace gradmill::coordinator {
+
+/// A read-through, write-through cache of the store's blobs. Errors of the store propagate.
+/// Thread-safe. Calls may block on I/O, so never make them under the scheduler's lock.
+class BlobRepository {
+ public:
+  /// `store` must outlive the repository.
+  explicit BlobRepository(JobStore& store, const CacheOptions& options = {})
+      : store_(store), cache_(options) {}
+
+  /// Stores a blob durably and caches it. Unless something references or pins the blob, it can be
+  /// garbage-collected once the result is destroyed.
+  BlobPin put(const Blob& content);
+  /// Returns a blob, or nullopt if it is missing or corrupt. Concurrent callers share one read. If
+  /// the cache's disk is full, the blob is returned in memory and is not cached.
+  [[nodiscard]] std::optional<Blob> find(const BlobRef& ref);
+  /// Like find(), but throws Error(kNotFound).
+  [[nodiscard]] Blob get(const BlobRef& ref);
+
+  /// See JobStore::pin_blobs().
+  [[nodiscard]] BlobPin pin(std::span<const BlobRef> refs) { return store_.pin_blobs(refs); }
+  /// See JobStore::missing_blobs().
+  [[nodiscard]] std::vector<Digest> missing(std::span<const BlobRef> refs) {
+    return store_.missing_blobs(refs);
+  }
+
+  /// For data that is not in the store: partial uploads, and weight updates.
+  [[nodiscard]] BlobCache& cache() noexcept { return cache_; }
+
+ private:
+  [[nodiscard]] std::optional<Blob> find_cached(const BlobRef& ref);
+  [[nodiscard]] std::optional<Blob> read_through(const BlobRef& ref);
+  /// Logs only the first of consecutive failures, because callers retry.
+  void log_failure(const char* event, const Error& error);
+
+  JobStore& store_;
+  BlobCache cache_;
+  KeyedLines<Digest> reads_;
+  std::atomic<bool> is_failing_ = false;
+};
+
+}  // namespace gradmill::coordinator

@@ -1,0 +1,131 @@
+// The versioned file store, on every back end.
+#include <future>
+
+#include "coordinator/store/blob_refs.h"
+#include "coordinator/store/fixture.h"
+
+namespace gradmill::coordinator::storage {
+namespace {
+
+std::vector<std::string> references_to(const std::vector<FileVersion>& files) {
+  std::vector<std::string> references;
+  references.reserve(files.size());
+  for (const FileVersion& file : files) {
+    references.push_back(file.ref().text());
+  }
+  return references;
+}
+
+/// Returns the files a and b, which share `chunk`.
+std::vector<FileManifest> packed_files(const Blob& chunk) {
+  return {{{"a"}, {{chunk.ref, 0, 3}}}, {{"b"}, {{chunk.ref, 3, chunk.ref.bytes - 3}}}};
+}
+
+TEST_P(StoreContract, FileVersionsSurviveARestartAndTheirNumbersAreNotReused) {
+  const std::string large = std::string(kFileChunkBytesMax, 'x') + "tail";
+  EXPECT_EQ(leader_->upload("a", large).version, 1);
+  EXPECT_EQ(leader_->upload("a", "").version, 2);
+  restart();
+  jobs().collect_garbage();
+  EXPECT_THAT(sandbox_.object_keys(), SizeIs(2)) << "small chunks are objects too";
+  EXPECT_TRUE(leader_->download({"a", 1}) == large);
+  EXPECT_EQ(leader_->download({"a"}), "");
+  EXPECT_THAT(references_to(leader_->files->remove(std::array{FileRef{"a"}}, "")),
+              ElementsAre("a@2", "a@1"));
+  EXPECT_THAT(sandbox_.object_keys(), IsEmpty());
+  EXPECT_EQ(leader_->upload("a", "new").version, 3);
+  failure(ErrorCode::kNotFound, [&] { std::ignore = leader_->download({"a", 1}); });
+}
+
+TEST_P(StoreContract, FilesAreListedInByteOrder) {
+  for (const char* const name : {"d/ä", "e", "d/b", "d/b", "d", "d/B", "c/ö"}) {
+    std::ignore = leader_->upload(name, "");
+  }
+  FileStore& files = *leader_->files;
+  EXPECT_THAT(references_to(files.list("", "", 2)), ElementsAre("c/ö@1", "d@1"));
+  EXPECT_THAT(references_to(files.list("d/", "", 9)), ElementsAre("d/B@1", "d/b@2", "d/ä@1"));
+  EXPECT_THAT(references_to(files.list("", "d/b", 9)), ElementsAre("d/ä@1", "e@1"));
+  EXPECT_THAT(references_to(files.versions("d/b", 2, 9)), ElementsAre("d/b@1"));
+}
+
+TEST_P(StoreContract, FileChangesAreAtomicAndIdempotentAcrossLeaders) {
+  const Blob chunk = make_blob("onetwo");
+  const std::vector<FileManifest> both = packed_files(chunk);
+  leader_->files->stage_chunk(chunk);
+  restart();
+  jobs().collect_garbage();
+  EXPECT_THAT(leader_->files->commit(both, "put").missing, ElementsAre(chunk.ref.digest));
+  EXPECT_THAT(leader_->files->list("", "", 9), IsEmpty());
+
+  leader_->files->stage_chunk(chunk);
+  jobs().collect_garbage();
+  const std::vector<FileVersion> added = leader_->files->commit(both, "put").added;
+  EXPECT_THAT(references_to(added), ElementsAre("a@1", "b@1"));
+  const std::array first{FileRef{"a"}};
+  const std::vector<FileVersion> removed = leader_->files->remove(first, "rm");
+  std::ignore = leader_->upload("a", "newer");
+  restart();
+  EXPECT_EQ(leader_->files->commit(both, "put").added, added);
+  EXPECT_EQ(leader_->files->remove(first, "rm"), removed);
+  EXPECT_EQ(leader_->download({"a"}), "newer");
+  EXPECT_EQ(leader_->download({"b"}), "two");
+}
+
+TEST_P(StoreContract, FileCommitsAreValidated) {
+  const Blob chunk = make_blob("onetwo");
+  leader_->files->stage_chunk(chunk);
+  std::vector<FileManifest> both = packed_files(chunk);
+  ++both[1].extents[0].bytes;
+  failure(ErrorCode::kInvalidInput, [&] { std::ignore = leader_->files->commit(both, ""); });
+  ++both[1].extents[0].chunk.bytes;
+  EXPECT_THAT(leader_->files->commit(both, "").missing, SizeIs(1));
+  for (const char* const name : {"", "../a", "a/./b", "/a", "a/", "a@1", "a\n", "\xff"}) {
+    both[0].info.name = name;
+    failure(ErrorCode::kInvalidInput, [&] { std::ignore = leader_->files->commit(both, ""); });
+  }
+  EXPECT_THAT(leader_->files->list("", "", 9), IsEmpty());
+}
+
+TEST_P(StoreContract, FileCorruptionIsReportedAndRepairedByAnUpload) {
+  const Blob chunk = make_blob("first stored inline");
+  const BlobPin pin = jobs().put_blobs({&chunk, 1});
+  const FileRef file = leader_->upload("a", "first stored inline");
+  sandbox_.corrupt(chunk);
+  EXPECT_THAT(failure(ErrorCode::kFailed, [&] { std::ignore = leader_->download(file); }),
+              HasSubstr("upload the file again"));
+  leader_->files->stage_chunk(chunk);
+  EXPECT_EQ(leader_->download(file), "first stored inline");
+}
+
+TEST_P(StoreContract, FileUploadsRaceWithDeletionAndGarbageCollection) {
+  const auto churn = [&](const std::string& name) {
+    for (int i = 0; i < 10; ++i) {
+      const FileRef file = leader_->upload(name, "shared");
+      EXPECT_EQ(leader_->download(file), "shared");
+      leader_->files->remove({&file, 1}, "");
+      jobs().collect_garbage();
+    }
+  };
+  auto other = std::async(std::launch::async, churn, "a");
+  churn("b");
+  other.get();
+  jobs().collect_garbage();
+  EXPECT_THAT(sandbox_.object_keys(), IsEmpty());
+}
+
+TEST_P(StoreContract, FileTablesAreAddedToSchema1) {
+  const Sandbox old(GetParam());
+  write_file(old.location.state_directory + "/gradmill.db", "");
+  const auto sql = old.connect();
+  migrate(*sql, 1);
+  schema::kAccounts.put(*sql, {"", 0, "users"});
+  add_references(*sql, "upload/1", {make_blob("table").ref});
+  add_references(*sql, "model/m", {make_blob("model").ref});
+  const Leader migrated(old);
+  EXPECT_EQ(migrated.store->accounts()->load(), "users");
+  EXPECT_EQ(sql->query_row("SELECT name FROM blob_refs")[0].string(), "model/m");
+  EXPECT_EQ(migrated.download(migrated.upload("a", "content")), "content");
+}
+
+}  // namespace
+}  // namespace gradmill::coordinator::storage

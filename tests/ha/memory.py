@@ -1,0 +1,21 @@
+"""Measures the anonymous memory of servers, which excludes mapped files and the page cache."""
+
+import concurrent.futures
+import pathlib
+import re
+
+
+def anonymous_mb(server):
+    status = pathlib.Path(f"/proc/{server.process.pid}/status").read_text()
+    return int(re.search(r"RssAnon:\s+(\d+) kB", status)[1]) * 1024 / 1e6
+
+
+def peak_anonymous_mb(servers, work):
+    """Calls `work`, and returns each server's largest sample in megabytes."""
+    peaks = {server: anonymous_mb(server) for server in servers}
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        running = pool.submit(work)
+        while concurrent.futures.wait([running], timeout=0.01).not_done:
+            peaks = {server: max(peak, anonymous_mb(server)) for server, peak in peaks.items()}
+        running.result()
+    return peaks

@@ -1,0 +1,28 @@
+// Calls to the versioned file store.
+import { api, sendFile, unwrap, type Api } from "./client";
+
+type FileVersion = Pick<Api["FileInfo"], "name" | "version">;
+
+const fileUrl = (name: string) => `/api/v1/files/${encodeURIComponent(name)}`;
+export const downloadUrl = ({ name, version }: FileVersion) => `${fileUrl(name)}?version=${version}`;
+
+/** Returns the reference by which a job reads a file version. */
+export const storeReference = ({ name, version }: FileVersion) => `store:${name}@${version}`;
+
+/** Stores `file` as the next version of `name`. Throws Problem. */
+export const putFile = (name: string, file: File, onProgress: (share: number) => void) =>
+  sendFile<Api["FileInfo"]>(fileUrl(name), file, { method: "PUT", type: "application/octet-stream", onProgress });
+
+/** Returns a full page of files. A filtered response can be short or empty, so this may take several requests. */
+export async function listFiles(query: { glob?: string; server?: string; cursor: string; limit: number }) {
+  const files: Api["FileInfo"][] = [];
+  let cursor: string | null = query.cursor;
+  while (cursor !== null && files.length < query.limit) {
+    const page: Api["FilePage"] = await unwrap(
+      api.GET("/api/v1/files", { params: { query: { ...query, cursor, limit: query.limit - files.length } } }),
+    );
+    files.push(...page.files);
+    cursor = page.next_cursor;
+  }
+  return { files, next_cursor: cursor };
+}
