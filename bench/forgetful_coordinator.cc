@@ -15,6 +15,7 @@
 #include "coordinator/service/memory_accounts.h"
 #include "coordinator/service/memory_store.h"
 #include "coordinator/service/prediction/registered_models.h"
+#include "coordinator/service/temporary_file_store.h"
 #include "formats/node_list.h"
 #include "program/process.h"
 #include "rpc/server.h"
@@ -31,6 +32,7 @@ int serve(const std::vector<std::string>& words) {
       formats::parse_node_list(read_file(kNodes, kNodeListBytesMax), kNodes);
   MemoryStore store;
   MemoryAccounts users;
+  const TemporaryFileStore files;
   StoredState state = store.load();
   const NodeLinkFactories links =
       make_thrift_node_links({.coordinator = state.coordinator, .epoch = state.epoch});
@@ -41,13 +43,14 @@ int serve(const std::vector<std::string>& words) {
   const FaultRelay no_faults([] { return std::vector<NodeMember>(); }, links.for_tasks, nullptr);
   std::optional<RegisteredModels> models;
   std::optional<RemotePredictor> predictor;
-  rpc::Server server(options,
-                     make_coordinator_handlers(
-                         [&] {
-                           return CoordinatorParts{
-                               *coordinator, no_faults, *predictor, users.accounts, users.audit};
-                         },
-                         options.clients_max));
+  rpc::Server server(
+      options,
+      make_coordinator_handlers(
+          [&] {
+            return CoordinatorParts{
+                *coordinator, no_faults, *predictor, users.accounts, users.audit, files.get()};
+          },
+          options.clients_max));
   coordinator.emplace(CoordinatorOptions{},
                       make_policy(words.at(1), 1),
                       list.nodes,
