@@ -27,6 +27,7 @@ nav:
       - how-to/backup.md
       - how-to/jobs.md
       - how-to/models.md
+      - how-to/files.md
       - how-to/http.md
       - how-to/monitor.md
       - how-to/secure.md
